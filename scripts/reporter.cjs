@@ -10,6 +10,8 @@ const events = Runner.constants;
 class ShortReporter extends reporters.Base {
   constructor(runner, options) {
     super(runner, options);
+    // Files that run in other processes report copies, which know their parents only after this.
+    if (runner.isParallelMode()) runner.linkPartialObjects(true);
     let inSuite = { passed: 0, failed: 0, ms: 0 };
     const line = (text) => reporters.Base.consoleLog(text);
     runner.on(events.EVENT_SUITE_BEGIN, (suite) => {

@@ -17,11 +17,12 @@ if [ -z "${LB_SHARED:-}" ] && [ -d ../shared ]; then
   export LB_SHARED
 fi
 
-# Tests with a pair wait most of their time, so that the others run beside them.
+# run_part NAME FILES_AT_ONCE ARGUMENTS...
 run_part() {
-  local name=$1
-  shift
-  LB_TEST_COUNTS=$folder/$name.counts node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@"
+  local name=$1 jobs=$2
+  shift 2
+  LB_TEST_COUNTS=$folder/$name.counts node_modules/.bin/mocha --reporter scripts/reporter.cjs \
+    --parallel --jobs "$jobs" "$@"
 }
 add_part() {
   local name=$1 status=$2 tests_passed=0 tests_failed=0
@@ -31,11 +32,12 @@ add_part() {
   # mocha that ends without its counts, or badly with none failed, has not run the tests.
   if [ "$status" -ne 0 ] && [ "$tests_failed" -eq 0 ]; then failed=$((failed + 1)); fi
 }
+# Tests with a pair wait most of their time: several run at once, and the others beside them.
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
-run_part others "$@" --ignore "$with_a_pair" \
+run_part others 2 "$@" --ignore "$with_a_pair" \
   '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
 others=$!
-run_part pairs "$@" "$with_a_pair"
+run_part pairs 3 "$@" "$with_a_pair"
 add_part pairs $?
 wait "$others"
 others_status=$?

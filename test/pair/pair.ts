@@ -12,7 +12,10 @@ import {
 } from "../lab/index.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
-const POLL_MS = 100;
+/** Most questions start `lbctl`: a long wait asks less often, and leaves the processor to others. */
+const POLL_LEAST_MS = 100;
+const POLL_MOST_MS = 1000;
+const POLL_SHARE = 0.1;
 /** How long a condition may take to come true on a busy machine. */
 export const PATIENCE_MS = 90_000;
 
@@ -112,12 +115,13 @@ export async function until<Value>(
   probe: () => Promise<{ readonly value?: Value; readonly why: string }>,
   limitMs = PATIENCE_MS,
 ): Promise<Value> {
-  const end = Date.now() + limitMs;
+  const beganAt = Date.now();
   for (;;) {
     const { value, why } = await probe();
     if (value !== undefined) return value;
-    if (Date.now() > end) assert.fail(`not within ${limitMs / 1000} s: ${what}; last: ${why}`);
-    await pause(POLL_MS);
+    const waitedMs = Date.now() - beganAt;
+    if (waitedMs > limitMs) assert.fail(`not within ${limitMs / 1000} s: ${what}; last: ${why}`);
+    await pause(Math.min(POLL_MOST_MS, Math.max(POLL_LEAST_MS, waitedMs * POLL_SHARE)));
   }
 }
 
