@@ -38,6 +38,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "node-standby": "one node is in standby",
   "node-maintenance": "a node is in maintenance",
   "unmanaged-resource": "resources are unmanaged, or in maintenance",
+  "no-monitor": "a resource runs without a recurring monitor, or all its monitors are disabled",
   "standby-not-ready": "a node could not start the resources that it may have to take over",
   "cannot-restart": "a node could not start again what it runs",
   "not-checked": "a node has not checked itself for two minutes",

@@ -23,6 +23,7 @@ export { descendsFrom, hasSameContent, listAncestors, nextVersion, stampOf } fro
 export { PROPERTIES } from "./cluster-properties.ts";
 export { firstCib } from "./first-cib.ts";
 export { mapValues, type ValueMapper } from "./map-values.ts";
+export { findMonitoring, type Monitoring } from "./monitoring.ts";
 export {
   attributeNames,
   attributesOf,

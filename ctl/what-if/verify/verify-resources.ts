@@ -1,9 +1,12 @@
 /** Resources, fencing and properties that are allowed, and dangerous or left over. */
-import { parseBoolean, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
+import {
+  findMonitoring,
+  parseBoolean,
+  resourcesNamedIn,
+} from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   listPrimitives,
-  type OperationDefinition,
   type Primitive,
   type Resource,
   renderAgentName,
@@ -77,18 +80,10 @@ function verifyFencing(cib: Cib): readonly Finding[] {
   );
 }
 
-function verifyMonitor(cib: Cib, { id, operations, template }: Primitive): readonly Finding[] {
-  const ofTemplate = cib.templates?.find((each) => each.id === template)?.operations ?? [];
-  const isWatched = [...operations, ...ofTemplate].some(isMonitor);
-  if (isWatched) return [];
+function verifyMonitor(cib: Cib, primitive: Primitive): readonly Finding[] {
+  if (findMonitoring(cib, primitive) === "enabled") return [];
   const expected = "has no recurring monitor, so a failure is not noticed until it is stopped";
-  return [warningOf("no-monitor", { path: `resource "${id}"`, expected })];
-}
-
-function isMonitor({ name, intervalMs, options }: OperationDefinition): boolean {
-  return (
-    name === "monitor" && intervalMs > 0 && parseBoolean(options["enabled"] ?? "true") !== false
-  );
+  return [warningOf("no-monitor", { path: `resource "${primitive.id}"`, expected })];
 }
 
 /** Two resources with one address would each take the other's for their own. */

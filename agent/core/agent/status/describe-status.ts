@@ -42,6 +42,7 @@ import type { AgentState } from "../state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
 import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
+import { explainUnmonitored } from "./describe-unmonitored.ts";
 import { findTroubles } from "./describe-warnings.ts";
 import { describeWitness, witnessCoverage } from "./describe-witness.ts";
 
@@ -99,7 +100,8 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     certificates: listCertificates(state),
   };
   const troubles = [...findTroubles(state, now), ...explainSlow(state, now)];
-  const told = [...troubles, ...findHostTroubles(state), ...listSwitchedOff(facts)];
+  const switchedOff = [...listSwitchedOff(facts), ...explainUnmonitored(state.cib, resources)];
+  const told = [...troubles, ...findHostTroubles(state), ...switchedOff];
   return {
     ...facts,
     warnings: [...told.map(renderFinding), ...explainStopped(state, resources)],

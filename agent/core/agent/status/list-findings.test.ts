@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import type { Cib, ClusterStatus, Constraint, Primitive } from "../../model/index.ts";
+import type { Cib, ClusterStatus, Constraint, NameValues, Primitive } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state.ts";
 import { describeStatus } from "./describe-status.ts";
 
 const NOW = 100_000;
+
+const MONITOR = { id: "watch", name: "monitor", intervalMs: 10_000, timeoutMs: null, options: {} };
 
 const WEB: Primitive = {
   kind: "primitive",
@@ -14,7 +16,7 @@ const WEB: Primitive = {
   agent: { standard: "ocf", provider: "heartbeat", type: "Dummy" },
   parameters: {},
   meta: {},
-  operations: [],
+  operations: [MONITOR],
 };
 
 /** What `resource ban web ip2` leaves. */
@@ -62,6 +64,12 @@ function withAttribute(name: string, ...nodes: readonly string[]): Partial<Cib> 
   };
 }
 
+/** `web` with one monitor for each of these sets of options. */
+function withMonitors(...options: readonly NameValues[]): Partial<Cib> {
+  const operations = options.map((each) => ({ ...MONITOR, options: each }));
+  return { resources: [{ ...WEB, operations }] };
+}
+
 function stakes({ findings }: ClusterStatus): readonly string[] {
   return findings.filter(({ affects }) => affects !== "nothing").map(({ code }) => code);
 }
@@ -88,6 +96,14 @@ suite("one list of what is not as it should be", () => {
       { resources: [{ ...WEB, meta: { maintenance: "true" } }] },
       "unmanaged-resource",
       /^in maintenance: web$/,
+    ],
+    ["a resource without a monitor", withMonitors(), "no-monitor", /^not monitored: web$/],
+    ["a disabled monitor", withMonitors({ enabled: "false" }), "no-monitor", /web$/],
+    [
+      "a monitor of the role Stopped alone",
+      withMonitors({ role: "Stopped" }),
+      "no-monitor",
+      /web$/,
     ],
     ["the other node in standby", withAttribute("standby", "ip2"), "node-standby", /ip2 .*standby/],
     [

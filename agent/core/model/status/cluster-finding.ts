@@ -37,6 +37,7 @@ const STAKES = {
   "node-standby": "failover",
   "node-maintenance": "failover",
   "unmanaged-resource": "failover",
+  "no-monitor": "failover",
   "standby-not-ready": "failover",
   "cannot-restart": "failover",
   "not-checked": "failover",

@@ -1,0 +1,41 @@
+/** Resources that run without a monitor: they count as started, whatever becomes of them. */
+import { findMonitoring, type Monitoring } from "../../configuration/index.ts";
+import {
+  type Cib,
+  type ClusterFinding,
+  findingOf,
+  listPrimitives,
+  type ResourceId,
+  type ResourceStatus,
+  withoutNumber,
+} from "../../model/index.ts";
+
+/**
+ * One finding for each such resource. What is unmanaged is told as that, and a fence device is
+ * asked by readiness.
+ */
+export function explainUnmonitored(
+  cib: Cib,
+  resources: readonly ResourceStatus[],
+): readonly ClusterFinding[] {
+  const running = resources.filter(({ nodes, isManaged }) => nodes.length > 0 && isManaged);
+  const ids = new Set(running.map(({ id }) => withoutNumber(id)));
+  return listPrimitives(cib)
+    .filter(({ id, agent }) => ids.has(id) && agent.standard !== "stonith")
+    .flatMap((primitive) => tell(primitive.id, findMonitoring(cib, primitive)));
+}
+
+function tell(id: ResourceId, monitoring: Monitoring): readonly ClusterFinding[] {
+  if (monitoring === "enabled") return [];
+  const isDisabled = monitoring === "disabled";
+  const why = isDisabled ? "its monitors are disabled" : "it has no recurring monitor";
+  return [
+    findingOf("no-monitor", {
+      summary: `not monitored: ${id}`,
+      text: `a failure of resource ${id} would not be noticed: ${why}`,
+      fix: isDisabled
+        ? `lbctl resource manage ${id} --monitor`
+        : `lbctl resource op add ${id} monitor interval=30s`,
+    }),
+  ];
+}
