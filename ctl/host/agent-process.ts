@@ -1,5 +1,5 @@
 /** Starts and ends lb-agent on this host: by systemd where it runs, else as a detached process. */
-import { execFile, spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import {
   closeSync,
   existsSync,
@@ -14,20 +14,13 @@ import { dirname, join } from "node:path";
 import { probeSocket } from "../../proto/probe-socket.ts";
 import { CtlError, EXIT, failed, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
+import { runHost, runHostMeanwhile } from "./run-host.ts";
 
 const UNIT = "lb-agent.service";
 /** A slow host needs its time; an agent that has ended is noticed at once. */
 const START_LIMIT_MS = 120_000;
 const POLL_MS = 20;
 const LOG_TAIL_BYTES = 8192;
-
-/** Result of a command of the host. */
-export interface HostCommand {
-  readonly isDone: boolean;
-  /** Null where it could not be run, or was ended by a signal. */
-  readonly status: number | null;
-  readonly said: string;
-}
 
 /** True when systemd runs this host and knows the unit. */
 export function hasUnit(): boolean {
@@ -53,29 +46,6 @@ export function isUnitActive(): boolean {
   if (!hasSystemd()) return false;
   const { said } = runHost("systemctl", ["is-active", UNIT]);
   return ["active", "activating", "deactivating", "reloading"].includes(said);
-}
-
-/** Runs a command and keeps the last line that it said. */
-export function runHost(command: string, args: readonly string[]): HostCommand {
-  const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: "utf8" });
-  if (error !== undefined) return { isDone: false, status: null, said: error.message };
-  return { isDone: status === 0, status, said: lastLine(`${stdout}\n${stderr}`, status) };
-}
-
-/** The same, while this process goes on with its other work. */
-function runHostMeanwhile(command: string, args: readonly string[]): Promise<HostCommand> {
-  return new Promise((resolve) => {
-    const child = execFile(command, args, (error, stdout, stderr) => {
-      const { exitCode } = child;
-      const said = exitCode === null && error !== null ? error.message : `${stdout}\n${stderr}`;
-      resolve({ isDone: exitCode === 0, status: exitCode, said: lastLine(said, exitCode) });
-    });
-  });
-}
-
-function lastLine(text: string, status: number | null): string {
-  const lines = text.split("\n").filter((line) => line.trim() !== "");
-  return (lines.at(-1) ?? `status ${status}`).trim();
 }
 
 /** Asks an agent that answers whether it has opened all that it needs. */
@@ -127,7 +97,7 @@ async function startUnit(paths: Paths, isUp: AskIsUp): Promise<void> {
 function unitFailure(since: string, otherwise: string): CtlError {
   const isRefused = unitProperty("ExecMainStatus") === String(EXIT.refused);
   const words = ["--unit", UNIT, "--since", since, "--output=cat", "--no-pager", "--quiet"];
-  const lines = ownLines(spawnSync("journalctl", words, { encoding: "utf8" }).stdout ?? "");
+  const lines = ownLines(runHost("journalctl", words).stdout);
   if (lines.length === 0) return failed(otherwise);
   return new CtlError(isRefused ? EXIT.refused : EXIT.unreachable, ...lines);
 }

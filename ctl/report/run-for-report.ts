@@ -1,6 +1,6 @@
-import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { execa } from "execa";
 
 /** Longest time for each command; the report is made without those that hang. */
 const COMMAND_MAX_MS = 15_000;
@@ -22,12 +22,16 @@ export async function runForReport(outputs: Outputs, folder: string): Promise<vo
   await Promise.all(Object.entries(outputs).map(run));
 }
 
-function outputOf(program: string, args: readonly string[]): Promise<string> {
-  const options = { timeout: COMMAND_MAX_MS, maxBuffer: OUTPUT_MAX_BYTES } as const;
-  return new Promise((resolve) => {
-    execFile(program, args, options, (error, stdout, stderr) => {
-      const end = error === null || stderr !== "" ? "" : `${error.message}\n`;
-      resolve(`${stdout}${stderr}${end}`);
-    });
+/** All that it wrote, and why it failed where it has not said so itself. */
+async function outputOf(program: string, args: readonly string[]): Promise<string> {
+  const { stdout, stderr, failed, timedOut, shortMessage } = await execa(program, args, {
+    stdin: "ignore",
+    reject: false,
+    stripFinalNewline: false,
+    timeout: COMMAND_MAX_MS,
+    killSignal: "SIGKILL",
+    maxBuffer: OUTPUT_MAX_BYTES,
   });
+  const isExplained = !failed || (stderr !== "" && !timedOut);
+  return `${stdout}${stderr}${isExplained ? "" : `${shortMessage}\n`}`;
 }

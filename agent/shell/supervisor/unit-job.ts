@@ -1,6 +1,6 @@
 /** Asks systemd what it is doing to this unit. A signal does not tell a restart from a stop. */
-import { execFile } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
+import { runCommand } from "../../../resource-agents/index.ts";
 
 const ASK_MAX_MS = 2000;
 /**
@@ -40,15 +40,12 @@ export async function endsInRestart(agent: EndingAgent): Promise<boolean> {
  * True while systemd restarts this unit: it has said that it will start it again. False for
  * everything else, and when systemd does not say.
  */
-export function isBeingRestarted(environment: UnitEnvironment): Promise<boolean> {
+export async function isBeingRestarted(environment: UnitEnvironment): Promise<boolean> {
   const unit = environment["LB_AGENT_UNIT"] ?? "";
-  if (unit === "") return Promise.resolve(false);
+  if (unit === "") return false;
   const words = ["list-jobs", "--no-legend", "--no-pager", "--plain", unit];
-  return new Promise((resolve) => {
-    execFile("systemctl", words, { timeout: ASK_MAX_MS }, (error, jobs) =>
-      resolve(error === null && hasRestartJob(jobs, unit)),
-    );
-  });
+  const jobs = await runCommand("systemctl", words, { timeoutMs: ASK_MAX_MS });
+  return jobs.kind === "exited" && jobs.status === 0 && hasRestartJob(jobs.stdout, unit);
 }
 
 /** Reads lines such as `1234 lb-agent.service restart running`. */

@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import type { ClusterNode } from "../../../agent/core/model/index.ts";
 import { findLocalNode } from "../../../agent/wire/index.ts";
 import { failed, refused } from "../../ctl-error.ts";
-import { runHost } from "../../host/agent-process.ts";
 import {
   clusterFilePaths,
   hasCluster,
@@ -11,6 +10,7 @@ import {
   parseConfigText,
   readHost,
 } from "../../host/cluster-texts.ts";
+import { runHost } from "../../host/run-host.ts";
 import type { Session } from "../../session.ts";
 import { unknownNode } from "../../unknown-name.ts";
 import { isGiven, type Options } from "../command-kit.ts";
