@@ -34,10 +34,11 @@ add_part() {
 }
 # Tests with a pair wait most of their time: several run at once, and the others beside them.
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
-run_part others 2 "$@" --ignore "$with_a_pair" \
+# The seeds take longest, so they begin first.
+run_part others 3 "$@" --ignore "$with_a_pair" test/sim/seeds.test.ts \
   '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
 others=$!
-run_part pairs 3 "$@" "$with_a_pair"
+run_part pairs 4 "$@" "$with_a_pair"
 add_part pairs $?
 wait "$others"
 others_status=$?

@@ -12,7 +12,7 @@ import {
 } from "../lab/index.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
-/** Most questions start `lbctl`: a long wait asks less often, and leaves the processor to others. */
+/** Most questions start `lbctl`: a long wait asks less often, to spare the processor. */
 const POLL_LEAST_MS = 100;
 const POLL_MOST_MS = 1000;
 const POLL_SHARE = 0.1;

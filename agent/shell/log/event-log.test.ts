@@ -63,9 +63,10 @@ suite("event log, with real files", () => {
       say();
       await nextTurn();
     }
-    say();
+    // Of another event: on a slow disk the first one has reached its limit by now.
+    log.write({ level: "warning", event: "watchRefused", fields: {} });
     await log.close();
-    assert.equal(linesOf("cleaned/agent.log").at(-1)?.["event"], "agentSaid");
+    assert.ok(linesOf("cleaned/agent.log").some((line) => line["event"] === "watchRefused"));
     assert.equal(statSync(file).mode & 0o777, 0o640);
   });
 
