@@ -39,6 +39,7 @@ export {
 export { type MemoryFacts, readMemory } from "./memory.ts";
 export { plainAddress } from "./plain-address.ts";
 export { shellWord } from "./shell-word.ts";
+export { readListenRows, socketsOf } from "./socket-tables.ts";
 export {
   checkUnitDisabled,
   isMask,

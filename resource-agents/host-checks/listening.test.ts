@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer, type Server } from "node:net";
+import { readFileSync } from "node:fs";
+import { connect, createServer, type Server } from "node:net";
 import { suite, teardown, test } from "mocha";
 import { checkPorts, isInTheWay, parseListening, readListening } from "./listening.ts";
 import { plainAddress } from "./plain-address.ts";
@@ -46,6 +47,23 @@ suite("listening sockets", () => {
       assert.equal(isInTheWay(socket, { ip: wanted, port: 81 }), false);
     });
   }
+
+  test("the connections of a busy host are not read", async () => {
+    const port = await listen("127.0.0.1");
+    const clients = Array.from({ length: 400 }, () => connect(port, "127.0.0.1"));
+    const bytesRead = () =>
+      Number(/^rchar: (\d+)/.exec(readFileSync("/proc/thread-self/io", "utf8"))?.[1]);
+    try {
+      await Promise.all(clients.map((client) => once(client, "connect")));
+      const before = bytesRead();
+      assert.ok(readListening().some((socket) => socket.port === port));
+      const read = bytesRead() - before;
+      const whole = readFileSync("/proc/net/tcp").length;
+      assert.ok(read < whole / 4, `${read} of ${whole} bytes`);
+    } finally {
+      for (const client of clients) client.destroy();
+    }
+  });
 
   test("a socket for IPv6 only is not held up by one for IPv4", () => {
     const socket = { ip: "0.0.0.0", port: 80, inode: "1" };

@@ -1,8 +1,9 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { ReadinessFinding } from "../contract.ts";
 import { overridePath } from "./cluster-units.ts";
 import { plainAddress } from "./plain-address.ts";
 import { shellWord } from "./shell-word.ts";
+import { readListenRows, socketsOf } from "./socket-tables.ts";
 
 const STATE_LISTEN = "0A";
 const TABLES = [
@@ -35,11 +36,20 @@ export interface SocketOwner {
 export function readListening(): ListeningSocket[] {
   return TABLES.flatMap(({ path }) => {
     try {
-      return parseListening(readFileSync(path, "latin1"));
+      return parseListening(readTable(path));
     } catch {
       return []; // A kernel without that family.
     }
   });
+}
+
+function readTable(path: string): string {
+  const file = openSync(path, "r");
+  try {
+    return readListenRows(file);
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Parses /proc/net/tcp or tcp6. An IPv4 address inside of IPv6 is shown as the IPv4 one. */
@@ -66,10 +76,9 @@ export function isInTheWay(socket: ListeningSocket, wantedPort: WantedPort): boo
 
 /** The processes that have the socket open; empty when it cannot be seen whose it is. */
 export function findSocketOwners(inode: string): SocketOwner[] {
-  const wanted = `socket:[${inode}]`;
   return readdirSync("/proc")
     .filter((name) => /^[1-9][0-9]*$/.test(name))
-    .filter((pid) => hasOpen(pid, wanted))
+    .filter((pid) => hasSocket(Number(pid), inode))
     .map((pid) => ({ pid: Number(pid), name: readName(pid) }));
 }
 
@@ -167,21 +176,9 @@ function isLittleEndian(): boolean {
   return new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
 }
 
-function hasOpen(pid: string, target: string): boolean {
-  try {
-    const folder = `/proc/${pid}/fd`;
-    return readdirSync(folder).some((fd) => tryReadLink(`${folder}/${fd}`) === target);
-  } catch {
-    return false; // It has ended meanwhile.
-  }
-}
-
-function tryReadLink(path: string): string | null {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return null;
-  }
+function hasSocket(pid: number, inode: string): boolean {
+  for (const each of socketsOf(pid)) if (each === inode) return true;
+  return false;
 }
 
 function readName(pid: string): string {

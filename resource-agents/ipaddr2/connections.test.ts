@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createConnection, createServer } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { suite, test } from "mocha";
-import { countConnections, isOpenAt, kernelForms } from "./connections.ts";
+import { hasConnections, isOpenAt, kernelForms } from "./connections.ts";
 
 suite("TCP connections of this host", () => {
   // Big-endian hosts write these words the other way round; they are not supported.
@@ -32,15 +32,15 @@ suite("TCP connections of this host", () => {
       await once(server, "listening");
       const address = server.address();
       assert.ok(typeof address === "object" && address !== null);
-      assert.equal(await countConnections(own), 0, host);
+      assert.equal(await hasConnections(own), false, host);
       const client = createConnection(address.port, own);
       await Promise.all([once(client, "connect"), once(server, "connection")]);
-      assert.equal(await countConnections(own), 1, host);
+      assert.equal(await hasConnections(own), true, host);
       client.destroy();
       server.close();
       await once(server, "close");
       // The kernel may still wait for the last acknowledgement.
-      while ((await countConnections(own)) > 0) await setImmediate();
+      while (await hasConnections(own)) await setImmediate();
     }
   });
 });

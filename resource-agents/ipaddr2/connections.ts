@@ -1,5 +1,5 @@
 /** TCP connections of this host, by the kernel's tables in /proc/net. */
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import { isIPv6 } from "node:net";
 
 /** States in which the other side still expects something: RFC 793, numbered as the kernel does. */
@@ -12,11 +12,11 @@ const OPEN_STATES: ReadonlySet<string> = new Set([
   "0B", // CLOSING
 ]);
 
-/** Counts the open connections to this address of this host. Never rejects: unreadable is none. */
-export async function countConnections(ip: string): Promise<number> {
+/** True while a connection to this address of this host is open. Unreadable is none. */
+export async function hasConnections(ip: string): Promise<boolean> {
   const wanted = new Set(kernelForms(ip));
-  const tables = await Promise.all(["tcp", "tcp6"].map(readTable));
-  return tables.flat().filter((line) => isOpenAt(line, wanted)).length;
+  const found = await Promise.all(["tcp", "tcp6"].map((name) => hasOpenAt(name, wanted)));
+  return found.includes(true);
 }
 
 /** True for a line of /proc/net/tcp that is an open connection to one of these addresses. */
@@ -41,13 +41,19 @@ export function hexOfV6(ip: string): string {
   return wordsOfV6(ip).map(hex).join("");
 }
 
-async function readTable(name: string): Promise<readonly string[]> {
+/** Reads piece by piece, and to the first such line only: there may be hundreds of thousands. */
+async function hasOpenAt(table: string, wanted: ReadonlySet<string>): Promise<boolean> {
+  let rest = "";
   try {
-    return (await readFile(`/proc/net/${name}`, "utf8")).split("\n").slice(1);
+    for await (const text of createReadStream(`/proc/net/${table}`, "latin1")) {
+      const lines = `${rest}${text}`.split("\n");
+      rest = lines.pop() ?? "";
+      if (lines.some((line) => isOpenAt(line, wanted))) return true;
+    }
   } catch {
     // A kernel without IPv6 has no tcp6.
-    return [];
   }
+  return false;
 }
 
 function bytesOfV4(ip: string): readonly number[] {

@@ -15,7 +15,7 @@ import { readFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import type { AddressRequest, AgentContext } from "../contract.ts";
-import { countConnections } from "./connections.ts";
+import { hasConnections } from "./connections.ts";
 import { silenceTable } from "./silence.ts";
 
 /** Time after which a migration has ended somehow: a stop is then a plain one again. */
@@ -100,7 +100,7 @@ export async function letConnectionsEnd(
   const beganAt = performance.now();
   const elapsed = (): number => performance.now() - beganAt;
   while (elapsed() < forMs && !context.signal.aborted) {
-    if (elapsed() >= KEPT_AT_LEAST_MS && (await countConnections(ip)) === 0) return;
+    if (elapsed() >= KEPT_AT_LEAST_MS && !(await hasConnections(ip))) return;
     await context.wait(DRAIN_POLL_MS);
   }
 }

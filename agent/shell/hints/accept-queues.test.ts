@@ -63,6 +63,18 @@ suite("connections that a server does not accept", function () {
     assert.deepEqual([...new Set(told.map(([owner]) => owner))], ["web"]);
   });
 
+  test("are told of a server that has thousands of files open", async () => {
+    // By their names, the 5,000 files from 10000 on come before the socket that listens.
+    const open = 'for (let i = 0; i < 15_000; i++) require("node:fs").openSync("/dev/null");';
+    const { pid, port } = await start(`${SERVER}
+      server.prependListener("listening", () => { ${open} });`);
+    queues.watch("web", [pid]);
+    process.kill(pid, "SIGSTOP");
+    ask(port);
+    await until(() => told.length > 0);
+    assert.equal(told[0]?.[0], "web");
+  }).timeout(60_000);
+
   test("are not told of another server", async () => {
     const [web, other] = [await start(SERVER), await start(SERVER)];
     queues.watch("web", [web.pid]);

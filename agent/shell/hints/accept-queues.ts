@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { socketsOf } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 import { ListenTable } from "./listen-table.ts";
 
@@ -8,8 +9,6 @@ const LOOK_MS = 1000;
 const SURE_AFTER_MS = 50;
 /** Time after which the sockets are found out again: a reload may have opened other ports. */
 const SOCKETS_KEPT_MS = 60_000;
-/** Open files of one process that are looked at for its sockets. */
-const FILES_MAX = 4096;
 
 interface Server {
   readonly pids: readonly number[];
@@ -76,7 +75,7 @@ export class AcceptQueues {
   }
 
   #listeningOf(pids: readonly number[]): ReadonlySet<string> {
-    const open = new Set(pids.flatMap(socketsOf));
+    const open = new Set(pids.flatMap((pid) => [...socketsOf(pid)]));
     return new Set(this.#tables.flatMap((table) => table.choose(open)));
   }
 
@@ -130,34 +129,11 @@ export class AcceptQueues {
   }
 }
 
-function socketsOf(pid: number): readonly string[] {
-  const folder = `/proc/${pid}/fd`;
-  return list(folder)
-    .slice(0, FILES_MAX)
-    .flatMap((name) => /^socket:\[([0-9]+)\]$/.exec(targetOf(`${folder}/${name}`))?.[1] ?? []);
-}
-
 function childrenOf(pid: number): readonly number[] {
   try {
     const text = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
     return text.split(" ").filter(Boolean).map(Number);
   } catch {
     return []; // It has ended, or the kernel does not tell.
-  }
-}
-
-function list(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return []; // It has ended meanwhile.
-  }
-}
-
-function targetOf(link: string): string {
-  try {
-    return readlinkSync(link);
-  } catch {
-    return "";
   }
 }

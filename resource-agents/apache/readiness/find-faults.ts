@@ -11,6 +11,7 @@ import {
   explainAbsentAddress,
   isAddressHere,
   isInTheWay,
+  type ListeningSocket,
   plainAddress,
   readListening,
 } from "../../host-checks/index.ts";
@@ -79,10 +80,9 @@ export function findPageFault(config: RunConfig, settings: ApacheSettings): Read
     // A name is the server's own to resolve, and may be any address.
     return { ip: isIP(ip) === 0 ? "::" : ip, port: each.port, inode: "" };
   });
-  const isServed = [...own, ...readListening()].some((socket) =>
-    ips.some((ip) => isInTheWay(socket, { ip, port })),
-  );
-  if (isServed || !ips.some(isAddressHere)) return [];
+  const serves = (socket: ListeningSocket): boolean =>
+    ips.some((ip) => isInTheWay(socket, { ip, port }));
+  if (own.some(serves) || !ips.some(isAddressHere) || readListening().some(serves)) return [];
   const place = hostname === "localhost" ? `127.0.0.1:${port}` : `${hostname}:${port}`;
   return [blocks(`statusurl "${statusUrl.href}": no Listen for it, expected Listen ${place}`, "")];
 }
