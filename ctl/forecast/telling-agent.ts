@@ -10,7 +10,7 @@ import {
   type NodeName,
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
-import type { AgentClient, Applied } from "../agent-client/connect.ts";
+import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { CtlError, failed } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";
 import { findHazards, listMoves, listStarts } from "./find-hazards.ts";
@@ -60,38 +60,60 @@ export function tellingAgent(agent: AgentClient, telling: Telling): AgentClient 
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
-      let input: SchedulerInput | null = null;
-      let applying: Promise<Applied> | null = null;
-      const look = async () => {
-        // The agents' own checks belong to the change, and need not be made twice.
-        const looked = await agent.apply(changes, { ...how, isDryRun: true, isForced: true });
-        input = looked.input;
-        return judgeChanges(agent, changes, looked);
-      };
-      // A change that would be refused must not be announced. The forecast does not ask the agents.
-      const isJudged = changes.some(isForAgents);
-      const check = async () => {
-        await (isJudged ? agent.apply(changes, { ...how, isDryRun: true }) : applying);
-      };
-      const isFinal = changes.some(({ kind }) => kind === "deleteResource");
-      const findThem = (impact: Impact) => hazardsOf(agent, listMoves(impact));
-      const told = tellFirst(telling, { look, check, isFinal, findHazards: findThem });
-      // If no person can say no, the change does not wait for its forecast: a move begins earlier.
       const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
-      const isFirst = isAsked || isJudged || changes.some(({ kind }) => NAMING.has(kind));
-      const isHazardAgreed = isFirst && (await told);
-      const isAgreed = telling.isAgreed || isHazardAgreed;
-      applying = agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
-      applying.catch(() => {}); // It is thrown below, after the forecast.
-      await told;
-      const applied = await applying;
-      return { ...applied, input: applied.input ?? input };
+      const isFirst = isAsked || changes.some((one) => isForAgents(one) || NAMING.has(one.kind));
+      return (isFirst ? tellThenApply : applyAndTell)(agent, { changes, how }, telling);
     },
     runCommand: async (command) => {
       await tellCommand(agent, command, telling);
       return agent.runCommand(command);
     },
   };
+}
+
+/** Changes, and the options that a command has given for them. */
+interface Request {
+  readonly changes: readonly Change[];
+  readonly how: ApplyOptions;
+}
+
+async function tellThenApply(
+  agent: AgentClient,
+  { changes, how }: Request,
+  telling: Telling,
+): Promise<Applied> {
+  let input: SchedulerInput | null = null;
+  const look = async () => {
+    // The agents' own checks belong to the change, and need not be made twice.
+    const looked = await agent.apply(changes, { ...how, isDryRun: true, isForced: true });
+    input = looked.input;
+    return judgeChanges(agent, changes, looked);
+  };
+  // A change that would be refused must not be announced. The forecast does not ask the agents.
+  const check = async () => {
+    if (changes.some(isForAgents)) await agent.apply(changes, { ...how, isDryRun: true });
+  };
+  const isFinal = changes.some(({ kind }) => kind === "deleteResource");
+  const findThem = (impact: Impact) => hazardsOf(agent, listMoves(impact));
+  const isHazardAgreed = await tellFirst(telling, { look, check, isFinal, findHazards: findThem });
+  const isAgreed = telling.isAgreed || isHazardAgreed;
+  const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
+  return { ...applied, input: applied.input ?? input };
+}
+
+/** Where no person can say no, one request brings change and forecast: a move begins earlier. */
+async function applyAndTell(
+  agent: AgentClient,
+  { changes, how }: Request,
+  telling: Telling,
+): Promise<Applied> {
+  const agreed = telling.isAgreed ? { isAgreed: true } : {};
+  const applied = await agent.apply(changes, { ...how, ...agreed, withForecast: true });
+  await tellFirst(telling, {
+    look: () => judgeChanges(agent, changes, applied),
+    findHazards: (impact) => hazardsOf(agent, listMoves(impact)),
+  });
+  return applied;
 }
 
 /** Tells people of a command first, for commands that are not given to the agent itself. */
@@ -101,7 +123,6 @@ export async function tellCommand(
   telling: Telling,
 ): Promise<void> {
   if (!MOVING.has(command.kind)) return;
-  const check = () => Promise.resolve();
   const look = () => foretellCommand(agent, command);
   const isRestart = command.kind === "restartResource";
   const findThem = async (impact: Impact): Promise<readonly string[]> => {
@@ -110,7 +131,7 @@ export async function tellCommand(
     await lookAtTargets(agent, starts, isRestart ? FORECAST_MAX_MS : LOOK_MAX_MS);
     return hazardsOf(agent, starts);
   };
-  await tellFirst(telling, { look, check, findHazards: findThem, isRefusedByHazards: isRestart });
+  await tellFirst(telling, { look, findHazards: findThem, isRefusedByHazards: isRestart });
 }
 
 /** Asks for the state of the nodes only when something starts there. */
@@ -144,7 +165,7 @@ async function lookAtTargets(
 interface Questions {
   readonly look: () => Promise<Impact | null>;
   /** Throws when the request would be refused. */
-  readonly check: () => Promise<unknown>;
+  readonly check?: () => Promise<unknown>;
   /** Things that are in the way on the nodes on which something starts. */
   readonly findHazards: (impact: Impact) => Promise<readonly string[]>;
   /** What runs would not come back: where no person can agree to that, nothing is done. */
@@ -178,7 +199,7 @@ async function tellFirst(
     // Times of the past change nothing that a person has agreed to.
     const key = JSON.stringify(impact.blows);
     if (key === agreed) return isHazardAgreed;
-    if (agreed === null && `${asked}${others}` !== "") await check();
+    if (agreed === null && `${asked}${others}` !== "") await check?.();
     if (asked !== "") terminal.err(asked);
     for (const word of [...(others === "" ? [] : [others]), ...hazards]) {
       terminal.err(`Warning: ${word}`);

@@ -3,6 +3,7 @@
  * clones that an agent cannot run, monitors that cannot work, moves to a node that is not ready.
  */
 import {
+  type ApiReply,
   type Change,
   isForAgents,
   MONITOR_CHANGES,
@@ -13,27 +14,39 @@ import { checkArrivals } from "./check-arrivals.ts";
 import { checkClones } from "./check-clones.ts";
 import { checkMonitors, type MonitorCheckPorts } from "./check-monitors.ts";
 
-/** Questions that a person has answered beforehand. */
-export interface Agreement {
+/** What is settled before the agents are asked. */
+export interface Settled {
   /** What the agents refuse is accepted. */
   readonly isForced: boolean;
   /** What runs may move to a node that is not ready. */
   readonly mayMove: boolean;
+  /** The answer to a dry run of these changes that was just made. */
+  readonly planned?: ApiReply | undefined;
+}
+
+/** Asks the core what these changes would do. */
+export function planFirst(
+  changes: readonly Change[],
+  { handle }: Pick<MonitorCheckPorts, "handle">,
+): Promise<ApiReply> {
+  return handle({ kind: "apply", changes, isDryRun: true, by: "", atWallMs: Date.now() });
 }
 
 /** One problem for each thing that cannot work. The change itself tells what the core refuses. */
 export async function checkWithAgents(
   changes: readonly Change[],
   ports: MonitorCheckPorts,
-  { isForced, mayMove }: Agreement = { isForced: false, mayMove: false },
+  { isForced, mayMove, planned: known }: Settled = { isForced: false, mayMove: false },
 ): Promise<readonly Problem[]> {
   const isForThem = !isForced && changes.some(isForAgents);
   if (!isForThem && mayMove) return [];
   const mayBringClones = changes.some(mayClone);
   const mayBringMonitors = changes.some(({ kind }) => MONITOR_CHANGES.has(kind));
   const { agents, handle } = ports;
-  const asked = { kind: "apply", changes, isDryRun: true, by: "", atWallMs: Date.now() } as const;
-  const [planned, present] = await Promise.all([handle(asked), handle({ kind: "getCib" })]);
+  const [planned, present] = await Promise.all([
+    known ?? planFirst(changes, ports),
+    handle({ kind: "getCib" }),
+  ]);
   if (planned.kind !== "applied" || planned.input === undefined || present.kind !== "cib") {
     return [];
   }

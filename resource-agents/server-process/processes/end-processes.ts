@@ -1,6 +1,9 @@
 import type { AgentContext } from "../../contract.ts";
 import { isAlive, type ServerProcess } from "./find-processes.ts";
 
+/** Most servers end within a few milliseconds, and a move waits for that: it is seen at once. */
+const QUICK_POLL_MS = 1;
+const QUICK_FOR_MS = 50;
 const POLL_MS = 5;
 
 /** True when none of the processes is alive any more, at the latest at `endsAt`. */
@@ -9,10 +12,11 @@ export async function untilGone(
   processes: readonly ServerProcess[],
   endsAt: number,
 ): Promise<boolean> {
+  const quickUntilAt = performance.now() + QUICK_FOR_MS;
   for (;;) {
     if (!processes.some(isAlive)) return true;
     if (context.signal.aborted || performance.now() >= endsAt) return false;
-    await context.wait(POLL_MS);
+    await context.wait(performance.now() < quickUntilAt ? QUICK_POLL_MS : POLL_MS);
   }
 }
 
