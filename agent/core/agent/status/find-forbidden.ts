@@ -1,6 +1,7 @@
 /** Finds what the configuration or a failure keeps off a node that would have to take over. */
 import type { Instant } from "../../base/index.ts";
 import {
+  type Cib,
   emptyHistory,
   forbiddenBy,
   isOwnConstraint,
@@ -13,7 +14,9 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
-import { schedulerInput } from "../plan/ask-scheduler.ts";
+import { cloneOf } from "../operations/clone-instances.ts";
+import { schedulerInput, withWatchdog } from "../plan/ask-scheduler.ts";
+import { countVotes } from "../ring/count-votes.ts";
 import type { AgentState } from "../state.ts";
 
 type Findings = ReadinessStatus["findings"];
@@ -30,11 +33,15 @@ export interface Candidate {
 
 /** Finds what could not run on the node if the other one were lost now, whatever is on the disk. */
 export function findForbidden(state: AgentState, candidate: Candidate, now: Instant): Findings {
-  // Without a lasting cause now there is none then: a healthy pair is spared the second plan.
-  if (listForbidden(candidate).length === 0) return [];
-  const plan = scheduleTransition(withoutOther(schedulerInput(state, now), candidate.node));
+  // While something moves, the agent has no time for a second plan that may find nothing.
+  const isStable = candidate.plan.decisions.every((one) => one.what === "leave" || one.isBlocked);
+  if (candidate.ids.size === 0 || (!isStable && listForbidden(candidate).length === 0)) return [];
+  const input = inputAlone(state, candidate.node, now);
+  const plan = scheduleTransition(input);
+  const forbidden = listForbidden({ ...candidate, plan });
+  if (forbidden.length === 0) return isStable ? findLeftStopped(candidate, { input, plan }) : [];
   const findings = new Map<string, Findings[number]>();
-  for (const { resource, cause } of listForbidden({ ...candidate, plan })) {
+  for (const { resource, cause } of forbidden) {
     const remedy = remedyOf(state, { resource, cause, node: candidate.node });
     // Of failures the first cause says what happened, and the others that it counts.
     const key = `${resource} ${cause.kind === "failure" ? "" : cause.text}`;
@@ -61,10 +68,54 @@ function listForbidden({ node, ids, plan }: Candidate): readonly Forbidden[] {
   });
 }
 
-function withoutOther(input: SchedulerInput, node: NodeName): SchedulerInput {
+/** The plan for a node whose peer is gone, and what it was made from. */
+interface Alone {
+  readonly input: SchedulerInput;
+  readonly plan: Transition;
+}
+
+/**
+ * Finds what runs now and would not be started on the node for any other reason, such as a lack of
+ * votes, or a resource there that it must not run beside.
+ */
+function findLeftStopped(
+  { node, ids, plan: present }: Candidate,
+  { input, plan }: Alone,
+): Findings {
+  const starts = plan.decisions.filter(({ what, isBlocked }) => what === "start" && !isBlocked);
+  // The agent of a copy that starts may set a promotion score, and a second plan follow from that.
+  if (starts.some(({ resource }) => isPromotable(input.cib, resource))) return [];
+  const other = input.nodes.find(({ name }) => name !== node)?.name;
+  const remedy = input.isQuorate
+    ? `lbctl simulate --node-down ${other}`
+    : "lbctl property set no-quorum-policy=ignore";
+  const running = present.states.filter(
+    ({ activeOn, isManaged }) => isManaged && activeOn.length > 0,
+  );
+  const kept = new Set(
+    (plan.after ?? []).flatMap(({ resource, activeOn }) => (activeOn.length > 0 ? [resource] : [])),
+  );
+  return running
+    .filter(({ resource }) => ids.has(resource) && !kept.has(resource))
+    .map(({ resource }) => {
+      const { reason = "" } = plan.decisions.find((one) => one.resource === resource) ?? {};
+      const why = reason.replace(/^(?:stays stopped: )?(?=.)/, ": ");
+      const problem = forbiddenBy(`without ${other} it would stay stopped${why}`);
+      return { resource, severity: "blocks", problem, remedy };
+    });
+}
+
+function isPromotable(cib: Cib, resource: ResourceId | null): boolean {
+  return resource !== null && cloneOf(cib, withoutNumber(resource))?.isPromotable === true;
+}
+
+function inputAlone(state: AgentState, node: NodeName, now: Instant): SchedulerInput {
+  const input = schedulerInput(state, now);
   return {
     ...input,
-    isQuorate: true,
+    // Without what the agent itself keeps away for a while.
+    cib: withWatchdog(state.identity, state.cib),
+    isQuorate: countVotes(state, now).votesNeeded <= 1,
     dc: node,
     nodes: input.nodes.map((one) =>
       one.name === node ? one : { name: one.name, presence: "offline" },

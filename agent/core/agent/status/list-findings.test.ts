@@ -3,6 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { Cib, ClusterStatus, Constraint, NameValues, Primitive } from "../../model/index.ts";
+import { planOperation } from "../../scheduler/index.ts";
 import { type AgentState, initialAgent } from "../state.ts";
 import { describeStatus } from "./describe-status.ts";
 
@@ -19,6 +20,12 @@ const WEB: Primitive = {
   operations: [MONITOR],
 };
 
+/** A start with the definition that `web` has now. */
+const STARTED = {
+  ...EXAMPLE_RECORD,
+  digest: planOperation({ ...EXAMPLE_START.cib, resources: [WEB] }, "web", "start")?.digest ?? "",
+};
+
 /** What `resource ban web ip2` leaves. */
 const BAN: Constraint = {
   kind: "location",
@@ -33,7 +40,7 @@ function serving(changes: Partial<Cib> = {}): AgentState {
   const agent = initialAgent(EXAMPLE_START, 0, 0);
   const { cib } = EXAMPLE_START;
   const properties = { "stonith-enabled": "false" };
-  const resources = [{ resource: "web", records: [EXAMPLE_RECORD], repairs: 0 }];
+  const resources = [{ resource: "web", records: [STARTED], repairs: 0 }];
   const inspection = { resources: [{ resource: "web", findings: [], facts: [] }] };
   const known = { inspection, atWallMs: NOW };
   return {
@@ -336,6 +343,52 @@ suite("one list of what is not as it should be", () => {
     assert.deepEqual(stakes(describeStatus(both, NOW)), []);
     const cib = { ...both.cib, constraints: [beside, BAN] };
     assert.deepEqual(stakes(describeStatus({ ...both, cib }, NOW)), ["standby-not-ready"]);
+  });
+
+  /** The problems and remedies of the standby. */
+  function foundOnStandby(state: AgentState): readonly string[] {
+    const standby = describeStatus(state, NOW).readiness.find(({ node }) => node === "ip2");
+    return (standby?.findings ?? []).map(({ problem, remedy }) => `${problem} | ${remedy}`);
+  }
+
+  test("a node whose vote alone is no quorum is not ready, unless that is ignored", () => {
+    const withPolicy = (policy: string): AgentState => {
+      const state = serving({
+        properties: { "stonith-enabled": "false", "no-quorum-policy": policy },
+      });
+      const { identity } = state;
+      const quorum = { ...identity.config.quorum, isTwoNode: false };
+      return { ...state, identity: { ...identity, config: { ...identity.config, quorum } } };
+    };
+    for (const policy of ["stop", "freeze"]) {
+      assert.deepEqual(stakes(describeStatus(withPolicy(policy), NOW)), ["standby-not-ready"]);
+      const says = /without ip1 it would stay stopped: .*quorum.* \| .* no-quorum-policy=ignore$/;
+      assert.match(foundOnStandby(withPolicy(policy)).join(), says);
+    }
+    assert.deepEqual(foundOnStandby(withPolicy("ignore")), []);
+  });
+
+  test("a node that no constraint allows is not ready", () => {
+    const properties = { "stonith-enabled": "false", "symmetric-cluster": "false" };
+    const onlyHere = { ...BAN, id: "here", node: "ip1", score: 0 };
+    const found = foundOnStandby(serving({ properties, constraints: [onlyHere] }));
+    assert.match(found.join(), /^may not run there: .*symmetric-cluster/);
+  });
+
+  test("neither is one that runs what the resource must not run beside", () => {
+    const apart = { id: "apart", resource: "web", withResource: "db", score: -1_000_000 };
+    const constraints = [{ kind: "colocation", ...apart } as const];
+    const state = serving({ resources: [WEB, { ...WEB, id: "db" }], constraints });
+    const resources = [{ resource: "db", records: [STARTED], repairs: 0 }];
+    const found = foundOnStandby({ ...state, peerHistory: { ...state.peerHistory, resources } });
+    assert.match(found.join(), /without ip1 it would stay stopped: .*db.* \| .* --node-down ip1$/);
+  });
+
+  test("nor one that its health keeps resources from", () => {
+    const properties = { "stonith-enabled": "false", "node-health-strategy": "migrate-on-red" };
+    const state = serving({ properties });
+    const peerHistory = { ...state.peerHistory, attributes: { "#health_disk": "red" } };
+    assert.match(foundOnStandby({ ...state, peerHistory }).join(), /^may not run there: .*health/);
   });
 
   test("what a move has left is told, and is no reason for an alarm", () => {

@@ -4,7 +4,7 @@ const SHOWING = new RegExp(
     "ls|df|ss|cat|getent|journalctl|openssl x509",
     "ip (?:-\\S+ )*(?:link|addr|address|route|neigh|neighbour) show",
     "systemctl (?:status|cat|show|is-\\w+)",
-    "lbctl (?:explain|status|drift|mon|verify|resource (?:check|config|status))",
+    "lbctl (?:explain|simulate|status|drift|mon|verify|resource (?:check|config|status))",
     "\\S+ -(?:t|c)", // Tests of a configuration: httpd -t, haproxy -c.
   ].join("|")})(?: |$)`,
 );
