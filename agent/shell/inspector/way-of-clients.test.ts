@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { suite, test } from "mocha";
-import { findAskedAddress, listClosedPorts } from "./way-of-clients.ts";
+import { findAskedAddress, isAnyAnswered, listClosedPorts } from "./way-of-clients.ts";
 
 suite("the way of clients to the other host", () => {
   const peerAddresses = ["127.0.0.1", "10.0.0.19", "192.168.33.19", "192.168.33.20", "fd00::19"];
@@ -22,6 +22,18 @@ suite("the way of clients to the other host", () => {
     const way = { peerAddresses, serviceAddresses: ["fd00::20"] };
     assert.equal(findAskedAddress(way, ["192.168.33.18/24", "fd00::18/64"]), "fd00::19");
   });
+
+  for (const [lost, isOpen, tried] of [
+    [0, true, 1],
+    [12, true, 13],
+    [100, false, 16],
+  ] as const) {
+    test(`is open although ${lost} tries are lost: ${isOpen}`, async () => {
+      let count = 0;
+      assert.equal(await isAnyAnswered(async () => ++count > lost), isOpen);
+      assert.equal(count, tried);
+    });
+  }
 
   test("is open where somebody listens, and where the host says that nobody does", async () => {
     const server = createServer().listen(0, "127.0.0.1");

@@ -4,12 +4,17 @@
  */
 import { BlockList, connect, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
+import { setTimeout as pause } from "node:timers/promises";
 import type { ClientsWay } from "../../core/model/index.ts";
 
 /** Servers with more ports than that are tried at the first ones. */
 const PORTS_MAX = 8;
-/** A packet or two may be lost; a firewall loses all. */
-const TRIES = 3;
+/**
+ * A firewall loses all packets. A network that loses three in ten loses every second try, and all
+ * of these once in 30,000 times.
+ */
+const TRIES = 16;
+const TRY_GAP_MS = 125;
 const TRY_MS = 1000;
 /** Answers of a host that lets packets in, whether somebody listens there or not. */
 const LETS_IN: ReadonlySet<string> = new Set(["ECONNREFUSED", "ECONNRESET"]);
@@ -20,7 +25,7 @@ export async function listClosedPorts(
   ports: readonly number[],
 ): Promise<readonly number[]> {
   const tried = [...ports].sort((a, b) => a - b).slice(0, PORTS_MAX);
-  const isOpen = await Promise.all(tried.map((port) => letsIn(ip, port)));
+  const isOpen = await Promise.all(tried.map((port) => isAnyAnswered(() => tryOnce(ip, port))));
   return tried.filter((_port, index) => isOpen[index] === false);
 }
 
@@ -53,9 +58,19 @@ function listNetworks(): readonly string[] {
   );
 }
 
-async function letsIn(ip: string, port: number): Promise<boolean> {
-  for (let left = TRIES; left > 0; left -= 1) if (await tryOnce(ip, port)) return true;
-  return false;
+/** True as soon as one try is answered. A try does not wait for the end of the one before it. */
+export async function isAnyAnswered(tryOne: () => Promise<boolean>): Promise<boolean> {
+  const tries: Promise<boolean>[] = [];
+  let isAnswered = false;
+  while (!isAnswered && tries.length < TRIES) {
+    const tried = tryOne().then((is) => {
+      isAnswered ||= is;
+      return is;
+    });
+    tries.push(tried);
+    await Promise.race([tried, pause(TRY_GAP_MS)]);
+  }
+  return isAnswered || (await Promise.all(tries)).includes(true);
 }
 
 function tryOnce(host: string, port: number): Promise<boolean> {
