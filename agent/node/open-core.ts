@@ -1,6 +1,13 @@
 /** Opens the core of a node and the ports that it acts through. */
-import { initialAgent, mayRepairHere, restingResources } from "../core/agent/index.ts";
+import {
+  type AgentState,
+  initialAgent,
+  judgesStraysAlike,
+  mayRepairHere,
+  restingResources,
+} from "../core/agent/index.ts";
 import { openDriver } from "../driver/index.ts";
+import type { Clock } from "../ports/index.ts";
 import {
   type LinkQuestions,
   type OpenAddressTable,
@@ -70,14 +77,10 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
     onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
   });
   const clock = openClock(() => post(parts, { kind: "timePassed", wallMs: Date.now() }));
-  const wakeAt: typeof clock.wakeAt = (at) => {
-    clock.wakeAt(at);
-    noteTurn(parts, clock.now()); // The driver says so at the end of each turn of its loop.
-  };
   const recorder = openRecorder({ ...given, folder: settings.logFolder });
   parts.recorder = recorder;
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
-    clock: { ...clock, wakeAt },
+    clock: withTurnEnds(clock, { parts, strays }),
     prober,
     inspector: { inspectNow: (askId) => parts.inspector?.inspectNow(askId) },
     witness: openWitness(settings.start, (askId, answer) =>
@@ -124,6 +127,24 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
       strays.look();
     },
   });
+}
+
+/** The driver arms its timer at the end of each turn of its loop: others act on the state then. */
+function withTurnEnds(
+  clock: Clock,
+  { parts, strays }: { readonly parts: NodeParts; readonly strays: StrayAddresses },
+): Clock {
+  let before: AgentState | undefined;
+  return {
+    ...clock,
+    wakeAt: (at) => {
+      clock.wakeAt(at);
+      noteTurn(parts, clock.now());
+      const state = parts.driver?.state();
+      if (before && state && !judgesStraysAlike(before, state)) strays.lookAgain();
+      before = state;
+    },
+  };
 }
 
 interface HintListeners {

@@ -78,6 +78,21 @@ suite("pair: others that have the address", function () {
     assert.equal((await untilServing(pair)).name, active.name);
   });
 
+  test("added while the cable is out, it is removed before the cable is back", async () => {
+    const former = await untilServing(pair);
+    const other = pair.lab.peerOf(former);
+    await pair.lab.setCable(former, "down");
+    try {
+      await untilServedBy(pair, other.name);
+      await untilTrue("given up", async () => !(await holds(former)));
+      await must(former, `ip addr add ${VIRTUAL_IP}/32 dev eth0`);
+      await untilTrue("removed", async () => !(await holds(former)));
+    } finally {
+      await pair.lab.setCable(former, "up");
+    }
+    assert.equal((await untilServing(pair)).name, other.name);
+  });
+
   test("left alone in maintenance, it is said; afterwards it is removed", async () => {
     const active = await untilServing(pair);
     const standby = pair.lab.peerOf(active);

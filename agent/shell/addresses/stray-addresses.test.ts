@@ -58,4 +58,30 @@ suite("addresses of resources that nobody asked for", () => {
       assert.deepEqual(seen, expected);
     });
   }
+
+  test("one that was left is told again, and nothing is looked at once it has gone", async () => {
+    let found = [{ ...OWN, ip: "192.0.2.10" }];
+    const done: string[] = [];
+    const list = async () => {
+      done.push("looked");
+      return found;
+    };
+    const strays = new StrayAddresses({
+      addresses: { list },
+      isLeased: () => false,
+      resources: () => PROBES,
+      onSeen: () => done.push("told"),
+      log: () => {},
+    });
+    const after = async (act: () => void): Promise<readonly string[]> => {
+      act();
+      await new Promise((resolve) => setImmediate(resolve));
+      return done.splice(0);
+    };
+    assert.deepEqual(await after(() => strays.look()), ["looked", "told"]);
+    assert.deepEqual(await after(() => strays.lookAgain()), ["looked", "told"]);
+    found = [];
+    assert.deepEqual(await after(() => strays.lookAgain()), ["looked"]);
+    assert.deepEqual(await after(() => strays.lookAgain()), []);
+  });
 });

@@ -26,6 +26,8 @@ export class StrayAddresses {
   readonly #ports: StrayPorts;
   #isLooking = false;
   #isLookDue = false;
+  /** The last look has found one, or could not tell. */
+  #isOpen = false;
 
   constructor(ports: StrayPorts) {
     this.#ports = ports;
@@ -34,6 +36,11 @@ export class StrayAddresses {
   /** The kernel has told of an address. Renewals are told too, several times a second. */
   noteAdded(place: Place): void {
     if (!this.#ports.isLeased(place)) this.look();
+  }
+
+  /** Looks again if an address may have been left here: there is more to judge it by now. */
+  lookAgain(): void {
+    if (this.#isOpen) this.look();
   }
 
   /** Looks at all addresses of this host; a look that is asked for meanwhile follows. */
@@ -57,10 +64,13 @@ export class StrayAddresses {
       const found = await this.#ports.addresses.list();
       // The resources are read afterwards: a start that has begun meanwhile is the cause of what
       // was found.
-      for (const { resource, agent, parameters } of this.#ports.resources() ?? []) {
+      const resources = this.#ports.resources();
+      this.#isOpen = resources === null;
+      for (const { resource, agent, parameters } of resources ?? []) {
         const ip = canonicalIp(parameters["ip"] ?? "");
         const seen = agent.type === "IPaddr2" ? found.find((one) => one.ip === ip) : undefined;
         if (seen === undefined || this.#ports.isLeased(seen)) continue;
+        this.#isOpen = true;
         this.#ports.onSeen({ resource, ip, nic: seen.nic });
       }
     }

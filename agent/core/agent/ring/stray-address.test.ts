@@ -11,6 +11,7 @@ import { restingResources } from "../checks/inspect.ts";
 import { type AgentState, initialAgent } from "../state.ts";
 import { stepAgent } from "../step-agent.ts";
 import { notePeerDropped } from "./meet.ts";
+import { judgesStraysAlike } from "./stray-address.ts";
 
 const NOW = 5_000_000;
 const PEER_MAC = "02:00:00:00:02:00";
@@ -89,6 +90,16 @@ function unmet(answeredBy: string | null): AgentState {
   };
 }
 
+/** Node ip1 has given the address up, and knows nothing of what ip2 has done since. */
+function yielded(answeredBy: string | null, meta: Primitive["meta"] = {}): AgentState {
+  const { cib, peerHistory } = agreed(NOT_HERE, NOT_HERE, meta);
+  return { ...apart(answeredBy), cib, peerHistory };
+}
+
+function unplugged(meta: Primitive["meta"] = {}): AgentState {
+  return { ...yielded(null, meta), downNics: [{ nic: "eth0", downAt: 0 }] };
+}
+
 function stops(effects: readonly AgentEffect[]): readonly string[] {
   return effects.flatMap((one) =>
     one.kind === "runOperation" ? [`${one.order.operation} ${one.order.resource}`] : [],
@@ -107,6 +118,9 @@ suite("an address that somebody added on the node that stands by", () => {
     ["stays when another machine answers for it", apart("02:00:00:00:00:99"), []],
     ["is removed when a peer that is no member answers", apart(PEER_MAC), ["stop vip"]],
     ["is removed when somebody answers whom this node has not met", unmet(PEER_MAC), ["stop vip"]],
+    ["is removed when a peer answers that has taken it over", yielded(PEER_MAC), ["stop vip"]],
+    ["is removed from a link that is down while the peer is lost", unplugged(), ["stop vip"]],
+    ["stays there when its resource is disabled", unplugged({ "target-role": "Stopped" }), []],
     ["stays when nobody was met and nobody answers", unmet(null), []],
   ] as const) {
     test(name, () => {
@@ -127,6 +141,19 @@ suite("an address that somebody added on the node that stands by", () => {
     };
     assert.deepEqual([looked("web"), looked("vip")], [["vip"], ["web"]]);
     assert.equal(restingResources({ ...state, survey: "running" }), null);
+  });
+
+  test("is judged again when the nodes meet or an answer comes, and not as time passes", () => {
+    const state = apart(null);
+    const { arbitration } = state;
+    const silent = { ...state, arbitration: { ...arbitration, answers: [] } };
+    assert.equal(judgesStraysAlike(silent, state), false);
+    assert.equal(
+      judgesStraysAlike(state, { ...state, ring: agreed(NOT_HERE, STARTED).ring }),
+      false,
+    );
+    const settled = stepAgent(agreed(NOT_HERE, NOT_HERE), SEEN, NOW).state;
+    assert.equal(judgesStraysAlike(settled, stepAgent(settled, SEEN, NOW + 1).state), true);
   });
 
   test("its owner announces it again when the other has dropped it", () => {

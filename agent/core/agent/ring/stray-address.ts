@@ -1,13 +1,25 @@
 /** An address on this host although its resource runs on the peer: somebody added it by hand. */
 import type { Instant } from "../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
-import { scheduleTransition } from "../../scheduler/index.ts";
+import { describePresent } from "../../scheduler/index.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
 import { hasSucceeded, newestRecord } from "../operations/active.ts";
 import { dropResources } from "../operations/drop-resources.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeer, isMeetingOver } from "./ring-part.ts";
+
+/** Parts of the state that decide whether an address is one too many. */
+const GROUNDS = [
+  "cib",
+  "downNics",
+  "isDropping",
+  "meeting",
+  "orders",
+  "peerHistory",
+  "ring",
+  "survey",
+] as const satisfies readonly (keyof AgentState)[];
 
 /** An address that the kernel shows, and a resource that has it as its own. */
 export interface SeenAddress {
@@ -25,7 +37,7 @@ export function acceptAddress(
   { resource, ip, nic }: SeenAddress,
   now: Instant,
 ): AgentStep {
-  if (!isStray(state, { resource, ip }, now)) return nothing(state);
+  if (!isStray(state, { resource, ip, nic }, now)) return nothing(state);
   const runsOn = state.identity.peer.name;
   const line = log("warning", "strayAddress", { resource, ip, nic, runsOn });
   return inTurn(state, [
@@ -34,25 +46,29 @@ export function acceptAddress(
   ]);
 }
 
-function isStray(
-  state: AgentState,
-  { resource, ip }: Omit<SeenAddress, "nic">,
-  now: Instant,
-): boolean {
-  const isUnmet = !hasPeer(state) && !state.wereBothSeen;
-  const isKnown = hasPeer(state) ? isMeetingOver(state) : isAnsweredByPeer(state, ip);
-  if (!isKnown || state.survey !== "done" || state.isDropping) return false;
-  const isUnderWay = [...state.orders.values()].some(({ order }) => order.resource === resource);
-  if (isUnderWay || !(isUnmet || isSurelyStarted(state, resource))) return false;
+/** False when an address that had to stay in the first state may have to go in the second. */
+export function judgesStraysAlike(before: AgentState, after: AgentState): boolean {
+  const isSame = (part: (typeof GROUNDS)[number]): boolean => before[part] === after[part];
+  const answerCount = ({ arbitration }: AgentState): number => arbitration.answers.length;
+  return GROUNDS.every(isSame) && answerCount(before) === answerCount(after);
+}
+
+function isStray(state: AgentState, { resource, ip, nic }: SeenAddress, now: Instant): boolean {
+  if (state.survey !== "done" || state.isDropping) return false;
+  if ([...state.orders.values()].some(({ order }) => order.resource === resource)) return false;
+  const isMember = hasPeer(state);
+  const isAnswered = !isMember && isAnsweredByPeer(state, ip);
+  // It reaches nobody now, and would answer beside the peer as soon as the link is back.
+  const isCutOff = !isMember && state.downNics.some((one) => one.nic === nic);
+  const isStartedThere = isMember && isMeetingOver(state) && isSurelyStarted(state, resource);
+  if (!isAnswered && !isCutOff && !isStartedThere) return false;
   const input = schedulerInput(state, now);
   // Resources of a lost peer count as not managed: here only the configuration is to decide that.
   const nodes = input.nodes.map((node) => ({ ...node, presence: "online" as const }));
-  const { states } = scheduleTransition({ ...input, nodes });
-  const found = states.find((one) => one.resource === resource);
-  if (found === undefined || !found.isManaged) return false;
+  const found = describePresent({ ...input, nodes }).find((one) => one.resource === resource);
   const { local, peer } = state.identity;
-  const isThere = isUnmet || found.activeOn.includes(peer.name);
-  return isThere && !found.activeOn.includes(local.name);
+  if (found === undefined || !found.isManaged || found.activeOn.includes(local.name)) return false;
+  return isMember ? found.activeOn.includes(peer.name) : isAnswered || !found.isDisabled;
 }
 
 /**
