@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { Client, credentials, status as GRPC, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { setup, suite, teardown, test } from "mocha";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
-import type { ResourceAgent } from "../../../resource-agents/contract.ts";
-import { SUCCEEDED } from "../../../resource-agents/contract.ts";
+import { EXAMPLE_CATALOGUE } from "../../../test/agent/example-catalogue.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -30,7 +29,6 @@ import {
   PROBLEMS_METADATA,
   PROTOCOL_METADATA,
 } from "../../wire/index.ts";
-import type { AgentCatalogue } from "./agent-catalogue.ts";
 import { type ApiServer, openApiServer } from "./api-server.ts";
 
 const WEB: Primitive = {
@@ -74,66 +72,6 @@ const CIB: Cib = {
   ],
 };
 
-const AGENT: ResourceAgent = {
-  metadata: {
-    standard: "ocf",
-    provider: "test",
-    type: "Web",
-    version: "1",
-    shortDescription: "A web server",
-    longDescription: "Long.",
-    parameters: [
-      {
-        name: "port",
-        type: "integer",
-        isRequired: true,
-        isUnique: false,
-        defaultValue: null,
-        shortDescription: "Port",
-        longDescription: "The port.",
-      },
-    ],
-    actions: [
-      { name: "start", timeoutMs: 40_000, intervalMs: 0 },
-      { name: "stop", timeoutMs: 60_000, intervalMs: 0 },
-      { name: "monitor", timeoutMs: 20_000, intervalMs: 10_000 },
-      { name: "meta-data", timeoutMs: 5000, intervalMs: 0 },
-    ],
-  },
-  start: async () => SUCCEEDED,
-  stop: async () => SUCCEEDED,
-  monitor: async () => SUCCEEDED,
-  validate: async ({ parameters }) =>
-    parameters["port"] === "1" ? { status: 2, reason: "port 1 is taken" } : SUCCEEDED,
-};
-
-const CATALOGUE: AgentCatalogue = {
-  list: async () => [{ name: "ocf:test:Web", shortDescription: "A web server" }],
-  find: async (name) => (name === "ocf:test:Web" ? AGENT : "no agent with this name"),
-  findObstacles: async () => [],
-  validate: async (agent, call) =>
-    agent.validate({
-      ...call,
-      isProbe: false,
-      checkLevel: 0,
-      timeoutMs: 1000,
-      isSupervised: true,
-      signal: AbortSignal.timeout(1000),
-      addresses: {
-        list: async () => [],
-        nics: async () => [],
-        hold: async () => null,
-        release: async () => null,
-        whoHas: async () => null,
-        announce: () => {},
-      },
-      run: async () => ({ kind: "exited", status: 0, stdout: "", stderr: "" }),
-      wait: async () => {},
-      log: () => {},
-      runFolder: "/",
-    }),
-};
-
 suite("API over a unix socket", () => {
   let folder = "";
   let server: ApiServer | null = null;
@@ -145,7 +83,7 @@ suite("API over a unix socket", () => {
     openApiServer({
       socketPath: join(folder, "run", "agent.sock"),
       release: "9.9.9",
-      agents: CATALOGUE,
+      agents: EXAMPLE_CATALOGUE,
       handle: async (request) => {
         asked.push(request);
         return reply(request);
@@ -467,7 +405,7 @@ suite("API over a unix socket", () => {
 
   test("agents are listed and described", async () => {
     const listed = await call("ListAgents", { filter: "web" });
-    assert.deepEqual(listed["agents"], await CATALOGUE.list());
+    assert.deepEqual(listed["agents"], await EXAMPLE_CATALOGUE.list());
     const described = await call("DescribeAgent", { name: "web" });
     assert.equal(described["name"], "ocf:test:Web");
     const error = await errorOf(call("DescribeAgent", { name: "ocf:test:No" }));
@@ -494,7 +432,7 @@ suite("API over a unix socket", () => {
     const opened = await openApiServer({
       socketPath: stolen,
       release: "9.9.9",
-      agents: CATALOGUE,
+      agents: EXAMPLE_CATALOGUE,
       handle: async () => reply({ kind: "getStatus" }),
     });
     assert.ok(typeof opened !== "string", String(opened));
@@ -508,7 +446,7 @@ suite("API over a unix socket", () => {
     const opened = await openApiServer({
       socketPath: join(file, "agent.sock"),
       release: "9.9.9",
-      agents: CATALOGUE,
+      agents: EXAMPLE_CATALOGUE,
       handle: async () => reply({ kind: "getStatus" }),
     });
     assert.equal(typeof opened, "string");
