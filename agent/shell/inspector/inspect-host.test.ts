@@ -13,6 +13,12 @@ suite("what a node finds on its host", () => {
     assert.ok(host.addresses.length === 0 || host.addresses.includes("127.0.0.1"));
   });
 
+  test("an address counts that the kernel shows on a link without a carrier", async () => {
+    const shown = { ip: "192.0.2.18", prefixLength: 24, nic: "eth9", remainingMs: null };
+    const { host } = await openHostLooks(PLAN, { addresses: { list: async () => [shown] } })();
+    assert.deepEqual(host.addresses, ["192.0.2.18"]);
+  });
+
   test("a folder that takes nothing is named with the reason", async () => {
     const { host } = await openHostLooks({ ...PLAN, stateFolder: "/proc/1" })();
     assert.match(host.stateFolder, /^folder "\/proc\/1": /);

@@ -1,5 +1,6 @@
 /** Looks at the host for the needs of every node: a state folder, and names that mean nodes. */
 import { networkInterfaces } from "node:os";
+import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { type HostsLine, readHostsLines } from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
 import { type FolderLook, type FolderLookPorts, FolderLooks } from "./folder-looks.ts";
@@ -27,7 +28,7 @@ export interface HostLook {
 /** Returns a function that looks at the host; it waits for no disk for longer than some seconds. */
 export function openHostLooks(
   { stateFolder, logFolder, checkFiles, nodes }: HostPlan,
-  ports: FolderLookPorts = {},
+  ports: FolderLookPorts & { readonly addresses?: Pick<AddressTable, "list"> } = {},
 ): () => Promise<HostLook> {
   const folders: readonly (readonly [DiskUse, string])[] = [
     ["root", "/"],
@@ -50,14 +51,17 @@ export function openHostLooks(
         ...(looks.hasAnswered ? checkFiles?.() : {}),
         // Asks no name service, which might hang: the hosts file goes before it.
         names: readNames(readHostsLines(), nodes),
-        addresses: listAddresses(),
+        addresses: await listAddresses(ports.addresses),
       },
       disks: groupByDisk(folders, found),
     };
   };
 }
 
-function listAddresses(): readonly string[] {
+/** Node.js leaves out an interface whose cable is out, so it is asked only if `ip` fails. */
+async function listAddresses(table?: Pick<AddressTable, "list">): Promise<readonly string[]> {
+  const shown = await table?.list().catch(() => undefined);
+  if (shown !== undefined) return shown.map(({ ip }) => ip).sort();
   return Object.values(networkInterfaces())
     .flatMap((each = []) => each.map(({ address }) => address))
     .sort();

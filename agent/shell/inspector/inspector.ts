@@ -105,7 +105,7 @@ class RunningInspector {
 
   constructor(ports: InspectorPorts) {
     this.#ports = ports;
-    this.#lookAtHost = openHostLooks(ports.host);
+    this.#lookAtHost = openHostLooks(ports.host, { addresses: ports.addresses });
   }
 
   start(): void {
