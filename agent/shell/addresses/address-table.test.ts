@@ -187,14 +187,27 @@ suite("address table, on a real NIC in a namespace", () => {
     assert.equal((await table.list()).filter((each) => each.ip.startsWith("10.78")).length, 0);
   });
 
-  test("a child that was killed is replaced", async () => {
-    const other = open();
-    await other.list();
+  function newestChild(): number {
     const children = execFileSync("ps", ["--ppid", String(process.pid), "-o", "pid=,args="], {
       encoding: "utf8",
     });
     const line = children.split("\n").findLast((each) => /\/ip -json -force -batch/.test(each));
-    const pid = Number(line?.trim().split(" ")[0]);
+    return Number(line?.trim().split(" ")[0]);
+  }
+
+  test("a child that stands still is replaced, and what it was asked is done", async () => {
+    const other = open();
+    assert.equal(await other.hold(V4, { lease: false }), null);
+    process.kill(newestChild(), "SIGSTOP");
+    assert.equal(await other.release(V4), null);
+    assert.deepEqual(await shown(V4.ip), []);
+    other.close();
+  });
+
+  test("a child that was killed is replaced", async () => {
+    const other = open();
+    await other.list();
+    const pid = newestChild();
     process.kill(pid, "SIGSTOP");
     const first = other.list();
     first.catch(() => {}); // It is awaited only after the kill.

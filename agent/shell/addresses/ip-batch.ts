@@ -4,7 +4,7 @@ import { makeUrgent } from "../../../resource-agents/index.ts";
 import { BatchOutput, type BatchSaying, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
-/** Longest time for one answer; after it the child is replaced and the waiting requests fail. */
+/** Longest time for one answer; after it the child is replaced, and the next one is asked. */
 const ANSWER_MAX_MS = 2000;
 const REQUESTS_WAITING_MAX = 256;
 const ERROR_LINES_MAX = 8;
@@ -134,10 +134,11 @@ export class IpBatch {
 
   #giveUp(child: ChildProcess): void {
     child.kill("SIGKILL");
-    this.#fail(child, `no answer within ${ANSWER_MAX_MS} ms`);
+    // The child may have stood still, or the whole host: no stop is to fail because of that.
+    this.#fail(child, `no answer within ${ANSWER_MAX_MS} ms`, { isFirstToBlame: false });
   }
 
-  #fail(child: ChildProcess | null, reason: string): void {
+  #fail(child: ChildProcess | null, reason: string, { isFirstToBlame = true } = {}): void {
     if (child !== this.#child) return;
     this.#child = null;
     if (this.#timer !== null) clearTimeout(this.#timer);
@@ -149,8 +150,8 @@ export class IpBatch {
       this.#log({ level: "warning", event: "ipCommandFailed", fields });
     }
     for (const [index, each] of waiting.entries()) {
-      // The first may be the cause. The others are asked again: done twice is done once.
-      if (index === 0 || each.isRepeated || this.#isClosed) {
+      // The first may have ended the child. The others are asked again: done twice is done once.
+      if ((index === 0 && isFirstToBlame) || each.isRepeated || this.#isClosed) {
         each.settle(new Error(`ip: ${reason}`));
       } else {
         this.#send({ ...each, isRepeated: true });
