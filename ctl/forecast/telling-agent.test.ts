@@ -136,17 +136,20 @@ suite("what a command stops or moves", () => {
     const node = { node: "ip1", state: "active", reason: "", checkedAtWallMs: 1 } as const;
     const restart = async (words: string, answers: readonly boolean[] = []) => {
       const { agent, made, ask } = agentWith(exampleInput(), { answers });
+      const isAgreed = words === " --yes";
       const looked: string[] = [];
       const looking: Partial<AgentClient> = {
         ...agent,
         inspectNow: async (name) => void looked.push(name),
         getStatus: async () => {
-          const readiness = looked.includes("ip1") ? [{ ...node, findings: [finding] }] : [];
+          const isKnown = isAgreed || looked.includes("ip1");
+          const readiness = isKnown ? [{ ...node, findings: [finding] }] : [];
           return { ...EXAMPLE_STATUS, localNode: "ip1", readiness };
         },
       };
       const { err } = await runWithAgent(`resource restart server${words}`, looking, {}, ask);
       assert.ok(err.includes(`Warning: ip1 could not start server again: ${problem}`), err);
+      assert.equal(looked.length === 0, isAgreed, "with --yes nobody waits for a look");
       return made;
     };
     assert.deepEqual(await restart(""), []);

@@ -127,8 +127,10 @@ export async function tellCommand(
   const isRestart = command.kind === "restartResource";
   const findThem = async (impact: Impact): Promise<readonly string[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
-    // Before a change the agent looks itself; a command is carried out without that.
-    await lookAtTargets(agent, starts, isRestart ? FORECAST_MAX_MS : LOOK_MAX_MS);
+    // Before a change the agent looks itself; a command is carried out without that. Whoever has
+    // agreed to everything is told what is known, and does not wait for a look.
+    const limitMs = isRestart ? FORECAST_MAX_MS : LOOK_MAX_MS;
+    if (!telling.isAgreed) await lookAtTargets(agent, starts, limitMs);
     return hazardsOf(agent, starts);
   };
   await tellFirst(telling, { look, findHazards: findThem, isRefusedByHazards: isRestart });

@@ -115,6 +115,10 @@ class RunningInspector {
 
   inspectNow(askId: number): void {
     this.#askedId = askId;
+    // Somebody waits. A look that is under way is followed by the next tick.
+    if (this.#timer === null || this.#abort.signal.aborted) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => void this.#tick(), 0);
   }
 
   close(): void {
@@ -123,6 +127,7 @@ class RunningInspector {
   }
 
   async #tick(): Promise<void> {
+    this.#timer = null;
     const occasion = this.#ports.occasion();
     const isAsked = this.#askedId > this.#begunId;
     const isDue =
