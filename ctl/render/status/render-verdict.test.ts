@@ -191,6 +191,16 @@ suite("the verdict of lbctl status", () => {
       "virtual_ip and webserver run on p1; " +
         "last interruption 3 days ago, for 1.0 s: on p1 webserver failed: not running",
     ],
+    [
+      "each node stands by for something, and one is not ready",
+      {
+        resources: [ADDRESS, { ...WEB, nodes: ["p2"] }],
+        readiness: [{ ...READY, node: "p1", state: "notReady", findings: [BROKEN] }, READY],
+      },
+      "warning",
+      "virtual_ip runs on p1; webserver runs on p2; " +
+        "p1 could NOT take over: webserver: no key; p2 is ready to take over",
+    ],
     ["a new cluster", { resources: [] }, "good", "Nothing is configured to run"],
     [
       "a new cluster whose first node waits for the other one",

@@ -136,22 +136,24 @@ function tellStandby(status: ClusterStatus): readonly string[] {
   const findings = findingsOf(status);
   const [danger] = findings.filter(({ affects }) => affects === "failover");
   const isApart = danger?.code === "peer-away";
-  const but = isApart ? "the nodes have lost each other" : danger?.summary;
   const apart = findings.find(({ code }) => ["no-agreement", "other-files"].includes(code));
-  return status.readiness
+  const standbys = status.readiness
     .filter(({ state }) => state !== "active")
-    .filter(({ node }) => status.resources.some(({ nodes }) => nodes.some((one) => one !== node)))
-    .map(({ node, state, reason, ...checked }) => {
-      const [blocker] = checked.findings.filter(({ severity }) => severity === "blocks");
-      const found =
-        blocker === undefined ? "" : `${blocker.resource}: ${blocker.problem.split("; ")[0]}`;
-      const why = apart?.summary ?? (reason === "" ? found : reason.replace(/^the node/, "it"));
-      if (reason === "the node is held") return `${node} is not heard, and may be running`;
-      if (state === "notReady" || apart !== undefined) return `${node} could NOT take over: ${why}`;
-      return state === "ready"
-        ? `${node} is ready to take over${but === undefined ? "" : `, but ${but}`}`
-        : `whether ${node} could take over is not known: ${why}`;
-    });
+    .filter(({ node }) => status.resources.some(({ nodes }) => nodes.some((one) => one !== node)));
+  // A node that is not ready has a clause of its own.
+  const more = standbys.some(({ state }) => state === "notReady") ? undefined : danger?.summary;
+  const but = isApart ? "the nodes have lost each other" : more;
+  return standbys.map(({ node, state, reason, ...checked }) => {
+    const [blocker] = checked.findings.filter(({ severity }) => severity === "blocks");
+    const found =
+      blocker === undefined ? "" : `${blocker.resource}: ${blocker.problem.split("; ")[0]}`;
+    const why = apart?.summary ?? (reason === "" ? found : reason.replace(/^the node/, "it"));
+    if (reason === "the node is held") return `${node} is not heard, and may be running`;
+    if (state === "notReady" || apart !== undefined) return `${node} could NOT take over: ${why}`;
+    return state === "ready"
+      ? `${node} is ready to take over${but === undefined ? "" : `, but ${but}`}`
+      : `whether ${node} could take over is not known: ${why}`;
+  });
 }
 
 /**
