@@ -57,7 +57,7 @@ suite("crm_mon with a program for events", () => {
         throw new CtlError(EXIT.failed, "all is told");
       },
     });
-    assert.deepEqual([exitCode, err], [1, "crm_mon: all is told"]);
+    assert.deepEqual([exitCode, err], [1, "Error: all is told"]);
     return textOf().trimEnd().split("\n\n");
   }
 
