@@ -34,15 +34,19 @@ add_part() {
 }
 # Tests with a pair wait most of their time: several run at once, and the others beside them.
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
-# The seeds take longest, so they begin first.
-run_part others 3 "$@" --ignore "$with_a_pair" test/sim/seeds.test.ts \
+# The seeds are one file that takes minutes: among the others it would begin last.
+seeds=test/sim/seeds.test.ts
+run_part seeds 1 "$@" "$seeds" >"$folder/seeds.said" 2>&1 &
+seeds_pid=$!
+run_part others 3 "$@" --ignore "$with_a_pair" --ignore "$seeds" \
   '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
-others=$!
+others_pid=$!
 run_part pairs 4 "$@" "$with_a_pair"
 add_part pairs $?
-wait "$others"
-others_status=$?
-cat "$folder/others.said"
-add_part others "$others_status"
+wait "$others_pid"
+add_part others $?
+wait "$seeds_pid"
+add_part seeds $?
+cat "$folder/others.said" "$folder/seeds.said"
 printf '%d passed, %d failed\n' "$passed" "$failed"
 [ "$failed" -eq 0 ]
