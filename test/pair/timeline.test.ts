@@ -23,6 +23,12 @@ const QUEUE_LOOK_GAP_MS = 1000;
 /** The client asks each 5 ms, on a machine that may be busy. */
 const CLIENT_ERROR_MS = 60;
 
+/** The length of an interruption: a client that a busy machine holds up can only bound it. */
+interface Measured {
+  readonly leastMs: number;
+  readonly mostMs: number;
+}
+
 suite("pair: what happened, by lbctl timeline and explain", function () {
   this.timeout(400_000);
   let pair: Pair;
@@ -41,7 +47,7 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
   });
 
   /** Does something that interrupts the service; returns how long the client was without it. */
-  async function measure(act: () => Promise<unknown>): Promise<number> {
+  async function measure(act: () => Promise<unknown>): Promise<Measured> {
     const sinceAt = monotonicMs();
     await act();
     const isNoticed = () => watch.probes.some(({ ok, endAt }) => !ok && endAt >= sinceAt);
@@ -49,15 +55,21 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
     const outages = findOutages(watch.probes, sinceAt);
     const [first, last] = [outages[0], outages.at(-1)];
-    return (last?.recoveredAt ?? 0) - (first?.lastGoodAt ?? 0);
+    const failed = watch.probes.filter(({ ok, endAt }) => !ok && endAt >= sinceAt);
+    const begunBy = Math.min(...failed.map(({ endAt }) => endAt));
+    const lastedUntil = Math.max(...failed.map(({ startAt }) => startAt));
+    return {
+      leastMs: Math.max(0, lastedUntil - begunBy),
+      mostMs: (last?.recoveredAt ?? 0) - (first?.lastGoodAt ?? 0),
+    };
   }
 
   /** Asks a host for the last interruption until that is this one, and compares the times. */
   async function explained(
     host: Host,
-    what: { readonly says: RegExp; readonly clientMs: number; readonly errorMs?: number },
+    what: { readonly says: RegExp; readonly client: Measured; readonly errorMs?: number },
   ): Promise<void> {
-    const { says, clientMs, errorMs = 0 } = what;
+    const { says, client, errorMs = 0 } = what;
     const command = "lbctl explain --last-failover --output-format json";
     const told = await until(`${host.name} explains ${says}`, async () => {
       const text = await must(host, command);
@@ -65,18 +77,19 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     });
     const { fromWallMs, untilWallMs } = JSON.parse(told);
     const toldMs = untilWallMs - fromWallMs;
-    const allowedMs = Math.max(0.2 * clientMs, CLIENT_ERROR_MS) + errorMs;
-    const figures = `${host.name}: told ${toldMs} ms, the client measured ${clientMs} ms`;
-    assert.ok(Math.abs(toldMs - clientMs) <= allowedMs, figures);
+    const allowedMs = Math.max(0.2 * client.mostMs, CLIENT_ERROR_MS) + errorMs;
+    const { leastMs, mostMs } = client;
+    const figures = `${host.name}: told ${toldMs} ms, the client measured ${leastMs} to ${mostMs}`;
+    assert.ok(toldMs >= leastMs - allowedMs && toldMs <= mostMs + allowedMs, figures);
   }
 
   test("a killed httpd: what failed, and how long it took", async () => {
     const active = await untilServing(pair);
-    const clientMs = await measure(async () => {
+    const client = await measure(async () => {
       for (const pid of httpdPids(active)) killQuietly(pid);
     });
     const says = new RegExp(`webserver failed on ${active.name} at`);
-    for (const host of pair.lab.hosts) await explained(host, { says, clientMs });
+    for (const host of pair.lab.hosts) await explained(host, { says, client });
   });
 
   test("a changed setting and a standby: who typed what, and how long it took", async () => {
@@ -86,9 +99,9 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
       "lbctl resource update webserver envfiles=/dev/null --force --wait",
       `lbctl node standby ${active.name} --wait`,
     ]) {
-      const clientMs = await measure(() => must(active, line));
+      const client = await measure(() => must(active, line));
       const says = new RegExp(`root typed \\\\"${line}\\\\" on ${active.name}`);
-      for (const host of pair.lab.hosts) await explained(host, { says, clientMs });
+      for (const host of pair.lab.hosts) await explained(host, { says, client });
     }
     await must(standby, `lbctl node unstandby ${active.name} --wait`);
   });
@@ -96,11 +109,11 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
   test("a crashed host: its peer knows all of it, and both do when it is back", async () => {
     const active = await untilServing(pair);
     const standby = pair.lab.peerOf(active);
-    const clientMs = await measure(async () => {
+    const client = await measure(async () => {
       await active.crash();
       await untilServedBy(pair, standby.name);
     });
-    const lost = { says: new RegExp(`${active.name} stopped answering`), clientMs };
+    const lost = { says: new RegExp(`${active.name} stopped answering`), client };
     await explained(standby, { ...lost, errorMs: TOKEN_GAP_MS });
     const alone = await must(standby, "lbctl timeline");
     assert.match(alone, new RegExp(`^\\S+  ${active.name} +virtual_ip started`, "m"));
@@ -119,13 +132,13 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
       ["ben", active, "lbctl resource meta webserver migration-threshold=5"],
     ] as const;
     for (const [user, host, line] of typed) await must(host, `SUDO_USER=${user} ${line}`);
-    const clientMs = await measure(async () => {
+    const client = await measure(async () => {
       for (const pid of httpdPids(active)) process.kill(pid, "SIGSTOP");
     });
     const says = new RegExp(
       `webserver failed on ${active.name} at .*: no answer, and its processes`,
     );
-    const hung = { says, clientMs, errorMs: QUEUE_LOOK_GAP_MS };
+    const hung = { says, client, errorMs: QUEUE_LOOK_GAP_MS };
     for (const host of pair.lab.hosts) await explained(host, hung);
     const night = await must(standby, "lbctl timeline");
     const lines = [
