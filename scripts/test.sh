@@ -38,10 +38,11 @@ with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
 seeds=test/sim/seeds.test.ts
 run_part seeds 1 "$@" "$seeds" >"$folder/seeds.said" 2>&1 &
 seeds_pid=$!
-run_part others 3 "$@" --ignore "$with_a_pair" --ignore "$seeds" \
+# One file at a time: some of them run real processes with deadlines, and need a processor.
+run_part others 1 "$@" --ignore "$with_a_pair" --ignore "$seeds" \
   '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
 others_pid=$!
-run_part pairs 4 "$@" "$with_a_pair"
+run_part pairs 3 "$@" "$with_a_pair"
 add_part pairs $?
 wait "$others_pid"
 add_part others $?
