@@ -21,6 +21,8 @@ const LEASE: LeaseRequest = {
   label: null,
 };
 const V6: LeaseRequest = { ...LEASE, ip: "fd51::7", prefixLength: 64 };
+/** This `ip` has no priority, and waits while other tests make and remove namespaces. */
+const PATIENCE_MS = 60_000;
 const THERE = { kind: "answered", prefixLengths: [24], problem: null };
 const GONE = { kind: "answered", prefixLengths: [], problem: null };
 
@@ -52,7 +54,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     folder = mkdtempSync(join(tmpdir(), "lbt-kernel-"));
     ip("netns", "add", NAMESPACE);
     makeLink();
-    batch = new IpBatch(["ip", "netns", "exec", NAMESPACE]);
+    batch = new IpBatch(["ip", "netns", "exec", NAMESPACE], PATIENCE_MS);
     kernel = openKernelAddresses(batch);
     while ((await batch.run([])).kind !== "answered");
   });
@@ -170,7 +172,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     // How long `ip` keeps back what it shows is each release's own affair.
     const late = 'exec "$@" | while IFS= read -r line; do sleep 0.02; printf "%s\\n" "$line"; done';
     const command = ["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE];
-    const slow = new IpBatch(command);
+    const slow = new IpBatch(command, PATIENCE_MS);
     while ((await slow.run([])).kind !== "answered");
     const [added, failed] = await Promise.all([
       slow.run(["addr add 198.51.100.1/24 dev d0", "addr show dev d0 to 198.51.100.1/32"]),

@@ -71,6 +71,7 @@ const LAST_ANSWER = '"link_type":"loopback"';
  */
 export class IpBatch {
   readonly #command: readonly string[];
+  readonly #answerTimeoutMs: number;
   #child: ChildProcess | null = null;
   #written: WrittenBlock[] = [];
   #timer: NodeJS.Timeout | null = null;
@@ -82,7 +83,8 @@ export class IpBatch {
   #isClosed = false;
 
   /** `command` is put in front of `ip`, such as `chrt -r 10`. */
-  constructor(command: readonly string[]) {
+  constructor(command: readonly string[], answerTimeoutMs = ANSWER_TIMEOUT_MS) {
+    this.#answerTimeoutMs = answerTimeoutMs;
     this.#command = [...command, "ip", "-json", "-force", "-batch", "-"];
     this.#start();
   }
@@ -151,7 +153,7 @@ export class IpBatch {
       this.#fail("ip is not running");
       return;
     }
-    this.#timer = setTimeout(() => this.#fail("ip did not answer in time"), ANSWER_TIMEOUT_MS);
+    this.#timer = setTimeout(() => this.#fail("ip did not answer in time"), this.#answerTimeoutMs);
     this.#child.stdin?.write(text);
   }
 
