@@ -17,12 +17,10 @@ if [ -z "${LB_SHARED:-}" ] && [ -d ../shared ]; then
   export LB_SHARED
 fi
 
-# run_part NAME FILES_AT_ONCE ARGUMENTS...
 run_part() {
-  local name=$1 jobs=$2
-  shift 2
-  LB_TEST_COUNTS=$folder/$name.counts node_modules/.bin/mocha --reporter scripts/reporter.cjs \
-    --parallel --jobs "$jobs" "$@"
+  local name=$1
+  shift
+  LB_TEST_COUNTS=$folder/$name.counts node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@"
 }
 add_part() {
   local name=$1 status=$2 tests_passed=0 tests_failed=0
@@ -36,13 +34,13 @@ add_part() {
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
 # The seeds are one file that takes minutes: among the others it would begin last.
 seeds=test/sim/seeds.test.ts
-run_part seeds 1 "$@" "$seeds" >"$folder/seeds.said" 2>&1 &
+run_part seeds "$@" "$seeds" >"$folder/seeds.said" 2>&1 &
 seeds_pid=$!
 # One file at a time: some of them run real processes with deadlines, and need a processor.
-run_part others 1 "$@" --ignore "$with_a_pair" --ignore "$seeds" \
+run_part others "$@" --ignore "$with_a_pair" --ignore "$seeds" \
   '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
 others_pid=$!
-run_part pairs 3 "$@" "$with_a_pair"
+run_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
 add_part pairs $?
 wait "$others_pid"
 add_part others $?
