@@ -164,8 +164,12 @@ export async function start(host: Host, server: Server): Promise<void> {
 /** Ends every server of a host, as a crash would. */
 export async function endServers(host: Host): Promise<void> {
   const others = () => host.processes().filter(({ insidePid }) => insidePid !== 1);
-  for (const { pid } of others()) killQuietly(pid);
-  await until(`${host.name}: no process is left`, async () => others().length === 0);
+  // Again and again: a master that sees a worker die makes a new one before it dies itself.
+  await until(`${host.name}: no process is left`, async () => {
+    const left = others();
+    for (const { pid } of left) killQuietly(pid);
+    return left.length === 0;
+  });
 }
 
 /** Whether a process of this host has been started since `before`, by all processes then. */
