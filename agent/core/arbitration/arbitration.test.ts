@@ -282,6 +282,15 @@ suite("arbitration: may this node take over", () => {
     assert.equal(decidePresence(stepArbitration(ended, 1100, NO_VETO).state), "offline");
   });
 
+  test("addresses that were left behind and have run out are not waited for again", () => {
+    const left = { reason: "peerUnwell", hasReleased: false, targets: TARGETS, turns: 1 } as const;
+    const state = noteLoss(member(), { ...left, leftForMs: 12_000 }, 0);
+    const ended = probed({ ...state, wasAnswered: true }, Array(10).fill(NOBODY), 0);
+    const takenOver = stepArbitration(ended, 1100, NO_VETO).state;
+    const deleted = probed(noteElsewhere(takenOver, TARGETS, 2000), [NOBODY, NOBODY, NOBODY], 2000);
+    assert.equal(decidePresence(stepArbitration(deleted, 2300, NO_VETO).state), "offline");
+  });
+
   test("a suspicion that ends well leaves no trace", () => {
     const suspected = noteSuspicion(member(), TARGETS, 500);
     assert.deepEqual(noteHeard(suspected), member());

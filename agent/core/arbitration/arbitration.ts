@@ -401,6 +401,7 @@ export function explainHold(
 function stopProbing(state: Arbitration): Arbitration {
   return {
     ...state,
+    leftUntilAt: null,
     isProbing: false,
     targets: [],
     openProbeId: null,
