@@ -85,8 +85,8 @@ async function describeInstalled(
 
 /** The server after its folders were made: without them its configuration may have been refused. */
 async function withRunFolders(server: Server): Promise<Server> {
-  await makeRunFolders(server);
-  if (server.config !== null) return server;
+  const wasFolderMissing = await makeRunFolders(server);
+  if (server.config !== null || !wasFolderMissing) return server;
   const described = await describeServer(server.context, server.settings);
   await makeRunFolders(described);
   return described;

@@ -43,18 +43,18 @@ export async function testConfig(server: Server): Promise<string | null> {
 
 /**
  * Makes the folders that a boot has emptied, as the distribution's start script does. Without them
- * Debian's configuration is refused, so they come before the configuration is read.
+ * Debian's configuration is refused. True when one was missing.
  */
-export async function makeRunFolders({ context, config, environment }: Server): Promise<void> {
+export async function makeRunFolders({ context, config, environment }: Server): Promise<boolean> {
   const { APACHE_RUN_DIR, APACHE_LOCK_DIR, APACHE_RUN_USER } = environment;
   const pidFolder = config?.pidFile == null ? undefined : dirname(config.pidFile);
-  for (const folder of [pidFolder, APACHE_RUN_DIR]) {
-    if (folder !== undefined && isAbsolute(folder)) makeFolder(folder, context.log);
-  }
-  if (APACHE_LOCK_DIR === undefined || APACHE_RUN_USER === undefined) return;
-  if (makeFolder(APACHE_LOCK_DIR, context.log)) {
-    await context.run("chown", [APACHE_RUN_USER, APACHE_LOCK_DIR]);
-  }
+  const made = [pidFolder, APACHE_RUN_DIR].filter(
+    (folder) => folder !== undefined && isAbsolute(folder) && makeFolder(folder, context.log),
+  );
+  const hasLockFolder = APACHE_LOCK_DIR !== undefined && APACHE_RUN_USER !== undefined;
+  if (!hasLockFolder || !makeFolder(APACHE_LOCK_DIR, context.log)) return made.length > 0;
+  await context.run("chown", [APACHE_RUN_USER, APACHE_LOCK_DIR]);
+  return true;
 }
 
 async function launch(server: Server): Promise<AgentResult | null> {
@@ -68,6 +68,8 @@ async function launch(server: Server): Promise<AgentResult | null> {
     result = await context.run(settings.binary, args, { environment });
   }
   if (result.kind === "exited" && result.status === 0) return null;
+  // The configuration was refused a moment ago: clients need not wait for another test.
+  if (server.problem !== null) return failed(OCF.ERR_INSTALLED, server.problem);
   // Only a failed start pays for the test; it tells a broken file from a port in use.
   const refusal = await testConfig(server);
   if (refusal !== null) return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal));

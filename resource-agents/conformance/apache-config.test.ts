@@ -77,6 +77,14 @@ suite("configurations of a real httpd", function () {
     });
   }
 
+  test("a start with a broken file runs httpd twice: clients wait for each run", async () => {
+    await apache.succeeds("validate"); // Reads the environment files, which takes a shell.
+    appendFileSync(web.configFile, "NoSuchDirective on\n");
+    const { status, reason, commands } = await apache.act("start");
+    assert.deepEqual({ status, commands }, { status: 5, commands: 2 });
+    assert.match(reason, /Invalid command 'NoSuchDirective'/);
+  });
+
   test("an address that is not here is told, and may come: a soft error", async () => {
     appendFileSync(web.configFile, `Listen 10.99.0.99:${PORT + 1}\n`);
     const { status, reason } = await apache.act("start");
