@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { VIRTUAL_IP } from "../lab/index.ts";
 import {
+  agentPid,
   formGuidePair,
   holds,
   must,
@@ -198,6 +199,22 @@ suite("pair: others that have the address", function () {
     await untilServedBy(pair, active.name);
     await standby.boot();
     await must(standby, "lbctl cluster start");
+  });
+
+  test("an agent is killed beside a third machine: the other node takes over", async () => {
+    const active = await untilServing(pair);
+    const standby = pair.lab.peerOf(active);
+    await takeAddress(pair);
+    try {
+      await findingsOf(pair);
+      process.kill(agentPid(active), "SIGKILL");
+      await untilRuns(standby, "webserver", standby.name);
+      assert.equal(await holds(standby), true);
+    } finally {
+      await leaveAddress(pair);
+      await must(active, "lbctl cluster start");
+    }
+    await untilServedBy(pair, standby.name);
   });
 
   test("a third machine with an IPv6 address holds back a takeover", async () => {

@@ -25,8 +25,9 @@ export interface OperationOrder {
   readonly meta?: NameValues;
   readonly migration?: { readonly source: NodeName; readonly target: NodeName };
   /**
-   * True for a start shortly after a successful stop of the resource, here or on the peer. Another
-   * owner of its address would have been in the way until then.
+   * True for a start shortly after a successful stop of the resource, here or on the peer, or after
+   * the peer has let go of everything. Another owner of its address would have been in the way
+   * until then.
    */
   readonly followsStop?: boolean;
   /** True for a stop of a server that has failed while its clients waited. */

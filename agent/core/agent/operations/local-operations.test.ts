@@ -10,6 +10,7 @@ import {
 } from "../../model/index.ts";
 import { acceptHeartbeat } from "../ring/heartbeat-events.ts";
 import { type AgentState, initialAgent, leaveRing } from "../state.ts";
+import { notePeerLost } from "../takeover/loss-of-peer.ts";
 import { acceptReport, beginOperation } from "./local-operations.ts";
 
 const NOW = 5_000_000;
@@ -99,6 +100,23 @@ suite("a start that follows a stop", () => {
     });
   }
 
+  const started = historyOf({ operation: "start" });
+  for (const [name, history, hasPeerReleased, agoMs, expected] of [
+    ["has let go of it just now", started, true, 5, true],
+    ["let go of it long ago", started, true, 1001, undefined],
+    ["may still hold it", started, false, 5, undefined],
+    ["could not start it", historyOf(refused), true, 5, undefined],
+    ["did not have it", stopped, true, 5, undefined],
+  ] as const) {
+    test(`a peer whose agent has ended ${name}`, () => {
+      const ring = { representative: 1, seq: 5 };
+      const parting = { reason: "peerUnwell", hasPeerReleased, peerIncarnation: null } as const;
+      const report = { kind: "ringChanged", ring, members: ["ip1"], ...parting } as const;
+      const { lastRelease } = notePeerLost(stateWith(history, true), report, NOW - agoMs);
+      assert.equal(toldOf({ ...stateWith(historyOf(), false), lastRelease }, "start"), expected);
+    });
+  }
+
   test("it is told with a start alone", () => {
     assert.equal(toldWith(stopped, { operation: "monitor" }), undefined);
   });
@@ -107,9 +125,12 @@ suite("a start that follows a stop", () => {
     history: NodeHistory,
     { isThere = true, operation = "start", own = emptyHistory("ip1") } = {},
   ): boolean | undefined {
+    return toldOf({ ...stateWith(history, isThere), localHistory: own }, operation);
+  }
+
+  function toldOf(state: AgentState, operation: string): boolean | undefined {
     const purpose = { kind: "action", transitionId: 1, actionId: 1, from: "here" } as const;
     const order = { ...ORDER, operation };
-    const state = { ...stateWith(history, isThere), localHistory: own };
     const { effects } = beginOperation(state, order, { purpose, now: NOW });
     const run = effects.find((effect) => effect.kind === "runOperation");
     return run?.kind === "runOperation" ? run.order.followsStop : assert.fail("nothing is run");

@@ -81,6 +81,9 @@ function openOrder(
  */
 function followsStop(state: AgentState, order: OperationOrder, now: Instant): boolean {
   if (order.operation !== "start") return false;
+  const { lastRelease } = state;
+  const isJustReleased = lastRelease !== null && now - lastRelease.at <= STOP_FRESH_MS;
+  if (isJustReleased && lastRelease.resources.includes(order.resource)) return true;
   const histories = hasPeer(state) ? [state.localHistory, state.peerHistory] : [state.localHistory];
   return histories.some(({ resources }) => {
     const own = resources.find(({ resource }) => resource === order.resource);

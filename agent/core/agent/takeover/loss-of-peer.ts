@@ -4,10 +4,12 @@ import { HELD_FOR_AGENT_MAX_MS, type HeartbeatReport, type RingReason } from "..
 import { noteApart, noteTogether } from "../../witness/index.ts";
 import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
 import { usesWatchdog } from "../fencing/self-fencing.ts";
+import { hasSucceeded, isActive, newestRecord } from "../operations/active.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 import { listOwn, NOTHING_OWN } from "./own-at-loss.ts";
+import type { Release } from "./takeover-part.ts";
 
 /** How the peer stopped being a member. */
 interface Parting {
@@ -34,7 +36,16 @@ export function notePeerLost(
   now: Instant,
 ): AgentState {
   const witness = state.witness && noteApart(state.witness, report, now);
-  return { ...doubtPeer(state, report, now), witness };
+  const lastRelease = report.hasPeerReleased ? releaseOf(state, now) : null;
+  return { ...doubtPeer(state, report, now), witness, lastRelease };
+}
+
+function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
+  const running = peerHistory.resources.filter((entry) => {
+    const newest = newestRecord(entry);
+    return isActive(entry) && newest !== null && hasSucceeded(newest);
+  });
+  return { at: now, resources: running.map(({ resource }) => resource) };
 }
 
 /** The peer is a member again. */

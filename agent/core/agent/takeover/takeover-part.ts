@@ -25,10 +25,19 @@ export interface TakeoverPart {
   readonly ownAtLoss: LeftToOthers;
   /** With a witness: resources that were not managed then. Null: no ring of two has ended. */
   readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
+  /** The last time that the peer left and said that it holds nothing. Null: it never did. */
+  readonly lastRelease: Release | null;
   /** Null: no takeover is withheld. */
   readonly withheld: Withheld | null;
   /** Null: nobody else can have announced the addresses of this node. */
   readonly announcing: Announcing | null;
+}
+
+/** A peer has let go of all its addresses at once, without a stop of each. */
+export interface Release {
+  readonly at: Instant;
+  /** The resources that ran there until then. */
+  readonly resources: readonly ResourceId[];
 }
 
 /** Nothing is known of the peer. */
@@ -40,6 +49,7 @@ export function initialTakeover(identity: Identity, now: Instant): TakeoverPart 
     wouldTakeOver: false,
     ownAtLoss: { started: [], promoted: [] },
     unmanagedAtLoss: null,
+    lastRelease: null,
     withheld: null,
     announcing: null,
   };
