@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { makeUrgent, runCommand } from "../../../resource-agents/index.ts";
 
 const COMMAND_MAX_MS = 5000;
@@ -16,8 +16,16 @@ const SESSION_NICENESS = "-10";
  */
 export async function raisePriority(): Promise<boolean> {
   // Not every kernel has it; without it all processes are compared with each other.
-  await writeFile(SESSION_FILE, SESSION_NICENESS).catch(() => {});
+  await raiseOwnSession().catch(() => {});
   const words = ["--reset-on-fork", "--other", "--pid", "0", String(process.pid)];
   const result = await runCommand("chrt", words, { timeoutMs: COMMAND_MAX_MS });
   return result.kind === "exited" && result.status === 0 && makeUrgent(process);
+}
+
+/** A session that somebody else leads, such as a person's shell, would stay raised for good. */
+async function raiseOwnSession(): Promise<void> {
+  const status = await readFile("/proc/self/status", "utf8");
+  // The last number is the one of this process's own namespace.
+  const leader = /^NSsid:.*\s(\d+)$/m.exec(status)?.[1];
+  if (leader === String(process.pid)) await writeFile(SESSION_FILE, SESSION_NICENESS);
 }
