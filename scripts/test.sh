@@ -34,18 +34,21 @@ add_part() {
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
 # The seeds are one file that takes minutes: among the others it would begin last.
 seeds=test/sim/seeds.test.ts
-run_part seeds "$@" "$seeds" >"$folder/seeds.said" 2>&1 &
-seeds_pid=$!
-# One file at a time: some of them run real processes with deadlines, and need a processor.
-run_part others "$@" --ignore "$with_a_pair" --ignore "$seeds" \
-  '{agent,cockpit,ctl,resource-agents,proto,test}/**/*.test.ts' >"$folder/others.said" 2>&1 &
-others_pid=$!
+declare -A pid_of
+beside() {
+  run_part "$@" >"$folder/$1.said" 2>&1 &
+  pid_of[$1]=$!
+}
+beside seeds "$@" "$seeds"
+# One file at a time in each: some run real processes with deadlines, and need a processor.
+beside programs "$@" '{agent,cockpit,ctl,proto}/**/*.test.ts'
+beside others "$@" --ignore "$with_a_pair" --ignore "$seeds" '{resource-agents,test}/**/*.test.ts'
 run_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
 add_part pairs $?
-wait "$others_pid"
-add_part others $?
-wait "$seeds_pid"
-add_part seeds $?
-cat "$folder/others.said" "$folder/seeds.said"
+for name in programs others seeds; do
+  wait "${pid_of[$name]}"
+  add_part "$name" $?
+  cat "$folder/$name.said"
+done
 printf '%d passed, %d failed\n' "$passed" "$failed"
 [ "$failed" -eq 0 ]
