@@ -20,8 +20,8 @@ echo >>"$0.told"
 type Told = Pick<ClusterEvent, "code" | "fields">;
 
 function eventOf(node: string, count: number, told: Told): ClusterEvent {
-  // No test lasts so long.
-  const [atWallMs, atMonotonicMs] = [Date.now() + 600_000 + count, count];
+  // Later than the start of any test, however long after this file was loaded.
+  const [atWallMs, atMonotonicMs] = [Date.UTC(2200, 0) + count, count];
   return { id: `${node}-${count}`, node, atWallMs, atMonotonicMs, ...told };
 }
 
