@@ -13,9 +13,8 @@ const OUTPUT = 1;
  * the next write ends the command.
  */
 export function endWhenUnread(): void {
-  process.stdout.on("error", (error: Error) => {
-    if (isClosedPipe(error)) process.exit(0);
-  });
+  if (process.stdout.listeners("error").includes(endAtClosedPipe)) return;
+  process.stdout.on("error", endAtClosedPipe);
   if (!fstatSync(OUTPUT).isFIFO()) return;
   const words = ["-f", `--pid=${process.pid}`, "/dev/null"];
   const tail = spawn("tail", words, { stdio: ["ignore", OUTPUT, "ignore"] });
@@ -26,4 +25,8 @@ export function endWhenUnread(): void {
   tail.unref();
   // It holds the pipe open, too.
   process.once("exit", () => tail.kill());
+}
+
+function endAtClosedPipe(error: Error): void {
+  if (isClosedPipe(error)) process.exit(0);
 }
