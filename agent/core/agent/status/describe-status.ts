@@ -195,26 +195,42 @@ function describeResources(state: AgentState, plan: Transition): readonly Resour
     .map((entry) => entry.resource)
     .filter((id) => !ids.has(id))
     .map((id) => ({ id, primitive: null }));
-  return [...entries, ...others].map((entry) => describeResource(state, plan, entry));
+  const statesOf = byResource(plan.states);
+  const decisionsOf = byResource(plan.decisions);
+  const historiesOf = byResource(histories(state).flatMap(({ resources }) => resources));
+  return [...entries, ...others].map(({ id, primitive }) => {
+    const known = { found: statesOf(id)[0], decisions: decisionsOf(id), told: historiesOf(id) };
+    return describeResource(state, { id, primitive, ...known });
+  });
 }
 
-function describeResource(
-  state: AgentState,
-  plan: Transition,
-  entry: { readonly id: string; readonly primitive: Primitive | null },
-): ResourceStatus {
-  const { id, primitive } = entry;
-  const found = plan.states.find((one) => one.resource === id);
-  const decisions = plan.decisions.filter((one) => one.resource === id);
-  const repairs = histories(state)
-    .flatMap((history) => history.resources)
-    .filter((one) => one.resource === id)
-    .reduce((sum, one) => sum + one.repairs, 0);
+/** Looks entries up by their resource, without a search for each of hundreds. */
+function byResource<Entry extends { readonly resource: string | null }>(
+  entries: readonly Entry[],
+): (id: string) => readonly Entry[] {
+  const lists = new Map<string | null, readonly Entry[]>();
+  for (const entry of entries) {
+    lists.set(entry.resource, [...(lists.get(entry.resource) ?? []), entry]);
+  }
+  return (id) => lists.get(id) ?? [];
+}
+
+/** What configuration, plan and both nodes say of one resource. */
+interface KnownResource {
+  readonly id: string;
+  readonly primitive: Primitive | null;
+  readonly found: ResourceState | undefined;
+  readonly decisions: Transition["decisions"];
+  readonly told: NodeHistory["resources"];
+}
+
+function describeResource(state: AgentState, known: KnownResource): ResourceStatus {
+  const { id, primitive, found, decisions, told } = known;
   return {
     id,
     group: findGroupOf(state.cib, primitive?.id ?? id)?.id ?? "",
     ...describeClone(state.cib, primitive?.id ?? id),
-    agent: agentOf(state, entry),
+    agent: agentOf(known),
     role: found?.role ?? "Stopped",
     nodes: found?.activeOn ?? [],
     places: placesOf(found),
@@ -227,21 +243,15 @@ function describeResource(
     lockedTo: found?.lockedTo ?? "",
     isOrphan: found?.isOrphan ?? primitive === null,
     reason: explainOwnConstraints([...new Set(decisions.map(({ reason }) => reason))].join("; ")),
-    repairs,
+    repairs: told.reduce((sum, one) => sum + one.repairs, 0),
   };
 }
 
 /**
  * Finds the agent of a resource; if that is no longer configured, the agent that it was run with.
  */
-function agentOf(
-  state: AgentState,
-  { id, primitive }: { readonly id: string; readonly primitive: Primitive | null },
-): string {
-  const known = histories(state)
-    .flatMap(({ resources }) => resources)
-    .filter(({ resource }) => resource === id)
-    .map(({ lastCall, probedWith }) => (lastCall ?? probedWith)?.agent);
+function agentOf({ primitive, told }: KnownResource): string {
+  const known = told.map(({ lastCall, probedWith }) => (lastCall ?? probedWith)?.agent);
   const agent = primitive?.agent ?? known.find((each) => each !== undefined);
   return agent === undefined ? "" : renderAgentName(agent);
 }

@@ -10,7 +10,7 @@ export function isAvailable(node: WorkingNode): boolean {
 }
 
 /** True when the node may run resources, and this one is not banned from it. */
-export function isUsable({ node, score }: Candidate): boolean {
+export function isUsable({ node, score }: Pick<Candidate, "node" | "score">): boolean {
   return score >= 0 && isAvailable(node);
 }
 

@@ -15,10 +15,17 @@ export function colocationsAsDependent(resource: WorkingResource): readonly Work
 
 /** The colocations in which a resource is the primary, collected in the same way. */
 export function colocationsAsPrimary(resource: WorkingResource): readonly WorkingColocation[] {
+  if (isEarlierMember(resource)) return resource.asPrimary;
   const list = [...resource.asPrimary];
   if (resource.parent !== null) addAsPrimary(resource.parent, resource, list);
   if (resource.variant === "group") addMembersOwn(resource, resource, { list, side: "dependent" });
   return list;
+}
+
+/** A resource that follows a group follows its last member, and none of the others. */
+function isEarlierMember(resource: WorkingResource): boolean {
+  const { parent } = resource;
+  return parent?.variant === "group" && resource !== parent.children.at(-1);
 }
 
 /** Adds the colocations of a parent that count for one of its children as a dependent. */
@@ -56,7 +63,6 @@ function addAsPrimary(
     for (const colocation of parent.asPrimary) insertSorted(list, colocation, "dependent");
     return;
   }
-  // A resource that follows a group follows its last member.
   if (origin !== parent.children.at(-1)) return;
   for (const colocation of parent.asPrimary) insertSorted(list, colocation, "dependent");
   if (parent.parent !== null) addAsPrimary(parent.parent, origin, list);

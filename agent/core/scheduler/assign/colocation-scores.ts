@@ -1,7 +1,7 @@
 import { INFINITY_SCORE } from "../../model/index.ts";
 import { addScores, multiplyFactors, scaleScore } from "../score.ts";
 import type { ScoreTable, WorkingColocation, WorkingNode, WorkingResource } from "../working.ts";
-import { copyTable, hasUsable, isAvailable } from "./candidates.ts";
+import { copyTable, isAvailable, isUsable } from "./candidates.ts";
 import { colocationsAsDependent, colocationsAsPrimary, hasInfluence } from "./colocation-lists.ts";
 
 // A resource is placed once, so what others prefer has to count before that. Each colocation brings
@@ -19,13 +19,10 @@ export function isSamePlace(a: WorkingNode, b: WorkingNode, attribute: string): 
  */
 export function addDependentScores(primary: WorkingResource, colocation: WorkingColocation): void {
   if (!hasInfluence(colocation, primary)) return;
-  const walk: Walk = { target: primary, direction: "dependents" };
-  const isClone = primary.variant === "clone";
-  primary.allowed = addWithFollowers(
-    primary.allowed,
-    shareOf(colocation, "dependents"),
-    isClone ? { ...walk, spared: new Set() } : walk,
-  );
+  const walk = beginWalk(primary, "dependents", primary.variant === "clone");
+  const share = shareOf(colocation, "dependents");
+  const { allowed } = primary;
+  primary.allowed = withScores(allowed, addWithFollowers(scoresOf(allowed), share, walk));
 }
 
 /**
@@ -33,36 +30,41 @@ export function addDependentScores(primary: WorkingResource, colocation: Working
  * that can be nowhere leaves no node.
  */
 export function addPrimaryScores(dependent: WorkingResource, colocation: WorkingColocation): void {
-  const walk: Walk = { target: dependent, direction: "dependents" };
+  const walk = beginWalk(dependent, "dependents", false);
   const share = shareOf(colocation, "primaries");
-  const { allowed } = dependent;
-  dependent.allowed =
+  const own = scoresOf(dependent.allowed);
+  const sum =
     colocation.score >= INFINITY_SCORE
-      ? addFollowers(addShare(allowed, share), share, walk)
-      : addWithFollowers(allowed, share, walk);
+      ? addFollowers(addShare(own, share, null), share, walk)
+      : addWithFollowers(own, share, walk);
+  dependent.allowed = withScores(dependent.allowed, sum);
 }
 
 /** The scores of a resource together with those of everything that it depends on. */
 export function scoresWithPrimaries(resource: WorkingResource): ScoreTable {
   const source = sourceFor(resource, "primaries");
-  const walk: Walk = { target: resource, direction: "primaries" };
-  return addFollowers(copyTable(source.allowed), { source, strength: INFINITY_SCORE }, walk);
+  const walk = beginWalk(resource, "primaries", false);
+  const share = { source, strength: INFINITY_SCORE };
+  return withScores(source.allowed, addFollowers(scoresOf(source.allowed), share, walk));
 }
 
 /** The score that an instance has for a node by its colocations alone. */
 export function colocationScoreOn(node: WorkingNode, instance: WorkingResource): number {
-  let table: ScoreTable = new Map([[node, { node, score: 0, discovery: "always", count: 0 }]]);
-  const walk: Walk = { target: instance, direction: "dependents" };
+  let sum: Scores = [{ node, score: 0 }];
   for (const colocation of colocationsAsDependent(instance)) {
-    table = addWithFollowers(table, shareOf(colocation, "primaries"), walk);
+    const walk = beginWalk(instance, "dependents", false);
+    sum = addWithFollowers(sum, shareOf(colocation, "primaries"), walk);
   }
   for (const colocation of colocationsAsPrimary(instance)) {
     if (!hasInfluence(colocation, instance)) continue;
-    const sparing = { ...walk, spared: new Set<WorkingNode>() };
-    table = addWithFollowers(table, shareOf(colocation, "dependents"), sparing);
+    const sparing = beginWalk(instance, "dependents", true);
+    sum = addWithFollowers(sum, shareOf(colocation, "dependents"), sparing);
   }
-  return table.get(node)?.score ?? 0;
+  return sum[0]?.score ?? 0;
 }
+
+/** Sums on the way. Each member of a group walks along all later ones, so they are kept light. */
+type Scores = readonly { readonly node: WorkingNode; readonly score: number }[];
 
 type Direction = "dependents" | "primaries";
 
@@ -79,13 +81,30 @@ interface Share {
 interface Walk {
   readonly target: WorkingResource;
   readonly direction: Direction;
-  /** The sources between the target and the next one, while the walk is there; absent: none. */
-  readonly path?: Set<WorkingResource>;
+  /** The sources between the target and the next one, while the walk is there. */
+  readonly path: Set<WorkingResource>;
   /**
-   * Present when no share may take a node away: the nodes that one of them would have taken.
-   * Whatever depends on its source cannot be there either, so it has no say about them.
+   * When no share may take a node away: the nodes that one of them would have taken. Whatever
+   * depends on its source cannot be there either, so it has no say about them.
    */
-  readonly spared?: Set<WorkingNode>;
+  readonly spared: Set<WorkingNode> | null;
+}
+
+function beginWalk(target: WorkingResource, direction: Direction, sparesNodes: boolean): Walk {
+  return { target, direction, path: new Set(), spared: sparesNodes ? new Set() : null };
+}
+
+function scoresOf(table: ScoreTable): Scores {
+  return [...table.values()].map(({ node, score }) => ({ node, score }));
+}
+
+function withScores(table: ScoreTable, scores: Scores): ScoreTable {
+  const copy = copyTable(table);
+  for (const { node, score } of scores) {
+    const candidate = copy.get(node);
+    if (candidate !== undefined) candidate.score = score;
+  }
+  return copy;
 }
 
 function shareOf(
@@ -114,33 +133,30 @@ function sourceFor(resource: WorkingResource, direction: Direction): WorkingReso
  * Adds a share and those that follow from it. One that would leave no node is ignored: its source
  * cannot run beside the target in any case.
  */
-function addWithFollowers(table: ScoreTable, share: Share, walk: Walk): ScoreTable {
-  const sum = addShare(table, share, walk.spared);
-  return hasUsable(sum) ? addFollowers(sum, share, walk) : table;
+function addWithFollowers(scores: Scores, share: Share, walk: Walk): Scores {
+  const sum = addShare(scores, share, walk.spared);
+  return sum.some(isUsable) ? addFollowers(sum, share, walk) : scores;
 }
 
 /** Limit of the steps for one target; its own colocations always count. See decision 0009. */
 const STEPS_MAX = 10_000;
 
 function addFollowers(
-  table: ScoreTable,
+  scores: Scores,
   { source, strength }: Pick<Share, "source" | "strength">,
   walk: Walk,
-): ScoreTable {
-  const { target, direction, path = new Set() } = walk;
+): Scores {
+  const { target, direction, path } = walk;
   path.add(source);
-  const further = { ...walk, path };
-  const colocations =
-    direction === "dependents"
-      ? colocationsAsPrimary(source).filter((each) => hasInfluence(each, source))
-      : colocationsAsDependent(source);
-  let sum = table;
-  for (const colocation of colocations) {
+  const isForward = direction === "dependents";
+  let sum = scores;
+  for (const colocation of (isForward ? colocationsAsPrimary : colocationsAsDependent)(source)) {
+    if (isForward && !hasInfluence(colocation, source)) continue;
     const share = shareOf(colocation, direction, strength);
     if (path.has(share.source) || isPartOf(target, share.source)) continue;
     if (target.colocationSteps >= STEPS_MAX) break;
     target.colocationSteps++;
-    sum = addWithFollowers(sum, share, further);
+    sum = addWithFollowers(sum, share, walk);
   }
   path.delete(source);
   return sum;
@@ -151,22 +167,24 @@ function isPartOf(resource: WorkingResource, whole: WorkingResource): boolean {
   return resource === whole || (resource.parent !== null && isPartOf(resource.parent, whole));
 }
 
-function addShare(table: ScoreTable, share: Share, spared?: Set<WorkingNode>): ScoreTable {
+function addShare(scores: Scores, share: Share, spared: Walk["spared"]): Scores {
   const { source, strength, attribute } = share;
-  const sum = copyTable(table);
   // Nodes that a resource avoids are no better for what keeps apart from it, unless it has a single
   // node left: then the other one makes way.
-  const hasChoice = [...source.allowed.values()].filter(({ score }) => score >= 0).length !== 1;
-  for (const candidate of sum.values()) {
-    const { node, score: before } = candidate;
+  const ignoresAvoided = strength < 0 && hasChoice(source);
+  return scores.map((entry) => {
+    const { node, score: before } = entry;
     const score = scoreForPlace(source, node, attribute);
-    if (spared?.has(node) === true || (strength < 0 && score < 0 && hasChoice)) continue;
-    candidate.score = addScores(before, scaleScore(score, strength));
-    if (spared === undefined || candidate.score >= 0) continue;
-    candidate.score = Math.max(candidate.score, Math.min(before, 1));
+    if (spared?.has(node) === true || (ignoresAvoided && score < 0)) return entry;
+    const sum = addScores(before, scaleScore(score, strength));
+    if (spared === null || sum >= 0) return { node, score: sum };
     if (before > 0) spared.add(node);
-  }
-  return sum;
+    return { node, score: Math.max(sum, Math.min(before, 1)) };
+  });
+}
+
+function hasChoice({ allowed }: WorkingResource): boolean {
+  return [...allowed.values()].filter(({ score }) => score >= 0).length !== 1;
 }
 
 /** The best score of a resource among the nodes of a place that can run resources. */

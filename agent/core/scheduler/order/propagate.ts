@@ -47,7 +47,11 @@ function followEdge(
   revisit: (action: WorkingAction) => void,
 ): Readonly<Changed> {
   const { first, next, binding } = edge;
-  const [firstNode, nextNode] = [placeOf(first), placeOf(next)];
+  // Finding the place of a group means asking each member.
+  const isClone = first.resource?.variant === "clone" || next.resource?.variant === "clone";
+  const isPlaceNeeded = isClone || binding.only === "sameNode";
+  const firstNode = isPlaceNeeded ? placeOf(first) : null;
+  const nextNode = isPlaceNeeded ? placeOf(next) : null;
   if (binding.only === "sameNode" && firstNode !== null && nextNode !== null) {
     edge.isVoid = firstNode !== nextNode;
     if (edge.isVoid) return UNCHANGED;
