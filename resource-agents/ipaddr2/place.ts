@@ -35,7 +35,7 @@ export function findPlace(settings: IpSettings, host: HostLinks): Place {
     return { kind: "noNic", reason: `nic "${settings.nic}": not found on this host, ${expected}` };
   }
   const subnets: readonly Subnet[] = [
-    ...host.addresses.filter((address) => isSubnetOf(settings.ip, address)),
+    ...findSubnets(settings.ip, host.addresses),
     ...(host.routes ?? []).filter((route) => names.includes(route.nic)),
   ];
   const nic = settings.nic ?? chooseNic(subnets);
@@ -100,13 +100,19 @@ function edgesOf(ip: string, prefixLength: number) {
   return { first: show(first), last: show(first + size - 1) };
 }
 
-function isSubnetOf(ip: string, address: KernelAddress): boolean {
-  if (address.ip === ip || isIPv6(address.ip) !== isIPv6(ip)) return false;
-  if (address.prefixLength >= (isIPv6(ip) ? 128 : 32)) return false;
-  const family = isIPv6(ip) ? "ipv6" : "ipv4";
-  const subnet = new BlockList();
-  subnet.addSubnet(address.ip, address.prefixLength, family);
-  return subnet.check(ip, family);
+/** The subnets that contain the address, each once: hundreds of addresses may share one. */
+function findSubnets(ip: string, addresses: readonly KernelAddress[]): readonly Subnet[] {
+  const isV6 = isIPv6(ip);
+  const family = isV6 ? "ipv6" : "ipv4";
+  const found: Subnet[] = [];
+  for (const { ip: other, nic, prefixLength } of addresses) {
+    if (prefixLength >= (isV6 ? 128 : 32) || other === ip || other.includes(":") !== isV6) continue;
+    if (found.some((each) => each.nic === nic && each.prefixLength === prefixLength)) continue;
+    const subnet = new BlockList();
+    subnet.addSubnet(other, prefixLength, family);
+    if (subnet.check(ip, family)) found.push({ nic, prefixLength });
+  }
+  return found;
 }
 
 /** The subnet of an address or of a route; only routes have a metric. */

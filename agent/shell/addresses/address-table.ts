@@ -8,6 +8,7 @@ import { canonicalIp } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
 import { IpBatch } from "./ip-batch.ts";
+import { shareReadings } from "./share-readings.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
 
 /** Ports that the daemon's address table needs. */
@@ -60,25 +61,12 @@ class Table {
   readonly #batch: IpBatch;
   /** Addresses whose renewal was asked for and not surely ended, as `nic ip`. */
   readonly #leased = new Set<string>();
-  #showing: Promise<Shown> | null = null;
+  /** Reads the addresses. Each of hundreds of operations asks, and each answer has them all. */
+  readonly show = shareReadings(() => this.#show());
 
   constructor(ports: AddressTablePorts, batch: IpBatch) {
     this.#ports = ports;
     this.#batch = batch;
-  }
-
-  /**
-   * Reads the addresses once for all who ask before another callback runs, because many start at
-   * once. Later callers need a new answer: a callback may bring the news of a change that this one
-   * does not have.
-   */
-  show(): Promise<Shown> {
-    if (this.#showing !== null) return this.#showing;
-    this.#showing = this.#show();
-    process.nextTick(() => {
-      this.#showing = null;
-    });
-    return this.#showing;
   }
 
   async #show(): Promise<Shown> {
