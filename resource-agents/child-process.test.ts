@@ -35,11 +35,18 @@ suite("child processes", () => {
 
   test("a timeout ends the whole process group", async () => {
     const script = "sleep 60 & echo $!; wait";
-    const result = await runCommand(SH, ["-c", script], { timeoutMs: 100 });
-    assert.equal(result.kind, "timedOut");
-    const pid = result.kind === "timedOut" ? result.stdout.trim() : "";
-    await waitMs(20);
-    assert.ok(isGone(pid), `grandchild ${pid} lives`);
+    let pid = "";
+    // On a busy machine the shell may be ended before it has a child.
+    for (let timeoutMs = 100; pid === ""; timeoutMs *= 2) {
+      const result = await runCommand(SH, ["-c", script], { timeoutMs });
+      assert.ok(result.kind === "timedOut", result.kind);
+      pid = result.stdout.trim();
+    }
+    const endsAt = performance.now() + 30_000; // Long before it ends by itself.
+    while (!isGone(pid)) {
+      assert.ok(performance.now() < endsAt, `grandchild ${pid} lives`);
+      await waitMs(5);
+    }
   });
 
   test("an abort ends the command, and one before it keeps it from running", async () => {

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bundle, TestHost } from "./host.ts";
+import { untilPeerKnows } from "./neighbours.ts";
 
 const FORGED_MAC = "02:00:00:00:00:01";
 const IP = "/usr/sbin/ip";
@@ -27,8 +28,7 @@ suite("announcements, also where the usual way is missing", function () {
     await sleep(ARP_LOCK_MS);
     const told = start("10.99.0.50", path);
     assert.equal(told.match(/arping: .*announcing by ARP requests instead/g)?.length, 1, told);
-    await sleep(200);
-    assert.ok(host.peerCommand("ip", "neigh", "show", "10.99.0.50").includes(ownMac()));
+    await untilPeerKnows(host, { ip: "10.99.0.50", mac: ownMac() });
   });
 
   test("a driver that refuses its own MAC: known IPv6 neighbours are solicited", async () => {
@@ -39,8 +39,7 @@ suite("announcements, also where the usual way is missing", function () {
     host.command("ping", "-6", "-c1", "-W2", "fd99::2");
     forge("fd99::50");
     start("fd99::50", path);
-    await sleep(200);
-    assert.ok(host.peerCommand("ip", "neigh", "show", "fd99::50").includes(ownMac()));
+    await untilPeerKnows(host, { ip: "fd99::50", mac: ownMac() });
     const notify = "/proc/sys/net/ipv6/conf/eth0/ndisc_notify";
     assert.equal(host.command("cat", notify).trim(), "0");
   });

@@ -34,6 +34,12 @@ suite("apache with a real httpd", function () {
     await apache.end();
   });
 
+  async function killParent(): Promise<void> {
+    const pid = pidOf(web);
+    process.kill(pid, "SIGKILL");
+    await until(() => !processes().includes(pid));
+  }
+
   test("monitor tells 7, start and start again 0, stop and stop again 0", async () => {
     assert.equal((await act("monitor")).status, 7);
     assert.equal((await act("monitor", { isProbe: true })).status, 7);
@@ -58,8 +64,7 @@ suite("apache with a real httpd", function () {
 
   test("a killed parent is not running while its workers live; a start clears them", async () => {
     await succeeds("start");
-    process.kill(pidOf(web), "SIGKILL");
-    await sleep(50);
+    await killParent();
     assert.equal((await act("monitor")).status, 7);
     assert.ok(processes().length > 0, "workers were expected to be left");
     const { log } = await succeeds("start");
@@ -93,8 +98,7 @@ suite("apache with a real httpd", function () {
 
   test("stop ends the workers of a killed parent and removes its PID file", async () => {
     await succeeds("start");
-    process.kill(pidOf(web), "SIGKILL");
-    await sleep(50);
+    await killParent();
     await succeeds("stop");
     assert.deepEqual(processes(), []);
   });

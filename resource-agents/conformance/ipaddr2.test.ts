@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TestHost } from "./host.ts";
+import { untilPeerKnows } from "./neighbours.ts";
 
 const AGENT = "ocf:heartbeat:IPaddr2";
 const IP = "10.99.0.50";
@@ -53,8 +54,7 @@ suite("IPaddr2 on a real link", function () {
       const wrong = ["lladdr", FORGED_MAC, "dev", "eth0", "nud", "stale"];
       host.peerCommand("ip", "neigh", "replace", ip, ...wrong);
       await host.act(AGENT, "start", options);
-      await sleep(300);
-      assert.ok(host.peerCommand("ip", "neigh", "show", ip).includes(macOf("host")));
+      await untilPeerKnows(host, { ip, mac: macOf("host") });
     });
   }
 
@@ -69,8 +69,7 @@ suite("IPaddr2 on a real link", function () {
     const repaired = await host.act(AGENT, "repair", V4);
     assert.deepEqual([repaired.status, repaired.reason], [0, ""]);
     assert.equal((await host.act(AGENT, "monitor", V4)).status, 0);
-    await sleep(300);
-    assert.ok(host.peerCommand("ip", "neigh", "show", IP).includes(macOf("host")));
+    await untilPeerKnows(host, { ip: IP, mac: macOf("host") });
   });
 
   test("a repair does not take the address from a host that answers for it", async () => {

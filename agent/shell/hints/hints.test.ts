@@ -86,6 +86,7 @@ suite("hints, on real NICs and processes", () => {
     ip("addr", "add", "10.77.1.6/24", "dev", "v0");
     ip("addr", "del", "10.77.1.6/24", "dev", "v0");
     await sleep(50);
+    await table.list(); // The look that follows a new watch is answered before this one.
     assert.deepEqual(told, []);
     ip("addr", "del", "10.77.1.5/24", "dev", "v0");
     await until("vip: 10.77.1.5");
@@ -119,6 +120,7 @@ suite("hints, on real NICs and processes", () => {
     ip("addr", "add", "10.77.1.5/24", "dev", "v0");
     hints.watch("vip", [ADDRESS]);
     await sleep(1000); // A child that lived shorter counts as broken.
+    await table.list(); // The looks that follow its start are answered before this one.
     const pid = hints.monitorPid();
     assert.ok(pid !== null);
     process.kill(pid, "SIGSTOP"); // It misses the event, as a full socket buffer would make it.
