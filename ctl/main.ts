@@ -3,9 +3,9 @@
 import { isatty } from "node:tty";
 import { RELEASE } from "../agent/core/model/index.ts";
 import { EXIT } from "./ctl-error.ts";
-import { finishWhenUnread } from "./finish-unread.ts";
 import { openSession, type Session } from "./session.ts";
-import { openTerminal } from "./terminal.ts";
+import { finishWhenUnread } from "./terminal/finish-unread.ts";
+import { openTerminal } from "./terminal/terminal.ts";
 
 /** For the completion of a shell: not in the tree of commands, which takes longer to load. */
 const KNOWN_IDS_COMMAND = "known-ids";
@@ -40,7 +40,7 @@ function main(): void {
 }
 
 async function ask(question: string): Promise<boolean> {
-  const { askPerson } = await import("./ask-person.ts");
+  const { askPerson } = await import("./terminal/ask-person.ts");
   return askPerson(question, { input: process.stdin, output: process.stderr });
 }
 

@@ -37,7 +37,7 @@ while [ $# -gt 0 ]; do
     --installed) installed=yes ;;
     --release) release=${2:?--release needs a name}; shift ;;
     --older) older=$(readlink -e "${2:?--older needs a file}") || fail "$2: not there"; shift ;;
-    --documents) main=test/systemd/documents-main.ts ;;
+    --documents) main=test/systemd/documents/main.ts ;;
     --help | -h) sed -n '2,21s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac

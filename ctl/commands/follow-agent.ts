@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentClient, ShowStatus } from "../agent-client/connect.ts";
 import { CtlError, EXIT, unreachable } from "../ctl-error.ts";
-import { endWhenUnread } from "../end-unread.ts";
 import type { Session } from "../session.ts";
+import { endWhenUnread } from "../terminal/end-unread.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 1_000;

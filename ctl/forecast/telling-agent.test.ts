@@ -9,7 +9,7 @@ import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
 import { exampleInput } from "../../test/what-if/example.ts";
 import type { AgentClient, ApplyOptions } from "../agent-client/connect.ts";
 import { refusedBy } from "../ctl-error.ts";
-import { openTerminal } from "../terminal.ts";
+import { openTerminal } from "../terminal/terminal.ts";
 import { tellCommand } from "./index.ts";
 
 const NODES = ["ip1", "ip2"];

@@ -7,6 +7,7 @@ import {
   checkCoreIsPure,
   checkDocComments,
   checkFileNames,
+  checkFolderSizes,
   checkSizes,
   checkSyntax,
   checkTypeAssertions,
@@ -158,6 +159,13 @@ suite("architecture checks", () => {
       findings.map(({ path, message }) => ({ path, message })),
       [{ path: "agent/shell/a.ts", message: "file name: same as agent/wire/a.ts" }],
     );
+  });
+
+  test("a folder is too large with its 17th file; tests and folders in it do not count", () => {
+    const full = Array.from({ length: 16 }, (_, index) => `ctl/a${index}.ts`);
+    const found = (more: string) =>
+      checkFolderSizes([...full, more].map((path) => sourceFile(path, ""))).length;
+    assert.deepEqual(["ctl/b.ts", "ctl/b.test.ts", "ctl/c/b.ts"].map(found), [1, 0, 0]);
   });
 
   test("a copy of the agent's state changes only what its own folder owns", () => {

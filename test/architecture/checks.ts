@@ -14,6 +14,7 @@ import {
 
 const FILE_LINES_MAX = 500;
 const LINE_COLUMNS_MAX = 100;
+const FOLDER_FILES_MAX = 16;
 
 /** Names that say nothing about what they name. */
 const EMPTY_WORDS = ["utils", "util", "common", "misc", "manager", "data", "info", "helpers"];
@@ -136,6 +137,20 @@ export function checkFileNames(files: readonly SourceFile[]): readonly Finding[]
       .filter((problem) => problem !== "")
       .map((problem) => findingAt(file, 0, { rule: "name", message: `file name: ${problem}` }));
   });
+}
+
+/** Files beyond those that fit on one level of a folder; tests do not count. */
+export function checkFolderSizes(files: readonly SourceFile[]): readonly Finding[] {
+  const counts = new Map<string, number>();
+  return files
+    .filter((file) => !isTest(file))
+    .flatMap((file) => {
+      const folder = posix.dirname(file.path);
+      const count = (counts.get(folder) ?? 0) + 1;
+      counts.set(folder, count);
+      const message = `file ${count} of ${folder}/, expected at most ${FOLDER_FILES_MAX}`;
+      return count > FOLDER_FILES_MAX ? [findingAt(file, 0, { rule: "folder", message })] : [];
+    });
 }
 
 function emptyWord(path: string): string {

@@ -5,7 +5,7 @@ import { answerAs } from "../../ctl/names/index.ts";
 import { readPaths } from "../../ctl/paths.ts";
 import { runProgram } from "../../ctl/program.ts";
 import type { Session, Terminal } from "../../ctl/session.ts";
-import { type Outlet, openTerminal } from "../../ctl/terminal.ts";
+import { type Outlet, openTerminal } from "../../ctl/terminal/terminal.ts";
 import { EXAMPLE_STATUS } from "./example-status.ts";
 
 /** What a run printed, and how it ended. */

@@ -1,5 +1,7 @@
 export { Client } from "./client.ts";
 export { monotonicMs, pause, wallToMonotonicMs } from "./clock.ts";
+export { MOCK_WATCHDOG, type MockWatchdogs, openMockWatchdogs } from "./devices/mock-watchdogs.ts";
+export { openPowerSwitches, type PowerSwitches } from "./devices/power-switches.ts";
 export {
   GUIDE_COMMANDS,
   orderedCommands,
@@ -9,8 +11,6 @@ export {
 } from "./guide-commands.ts";
 export { Host, type HostLink } from "./host.ts";
 export { guideHosts, type HostOptions, Lab, type LabOptions, openLab } from "./lab.ts";
-export { MOCK_WATCHDOG, type MockWatchdogs, openMockWatchdogs } from "./mock-watchdogs.ts";
-export { openPowerSwitches, type PowerSwitches } from "./power-switches.ts";
 export type { HostProcess } from "./processes.ts";
 export { repositoryRoot } from "./repository-root.ts";
 export {

@@ -2,7 +2,7 @@
 
 import type { Answer, AnswerAction } from "./corpus/answer.ts";
 import type { Precedence } from "./corpus/precedence.ts";
-import { entry, historyOf, setLast } from "./oracle/feature.ts";
+import { entry, historyOf, setLast } from "./oracle/random/feature.ts";
 import type { Spec, SpecEntry, SpecNode } from "./oracle/spec.ts";
 
 const EXIT_NOT_RUNNING = 7;

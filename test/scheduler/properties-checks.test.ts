@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Action, ResourceState, Transition } from "../../agent/core/model/index.ts";
-import { emptySpec } from "./oracle/random-spec.ts";
+import { emptySpec } from "./oracle/random/random-spec.ts";
 import { piece, type Spec, type SpecPrimitive } from "./oracle/spec.ts";
 import {
   contradictsItself,

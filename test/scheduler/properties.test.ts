@@ -9,7 +9,7 @@ import { carryOut } from "./carry-out.ts";
 import { keyOf } from "./corpus/answer.ts";
 import { readPlan } from "./corpus/plan-answer.ts";
 import { readInput } from "./corpus/read-input.ts";
-import { randomSpec } from "./oracle/random-spec.ts";
+import { randomSpec } from "./oracle/random/random-spec.ts";
 import { renderCib } from "./oracle/render-cib.ts";
 import { type Mix, PRESENT_S, type Spec } from "./oracle/spec.ts";
 import {

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-
-import type { Host } from "./host.ts";
-import type { Side } from "./network.ts";
+import { ADDRESSES, ask, FIRST_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
-import { ADDRESSES, ask, FIRST_CHANGES } from "./workload.ts";
+import type { Host } from "./world/host.ts";
+import type { Side } from "./world/network.ts";
 
 /** A host crashes that had a group of addresses and a server; the one that is left. */
 function crashed(prepare: (left: Host) => void): { readonly left: Host; readonly runs: string[] } {

@@ -1,9 +1,8 @@
 // Many seeds, shared among worker processes.
 
 import { type ChildProcess, fork } from "node:child_process";
-
-import type { TwoOwners } from "./owners.ts";
-import type { Protection } from "./protection.ts";
+import type { Protection } from "./faults/protection.ts";
+import type { TwoOwners } from "./judge/owners.ts";
 import { RunFailure, type RunResult, runSeed } from "./random-run.ts";
 
 const MS_IN_HOUR = 3_600_000;

@@ -1,6 +1,6 @@
 // Defects of one line each, which the simulator has to find: `npm run sim -- --defects`.
 
-import type { Protection } from "./protection.ts";
+import type { Protection } from "./faults/protection.ts";
 
 /** A defect, planted by putting `wrong` where `right` stands once in a file of the core. */
 export interface Defect {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Change } from "../../agent/core/model/index.ts";
-import type { FenceMood } from "./fence-device.ts";
+import { ask, FENCE_DEVICE, PAIR } from "./faults/workload.ts";
+import { explainUnstable } from "./judge/stability.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
-import { explainUnstable } from "./stability.ts";
-import { ask, FENCE_DEVICE, PAIR } from "./workload.ts";
+import type { FenceMood } from "./world/fence-device.ts";
 
 const OPTIONS = { tokenTimeoutMs: 1000, isSupervised: true, onLine: null } as const;
 

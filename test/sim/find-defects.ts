@@ -8,7 +8,7 @@ import { build } from "esbuild";
 
 import { readReport, type SeedOrder } from "./batch.ts";
 import type { Defect } from "./defects.ts";
-import { DENSE_SEED_FIRST, protectionOf } from "./protection.ts";
+import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
 /** A defect may make the core turn on the spot: a seed is over after so long, in milliseconds. */
 const SEED_LIMIT_MS = 600_000;

@@ -8,8 +8,8 @@ import { Command, InvalidArgumentError, Option } from "commander";
 
 import { type BatchResult, runBatch } from "./batch.ts";
 import { DEFECTS } from "./defects.ts";
+import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
-import { DENSE_SEED_FIRST } from "./protection.ts";
 import { FOCUSES, RunFailure, type RunResult, runSeed } from "./random-run.ts";
 import { renderReport, reportBatch } from "./report.ts";
 

@@ -1,26 +1,20 @@
 // One run from one seed: a cluster that is set up, suffers faults and changes, and must recover.
 
 import type { WitnessConfig } from "../../agent/core/model/index.ts";
-import { isRecorded, withPassword } from "./agent-recordings.ts";
-import { beginDeepFault, hasDeepFaults } from "./deep-faults.ts";
 import { Dice } from "./dice.ts";
-import { FAULTS, type FaultKind, pickFault } from "./faults.ts";
-import { beginFenceFault, beginFenceLie } from "./fence-faults.ts";
-import { beginHang, hasHangs } from "./hang-faults.ts";
-import { type Network, otherSide, type Side } from "./network.ts";
-import type { TwoOwners } from "./owners.ts";
+import { beginDeepFault, hasDeepFaults } from "./faults/deep-faults.ts";
+import { FAULTS, type FaultKind, pickFault } from "./faults/faults.ts";
+import { beginFenceFault, beginFenceLie } from "./faults/fence-faults.ts";
+import { beginHang, hasHangs } from "./faults/hang-faults.ts";
 import {
   CLOCK_JUMP,
   hostHabits,
   PROCESS_FAULTS,
   processFaults,
   TORN_WRITE,
-} from "./process-faults.ts";
-import { hasWatchdogs, isDense, type Protection, protectionOf } from "./protection.ts";
-import { Simulation, TWO_NODE } from "./simulation.ts";
-import { explainUnstable } from "./stability.ts";
-import { Violation } from "./violation.ts";
-import { beginWitnessFault } from "./witness-faults.ts";
+} from "./faults/process-faults.ts";
+import { hasWatchdogs, isDense, type Protection, protectionOf } from "./faults/protection.ts";
+import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
   ADDRESSES,
   ask,
@@ -36,7 +30,13 @@ import {
   randomRequest,
   repairRequests,
   WATCHDOG_CHANGES,
-} from "./workload.ts";
+} from "./faults/workload.ts";
+import type { TwoOwners } from "./judge/owners.ts";
+import { explainUnstable } from "./judge/stability.ts";
+import { Violation } from "./judge/violation.ts";
+import { Simulation, TWO_NODE } from "./simulation.ts";
+import { isRecorded, withPassword } from "./world/agent-recordings.ts";
+import { type Network, otherSide, type Side } from "./world/network.ts";
 
 /** After the last fault all is stable within this and the longest operation. */
 export const LIVENESS_MS = 60_000;

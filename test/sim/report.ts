@@ -1,7 +1,7 @@
 // What `npm run sim -- --report` prints of a batch: a table for people, or the same as JSON.
 
 import type { BatchResult, ProtectionSum } from "./batch.ts";
-import { PROTECTIONS } from "./protection.ts";
+import { PROTECTIONS } from "./faults/protection.ts";
 
 const MS_IN_HOUR = 3_600_000;
 

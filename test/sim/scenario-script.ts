@@ -5,9 +5,9 @@
 //       3013 b     cibCommitted …        what happened, written by the runner
 
 import type { ApiRequest, Change } from "../../agent/core/model/index.ts";
-import type { Side } from "./network.ts";
+import { ask, CLONES, FIRST_CHANGES, type Layout, PAIR, TWO } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
-import { ask, CLONES, FIRST_CHANGES, type Layout, PAIR, TWO } from "./workload.ts";
+import type { Side } from "./world/network.ts";
 
 /** A line of a scenario that no command understands. */
 export class ScenarioError extends Error {

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
 import { type BatchResult, runBatch } from "./batch.ts";
+import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator } from "./find-defects.ts";
-import { DENSE_SEED_FIRST } from "./protection.ts";
 import { runSeed } from "./random-run.ts";
 
 /** Seeds of the batch that every run of the tests makes; `npm run sim` runs more. */

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-
+import { ask, FIRST_CHANGES, PAIR } from "./faults/workload.ts";
+import { explainUnstable } from "./judge/stability.ts";
+import { Violation } from "./judge/violation.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
-import { explainUnstable } from "./stability.ts";
-import { Violation } from "./violation.ts";
-import { ask, FIRST_CHANGES, PAIR } from "./workload.ts";
 
 const OPTIONS = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null } as const;
 

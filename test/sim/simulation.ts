@@ -7,16 +7,16 @@ import {
   type QuorumConfig,
   type WitnessConfig,
 } from "../../agent/core/model/index.ts";
-import { AgentProcess } from "./agent-process.ts";
-import { Checks } from "./checks.ts";
 import { Dice } from "./dice.ts";
-import { FenceDevice } from "./fence-device.ts";
-import { Host, type HostHabits, STEADY_HOSTS } from "./host.ts";
-import { Network, otherSide, type Side } from "./network.ts";
-import { Owners } from "./owners.ts";
-import { Timeline } from "./timeline.ts";
+import { Checks } from "./judge/checks.ts";
+import { Owners } from "./judge/owners.ts";
 import { Trace } from "./trace.ts";
-import { SimulatedWitness } from "./witness.ts";
+import { AgentProcess } from "./world/agent-process.ts";
+import { FenceDevice } from "./world/fence-device.ts";
+import { Host, type HostHabits, STEADY_HOSTS } from "./world/host.ts";
+import { Network, otherSide, type Side } from "./world/network.ts";
+import { Timeline } from "./world/timeline.ts";
+import { SimulatedWitness } from "./world/witness.ts";
 
 /** A supervisor waits so long before it starts a dead agent again; then the program has to load. */
 const RESTART_WAIT_MS = 100;

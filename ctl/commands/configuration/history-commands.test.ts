@@ -9,7 +9,7 @@ import { sealCib } from "../../../agent/wire/index.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { readPaths } from "../../paths.ts";
 import { runProgram } from "../../program.ts";
-import { openTerminal } from "../../terminal.ts";
+import { openTerminal } from "../../terminal/terminal.ts";
 
 const CLUSTER_FILE = `name: web
 nodes:

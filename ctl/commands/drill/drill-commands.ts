@@ -5,10 +5,10 @@ import { listDrills, listFailovers } from "../../../agent/core/journal/index.ts"
 import { DRILL_SCENARIOS } from "../../../agent/core/model/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import type { DrillPlan } from "../../drill/plan-drill.ts";
-import { endWhenUnread } from "../../end-unread.ts";
 import { expectWords } from "../../parse/parse-values.ts";
 import { renderReadable } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
+import { endWhenUnread } from "../../terminal/end-unread.ts";
 import {
   addCommand,
   addFamily,

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { findCauses, findDrill, findFailover } from "../../../agent/core/journal/index.ts";
-import { endWhenUnread } from "../../end-unread.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
+import { endWhenUnread } from "../../terminal/end-unread.ts";
 import {
   addCommand,
   FORMAT,

@@ -3,7 +3,7 @@ import { emitKeypressEvents } from "node:readline";
 import { styleText } from "node:util";
 import type { Row, Size } from "../../render/mon/lay-out-mon.ts";
 import { CTRL_C, type Key } from "../../render/mon/press-key.ts";
-import { TONE_COLOURS } from "../../terminal.ts";
+import { TONE_COLOURS } from "../../terminal/terminal.ts";
 
 // Orders of ECMA-48 and xterm: another screen, no cursor, and lines that are cut, not continued.
 const ENTER = "\u001b[?1049h\u001b[?25l\u001b[?7l";

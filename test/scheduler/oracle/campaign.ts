@@ -5,7 +5,7 @@ import type { Level } from "../corpus/expectation.ts";
 import { type Deviation, explainDifference } from "./deviations.ts";
 import { describeLeft } from "./left-features.ts";
 import { forEachIn, type Pool } from "./pool.ts";
-import { randomSpec } from "./random-spec.ts";
+import { randomSpec } from "./random/random-spec.ts";
 import { shrink } from "./shrink.ts";
 import type { Mix, Spec } from "./spec.ts";
 import { differingLevels, isBroken, type Seat, type Trial, tryCase } from "./trial.ts";

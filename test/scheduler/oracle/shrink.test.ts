@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { describeLeft } from "./left-features.ts";
-import { randomSpec } from "./random-spec.ts";
+import { randomSpec } from "./random/random-spec.ts";
 import { renderCib } from "./render-cib.ts";
 import { listChanges, shrink } from "./shrink.ts";
 import { primitivesIn, type Spec } from "./spec.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { coreKeyOf, keyOf } from "../corpus/answer.ts";
-import { emptySpec } from "./random-spec.ts";
+import { emptySpec } from "./random/random-spec.ts";
 import { readGraph } from "./read-graph.ts";
 import { readSimulation } from "./read-simulation.ts";
 import { renderCib } from "./render-cib.ts";

@@ -1,0 +1,59 @@
+/** The terminal, pipe or file that `lbctl` writes to. */
+import { styleText } from "node:util";
+import { visibleText } from "../../agent/core/base/index.ts";
+import { type ShownLine, type Tone, wrapLine } from "../render/shown-line.ts";
+import type { Terminal } from "../session.ts";
+
+/** Columns that people have everywhere; longer lines are wrapped on a screen. */
+const COLUMNS_MAX = 80;
+/** Colours of lines that stand out. */
+export const TONE_COLOURS: Readonly<Record<Tone, "red" | "yellow" | "green">> = {
+  bad: "red",
+  warning: "yellow",
+  good: "green",
+};
+
+/** A standard stream, as far as it is needed. */
+export interface Outlet {
+  /** True: a screen shows what is written. */
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+  /** False where a screen has none, or `NO_COLOR` is set. */
+  hasColors?(): boolean;
+  write(text: string): unknown;
+}
+
+/**
+ * Writes lines for people and for programs. A pipe is no reason to trust a text: `ssh`, `watch` and
+ * the reader of a log show it on a screen in the end.
+ */
+export function openTerminal(output: Outlet, errors: Outlet): Terminal {
+  const isScreen = output.isTTY === true;
+  return {
+    out: (text) => void output.write(`${visibleText(text)}\n`),
+    data: (text) => void output.write(`${isScreen ? visibleText(text) : text}\n`),
+    err: (text) => void errors.write(`${visibleText(text)}\n`),
+    ...(isScreen ? screenOf(output) : {}),
+  };
+}
+
+function screenOf(output: Outlet): Pick<Terminal, "isDrawable" | "page"> {
+  return {
+    isDrawable: process.env["TERM"] !== "dumb",
+    page: (lines) => {
+      const shown = lines.flatMap((line) => onScreen(line, output));
+      output.write(`${shown.join("\n")}\n`);
+    },
+  };
+}
+
+/** Colours come last: whatever a text holds is shown as text. */
+function onScreen(line: ShownLine, output: Outlet): readonly string[] {
+  const { text, command, tone } = line;
+  const seen = command === undefined ? {} : { command: visibleText(command) };
+  // 0: unknown, as on a serial line.
+  const columns = Math.min(output.columns || COLUMNS_MAX, COLUMNS_MAX);
+  const lines = wrapLine({ ...line, text: visibleText(text), ...seen }, columns);
+  if (tone === undefined || output.hasColors?.() !== true) return lines;
+  return lines.map((each) => styleText(TONE_COLOURS[tone], each, { validateStream: false }));
+}

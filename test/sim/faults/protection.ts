@@ -1,0 +1,32 @@
+// What keeps a service from having two owners when the hosts hear nothing of each other, by seed.
+
+import { Dice } from "../dice.ts";
+
+/** `nothing`: addresses are asked for, which a full cut prevents. */
+export const PROTECTIONS = ["nothing", "fencing", "lying device", "witness", "gateway"] as const;
+
+/** What a cluster has configured. */
+export type Protection = (typeof PROTECTIONS)[number];
+
+/**
+ * From this seed on faults are close together, every protection is as frequent as the others, and
+ * more can go wrong. Those below found defects once, and stay what they were.
+ */
+export const DENSE_SEED_FIRST = 10_001;
+
+/** True for a seed whose faults are close together. */
+export function isDense(seed: number): boolean {
+  return seed >= DENSE_SEED_FIRST;
+}
+
+/** What the cluster of a seed has. */
+export function protectionOf(seed: number): Protection {
+  if (isDense(seed)) return new Dice(seed, "protection").pick(PROTECTIONS);
+  if (seed % 9 === 2 || seed % 9 === 7) return "witness";
+  return seed % 13 === 8 && seed % 7 !== 0 ? "fencing" : "nothing";
+}
+
+/** True for the seeds whose hosts have watchdogs that reset them, whatever else protects them. */
+export function hasWatchdogs(seed: number): boolean {
+  return !isDense(seed) && seed % 11 === 7 && protectionOf(seed) !== "fencing";
+}

@@ -1,0 +1,412 @@
+// The agent process of one node: the production core and driver on simulated ports.
+
+import {
+  type AgentState,
+  initialAgent,
+  isWorkUnderWay,
+  mayRepairHere,
+} from "../../../agent/core/agent/index.ts";
+import { firstCib } from "../../../agent/core/configuration/index.ts";
+import type {
+  AgentEffect,
+  AgentEvent,
+  ApiReply,
+  ApiRequest,
+  ClusterConfig,
+  HeartbeatReport,
+  MessagePacket,
+  OperationOrder,
+  OperationOutcome,
+  ProbeTarget,
+  ResourceId,
+  TokenFacts,
+  WitnessAnswer,
+} from "../../../agent/core/model/index.ts";
+import { questionsOfStart } from "../../../agent/core/model/index.ts";
+import { type Driver, openDriver } from "../../../agent/driver/index.ts";
+import type { Clock } from "../../../agent/ports/index.ts";
+import type { Dice } from "../dice.ts";
+import { Violation } from "../judge/violation.ts";
+import { AgentRecordings, NO_RECORDER } from "./agent-recordings.ts";
+import type { FenceDevice } from "./fence-device.ts";
+import { HeartbeatProcess } from "./heartbeat-process.ts";
+import type { Host } from "./host.ts";
+import { LeaseClient } from "./lease-client.ts";
+import { Life } from "./life.ts";
+import type { Network } from "./network.ts";
+import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
+import type { Appointment, Timeline } from "./timeline.ts";
+import type { SimulatedWitness } from "./witness.ts";
+
+/** Times that the driver's timer may fire in a second: probes and messages sent again need some. */
+const WAKES_A_SECOND_MAX = 250;
+/** How long a host looks whether deep checks of the other one would pass there. */
+const LOOK_MS = 20;
+/** How often the queues of servers are looked at. */
+const QUEUE_LOOK_MS = 1000;
+const HEARTBEAT_START_LEAST_MS = 20;
+const HEARTBEAT_START_MOST_MS = 80;
+/** So long addresses stay over a restart, and so long one waits for operations under way. */
+const RESTART_HOLD_SEC = 10;
+const RESTART_WAIT_MAX_MS = 5000;
+
+type ProbeOrder = AgentEffect & { readonly kind: "probeAddresses" };
+
+/** What agent processes tell the simulation. */
+export interface AgentEvents {
+  readonly onLog: (host: Host, line: AgentEffect & { readonly kind: "log" }) => void;
+  readonly onRun: (host: Host, order: OperationOrder) => void;
+  readonly onEnd: (host: Host, order: OperationOrder, outcome: OperationOutcome) => void;
+  /** The process has ended: in order, or because its heartbeat process has gone. */
+  readonly onExit: (host: Host, how: "inOrder" | "failed") => void;
+}
+
+/** What an agent process is made of. */
+export interface AgentPorts {
+  readonly host: Host;
+  readonly peerHost: () => Host;
+  readonly timeline: Timeline;
+  readonly dice: Dice;
+  readonly network: Network;
+  readonly config: ClusterConfig;
+  readonly isSupervised: boolean;
+  readonly isRecorded: boolean;
+  readonly fenceDevice: FenceDevice;
+  readonly witness: SimulatedWitness | null;
+  readonly events: AgentEvents;
+}
+
+/** The running process. */
+export class AgentProcess {
+  readonly life: Life;
+  readonly startedAtMs: number;
+  /** Since when the main loop stands still; null: it goes on. */
+  hungAtMs: number | null = null;
+  #isEnding = false;
+  readonly #ports: AgentPorts;
+  readonly #driver: Driver;
+  readonly #runner: SimulatedRunner;
+  readonly #leases: LeaseClient;
+  readonly #recordings: AgentRecordings | null;
+  readonly #replies = new Map<number, (reply: ApiReply) => void>();
+  #wake: Appointment | null = null;
+  #wakeAtMs: number | null = null;
+  #wakesOfSecond = 0;
+  #wakes = 0;
+  #nextRequestId = 1;
+
+  constructor(ports: AgentPorts) {
+    const { host, timeline, dice, config } = ports;
+    this.#ports = ports;
+    this.startedAtMs = timeline.nowMs;
+    this.life = new Life(timeline, dice.split("life"));
+    this.#leases = new LeaseClient({
+      send: (command) => host.heartbeat?.send(command),
+      clockMs: () => host.clockMs(),
+    });
+    this.#runner = this.#openRunner();
+    this.#recordings = ports.isRecorded ? new AgentRecordings() : null;
+    const initial = initialAgent(
+      {
+        config,
+        localNode: host.name,
+        release: "0.1.0",
+        configHash: "0",
+        cib: host.disk.content.cib ?? firstCib(config.nodes.map(({ name }) => name)),
+        cibNotes: host.disk.content.notes,
+        setAside: [],
+        unshared: host.disk.content.unshared,
+        diskProblem: null,
+      },
+      host.clockMs(),
+      host.wallMs(),
+    );
+    this.#driver = this.#openDriver(initial);
+    const waitMs = dice.between(HEARTBEAT_START_LEAST_MS, HEARTBEAT_START_MOST_MS);
+    this.life.after(waitMs, () => this.#startHeartbeat());
+    this.noteServiceLink();
+  }
+
+  get isHung(): boolean {
+    return this.hungAtMs !== null;
+  }
+
+  state(): AgentState {
+    return this.#driver.state();
+  }
+
+  /** A client asks; the answer may never come, when the process ends before. */
+  ask(request: ApiRequest, onReply: (reply: ApiReply) => void): void {
+    const requestId = this.#nextRequestId++;
+    this.#replies.set(requestId, onReply);
+    this.#post({ kind: "requested", requestId, request });
+  }
+
+  receive(packet: MessagePacket): void {
+    this.life.receive(() => this.#take({ kind: "packetReceived", packet }));
+  }
+
+  hint(resource: ResourceId): void {
+    this.#runner.hint(resource);
+  }
+
+  /** A server stands still, and its clients wait: the kernel's queue tells it once a second. */
+  noteStandingStill(resource: ResourceId): void {
+    const { host, dice } = this.#ports;
+    const look = (forMs: number): void => {
+      const isStill = standsStill(host, resource);
+      this.#take({ kind: "connectionsWait", resource, forMs: isStill ? forMs : 0 });
+      if (isStill) this.life.after(QUEUE_LOOK_MS, () => look(forMs + QUEUE_LOOK_MS));
+    };
+    this.life.after(dice.below(QUEUE_LOOK_MS), () => look(QUEUE_LOOK_MS));
+  }
+
+  /** The kernel says whether the link to the service network has a carrier. */
+  noteServiceLink(): void {
+    const isUp = this.#ports.network.cuts.serviceLink[this.#ports.host.side] === 0;
+    this.#post({ kind: "nicChanged", nic: "eth0", isUp });
+  }
+
+  /** Requests whose clients still wait, for the checks. */
+  get openRequests(): number {
+    return this.#replies.size;
+  }
+
+  /** The longest queue of operations, for the checks. */
+  longestQueue(): number {
+    return this.#runner.longestQueue();
+  }
+
+  /**
+   * The agent is restarted on purpose: what runs stays for the next one, once operations under way
+   * have ended (docs/decisions/0016). `onEnded` is called when both processes are gone.
+   */
+  restart(onEnded: () => void, waitedMs = 0): void {
+    const isBusy = isWorkUnderWay(this.#driver.state());
+    if (isBusy && waitedMs < RESTART_WAIT_MAX_MS) {
+      this.life.after(100, () => this.restart(onEnded, waitedMs + 100));
+      return;
+    }
+    this.#isEnding = true;
+    const { host } = this.#ports;
+    host.heartbeat?.send({ kind: "leaveHolding", holdForSec: RESTART_HOLD_SEC });
+    const awaitEnd = (): void => {
+      if (host.heartbeat === null) onEnded();
+      else this.life.after(5, awaitEnd);
+    };
+    awaitEnd();
+  }
+
+  /** The main loop stands still; the heartbeat process notices after its bound. */
+  hang(): void {
+    if (this.isHung) return;
+    this.hungAtMs = this.#ports.timeline.nowMs;
+    this.life.stop();
+  }
+
+  /** The main loop goes on. */
+  unhang(): void {
+    if (!this.isHung || !this.life.isAlive) return;
+    this.hungAtMs = null;
+    this.life.resume(5);
+  }
+
+  /** The process ends at once. */
+  end(): void {
+    if (!this.life.isAlive) return;
+    this.life.end();
+    this.#recordings?.close();
+    this.#ports.host.noteAgentEnd(this);
+  }
+
+  #post(event: AgentEvent): void {
+    this.life.run(() => this.#take(event));
+  }
+
+  #take(event: AgentEvent): void {
+    if (!this.#isEnding) this.#driver.post(event);
+  }
+
+  #startHeartbeat(): void {
+    const { host, timeline, dice, config, network, isSupervised } = this.#ports;
+    // The old one may still be saying its farewell: its port is taken until it has ended.
+    if (host.heartbeat !== null) {
+      this.life.after(10, () => this.#startHeartbeat());
+      return;
+    }
+    const state = this.#driver.state();
+    const facts: TokenFacts = state.advertised ?? {
+      state: "member",
+      configHash: state.identity.configHash,
+      cibVersion: state.cib.version,
+      holds: [],
+      release: state.identity.release,
+    };
+    host.heartbeat = new HeartbeatProcess({
+      host,
+      timeline,
+      dice: dice.split("heartbeat"),
+      config,
+      isSupervised,
+      facts,
+      ringSeqFloor: host.disk.content.ringSeq,
+      sendToken: (token) => network.sendToken(host.side, token),
+      report: (report) => this.#takeReport(report),
+    });
+  }
+
+  #takeReport(report: HeartbeatReport): void {
+    // A pipe: what is told arrives a moment later, in order.
+    this.life.after(0, () => {
+      if (!this.#leases.take(report)) this.#take({ kind: "heartbeat", report });
+    });
+  }
+
+  #openRunner(): SimulatedRunner {
+    const { host, dice, events, network, peerHost } = this.#ports;
+    return new SimulatedRunner({
+      host,
+      life: this.life,
+      dice: dice.split("runner"),
+      report: (report) => {
+        this.#take({ kind: "operationReported", report, wallMs: host.wallMs() });
+      },
+      askLease: (want, ip, then) => this.#leases[want](ip, then),
+      isOwnedElsewhere: (ip, waitMs) =>
+        peerHost().answersFor(ip) && network.isAnswered(questionsOfStart(waitMs, 1)),
+      mayRepair: () => mayRepairHere(this.#driver.state()),
+      onAnnounced: (resource) => network.announced.set(resource, host.side),
+      onRun: (order) => events.onRun(host, order),
+      onEnd: (order, outcome) => events.onEnd(host, order, outcome),
+    });
+  }
+
+  #openDriver(initial: AgentState): Driver {
+    const { host, network, events } = this.#ports;
+    return openDriver(initial, {
+      clock: this.#clock(),
+      heartbeat: { send: (command) => host.heartbeat?.send(command) },
+      transport: { send: (packet) => network.sendPacket(host.side, packet) },
+      runner: this.#runner,
+      disk: host.disk.open(this.life, host.kernel),
+      deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
+      // Hosts of the simulation have no files that could be shown.
+      files: { read: () => {} },
+      inspector: { inspectNow: () => {} },
+      monitorTrials: {
+        tryOnce: (askId) => {
+          this.life.after(1, () => this.#post({ kind: "monitorTried", askId, problem: "" }));
+        },
+      },
+      fenceDevices: {
+        fence: (callId, order) => {
+          this.#ports.fenceDevice.carryOut(host, order, (outcome) => {
+            this.#post({ kind: "fenceEnded", callId, outcome, wallMs: host.wallMs() });
+          });
+        },
+      },
+      drillFaults: { strike: () => {} },
+      witness: { ask: (order) => this.#askWitness(order) },
+      prober: {
+        probe: (order) => this.#probe(order),
+      },
+      replies: {
+        reply: (requestId, reply) => {
+          this.#replies.get(requestId)?.(reply);
+          this.#replies.delete(requestId);
+        },
+      },
+      log: { write: (line) => events.onLog(host, line) },
+      lifecycle: { exit: () => this.#exit() },
+      recorder: this.#recordings ?? NO_RECORDER,
+    });
+  }
+
+  /** One answer to each question: that of the store, or that there was none in time. */
+  #askWitness({ askId, question, limitMs }: AgentEffect & { readonly kind: "askWitness" }): void {
+    const { host, witness } = this.#ports;
+    let isOpen = true;
+    const end = (answer: WitnessAnswer): void => {
+      if (isOpen)
+        this.life.receive(() => this.#driver.post({ kind: "witnessAnswered", askId, answer }));
+      isOpen = false;
+    };
+    witness?.ask(host.side, question, end);
+    this.life.after(limitMs, () => end({ kind: "failed", problem: "no answer" }));
+  }
+
+  /** A server that runs makes its checks, otherwise its members are connected to. */
+  #lookDeep(lookId: number, { resource, timeoutMs }: OperationOrder): void {
+    const { host } = this.#ports;
+    const lookMs = host.troubles.get(`${resource} look`) === "hangs" ? timeoutMs : LOOK_MS;
+    this.life.after(lookMs, () => {
+      const { checks, groups } = findDeepTrouble(host, resource) ?? { checks: [], groups: [] };
+      const found = host.active.has(resource) ? { checks, groups: null } : { checks: null, groups };
+      const finding = lookMs === timeoutMs ? null : found;
+      this.#take({ kind: "deepLooked", lookId, finding });
+    });
+  }
+
+  #clock(): Clock {
+    const { host, timeline } = this.#ports;
+    return {
+      now: () => host.clockMs(),
+      wallMs: () => host.wallMs(),
+      wakeAt: (at) => {
+        // A timer of the past fires after a millisecond, as the real one does.
+        const atMs = at === null ? null : timeline.nowMs + host.waitMs(at);
+        if (atMs === this.#wakeAtMs) return;
+        timeline.cancel(this.#wake);
+        this.#wakeAtMs = atMs;
+        this.#wake = null;
+        if (atMs === null) return;
+        this.#wake = timeline.at(atMs, () => {
+          this.#wakeAtMs = null;
+          this.#countWake(timeline.nowMs);
+          this.#post({ kind: "timePassed", wallMs: host.wallMs() });
+        });
+      },
+    };
+  }
+
+  /** Rule 7 for time: a core whose deadline stays in the past would wake each millisecond. */
+  #countWake(nowMs: number): void {
+    const second = Math.floor(nowMs / 1000);
+    this.#wakes = second === this.#wakesOfSecond ? this.#wakes + 1 : 1;
+    this.#wakesOfSecond = second;
+    if (this.#wakes > WAKES_A_SECOND_MAX) {
+      const rule = `agent of ${this.#ports.host.name} wakes ${this.#wakes} times in a second`;
+      throw new Violation(rule, nowMs);
+    }
+  }
+
+  /** Somebody answers at once, or nobody does until the wait is over. */
+  #probe({ probeId, targets, waitMs, questions }: ProbeOrder): void {
+    const { network, peerHost, host } = this.#ports;
+    const peer = peerHost();
+    const isLinkUp = (): boolean => network.cuts.serviceLink[host.side] === 0;
+    const wasLinkUp = isLinkUp();
+    const isAnswered = ({ ip }: ProbeTarget): boolean =>
+      // Half of them at the beginning, half of them until the end.
+      peer.answersFor(ip) && network.isAnswered(Math.ceil(questions / 2));
+    const atOnce = targets.map(isAnswered);
+    const areAll = atOnce.every((isSeen) => isSeen);
+    this.life.after(areAll ? 1 : waitMs, () => {
+      const answers = targets.map((target, index) => {
+        const isSeen = atOnce[index] === true || isAnswered(target);
+        const answeredBy = isSeen ? `02:00:00:00:00:0${peer.id}` : null;
+        return { ip: target.ip, answeredBy, couldAsk: wasLinkUp && isLinkUp() };
+      });
+      this.#take({ kind: "addressesProbed", probeId, answers });
+    });
+  }
+
+  #exit(): void {
+    const { host, events } = this.#ports;
+    this.life.after(1, () => {
+      this.end();
+      host.heartbeat?.noteAgentGone();
+      events.onExit(host, "inOrder");
+    });
+  }
+}

@@ -1,0 +1,62 @@
+// A power switch that reaches both hosts, whatever is cut between them.
+
+import type { FenceOrder, FenceOutcome } from "../../../agent/core/model/index.ts";
+import type { Dice } from "../dice.ts";
+import type { Simulation } from "../simulation.ts";
+import type { Host } from "./host.ts";
+
+/** The program that speaks to the device has to start and to log in: it may die before that. */
+const REACH_LEAST_MS = 100;
+const REACH_MOST_MS = 300;
+/** Then it asks until the device says that the host is off. */
+const VERIFY_MOST_MS = 1000;
+/** A host that was switched off and on again is up after that. */
+const BOOT_MS = 5000;
+
+/** What the device does when it is told to fence. `lies`: it says that it has, and has not. */
+export type FenceMood = "works" | "fails" | "hangs" | "lies";
+
+/** The device. One command at a time is enough: it is told of one node by the other one. */
+export class FenceDevice {
+  mood: FenceMood = "works";
+  /** Whether the cluster has it configured: then no cut is an excuse for two owners. */
+  isInForce = false;
+  /** It has said that a host is off which runs, and the hosts have not met since. */
+  hasLied = false;
+  /** How often it has switched a host off. */
+  fenced = 0;
+  readonly #sim: Simulation;
+  readonly #dice: Dice;
+
+  constructor(sim: Simulation, dice: Dice) {
+    this.#sim = sim;
+    this.#dice = dice;
+  }
+
+  /** Ends in one call of `done`, also where nothing has been done, unless the asker is dead. */
+  carryOut(asker: Host, order: FenceOrder, done: (outcome: FenceOutcome) => void): void {
+    const { timeline } = this.#sim;
+    const { mood } = this;
+    const { kernel } = asker;
+    if (mood === "hangs") {
+      const late = { kind: "failed", reason: "no answer" } as const;
+      timeline.after(order.timeoutMs, () => done(late));
+      return;
+    }
+    kernel.after(this.#dice.between(REACH_LEAST_MS, REACH_MOST_MS), () => {
+      if (mood === "works") this.#switch(order);
+      if (mood === "lies") this.hasLied = true;
+      kernel.after(this.#dice.below(VERIFY_MOST_MS), () => {
+        done(mood === "fails" ? { kind: "failed", reason: "refused" } : { kind: "done" });
+      });
+    });
+  }
+
+  #switch({ target, method }: FenceOrder): void {
+    const host = this.#sim.hosts.find(({ name }) => name === target);
+    if (host === undefined || method === "on") return;
+    this.fenced += 1;
+    if (host.isUp) this.#sim.crash(host.side);
+    this.#sim.timeline.after(BOOT_MS, () => this.#sim.boot(host.side));
+  }
+}

@@ -1,0 +1,144 @@
+// The heartbeat process of one node: the production driver and its two machines on simulated ports.
+
+import type { Membership } from "../../../agent/core/membership/index.ts";
+import type {
+  ClusterConfig,
+  HeartbeatCommand,
+  HeartbeatReport,
+  Token,
+  TokenFacts,
+} from "../../../agent/core/model/index.ts";
+import { HeartbeatDriver, type HeartbeatPorts } from "../../../agent/driver/index.ts";
+import type { Dice } from "../dice.ts";
+import type { Host } from "./host.ts";
+import { WATCHDOG_TIMEOUT_MS } from "./host-watchdog.ts";
+import { SimulatedIp } from "./kernel.ts";
+import { Life } from "./life.ts";
+import type { Appointment, Timeline } from "./timeline.ts";
+
+/** The process ends after this time even if a farewell cannot be sent. */
+const LEAVE_TIMEOUT_MS = 2000;
+
+/** What the process needs of its surroundings. */
+export interface HeartbeatSurroundings {
+  readonly host: Host;
+  readonly timeline: Timeline;
+  readonly dice: Dice;
+  readonly config: ClusterConfig;
+  readonly isSupervised: boolean;
+  readonly facts: TokenFacts;
+  readonly ringSeqFloor: number;
+  readonly sendToken: (token: Token) => void;
+  readonly report: (report: HeartbeatReport) => void;
+}
+
+/** The running process. */
+export class HeartbeatProcess {
+  readonly life: Life;
+  readonly #around: HeartbeatSurroundings;
+  readonly #driver: HeartbeatDriver;
+  #timer: Appointment | null = null;
+  #feedsWatchdog = false;
+  #wakesAt: number | null = null;
+
+  constructor(around: HeartbeatSurroundings) {
+    const { timeline, dice, config, host, isSupervised, facts, ringSeqFloor } = around;
+    this.#around = around;
+    this.life = new Life(timeline, dice.split("life"));
+    const incarnation = dice.hex(16);
+    around.report({ kind: "ready", scheduling: "realtime", links: ["link 0"], incarnation });
+    const settings = {
+      localId: host.id,
+      nodes: config.nodes,
+      linkCount: 1,
+      tokenTimeoutMs: config.tokenTimeoutMs,
+      incarnation,
+      ringSeqFloor,
+      facts,
+      isSupervised,
+    };
+    this.#driver = new HeartbeatDriver(settings, this.#openPorts());
+  }
+
+  get membership(): Membership {
+    return this.#driver.membership;
+  }
+
+  /** One command of the agent, through a pipe. */
+  send(command: HeartbeatCommand): void {
+    this.life.after(0, () => this.#driver.perform(command));
+  }
+
+  receive(token: Token): void {
+    this.life.receive(() => this.#driver.receive(token));
+  }
+
+  /** The pipe closed: the agent has ended (docs/decisions/0007). */
+  noteAgentGone(): void {
+    this.life.after(this.#around.dice.below(3), () => this.#driver.end("inputEnded"));
+  }
+
+  /** The process ends at once: the kernel lets its addresses go when their lifetimes are over. */
+  end(): void {
+    if (!this.life.isAlive) return;
+    this.life.end();
+    this.#around.timeline.cancel(this.#timer);
+    this.#around.host.noteHeartbeatEnd(this);
+  }
+
+  #openPorts(): HeartbeatPorts {
+    const { host, dice, sendToken, report } = this.#around;
+    return {
+      now: () => host.clockMs(),
+      wakeAt: (at) => this.#wakeAt(at),
+      instantOf: (atMs) => atMs,
+      afterInput: (then) => {
+        this.life.after(0, then);
+      },
+      sendToken,
+      noteRefused: () => {},
+      report,
+      placeOf: (ip, nic) => ({ name: `${ip} ${nic}`, address: ip, ip, nic }),
+      kernel: new SimulatedIp(host, this.life, dice.split("ip")),
+      watchdog: {
+        feed: () => {
+          host.watchdog.feed();
+          this.#noteWatchdog(true);
+        },
+        stop: () => {
+          host.watchdog.stop();
+          this.#noteWatchdog(false);
+        },
+      },
+      beginFarewell: () => {
+        this.life.after(LEAVE_TIMEOUT_MS, () => this.end());
+      },
+      finish: () => {
+        this.life.after(5, () => this.end());
+      },
+    };
+  }
+
+  /** The real one is opened and closed, and says so. */
+  #noteWatchdog(isFed: boolean): void {
+    if (isFed === this.#feedsWatchdog) return;
+    this.#feedsWatchdog = isFed;
+    const timeoutMs = isFed ? WATCHDOG_TIMEOUT_MS : 0;
+    this.#around.report({ kind: "watchdog", facts: { timeoutMs, problem: "" } });
+  }
+
+  #wakeAt(at: number | null): void {
+    if (at === this.#wakesAt) return;
+    const { timeline, host } = this.#around;
+    timeline.cancel(this.#timer);
+    this.#wakesAt = at;
+    this.#timer = null;
+    if (at === null) return;
+    this.#timer = timeline.after(host.waitMs(at), () => {
+      this.life.run(() => {
+        this.#wakesAt = null;
+        this.#driver.wake();
+      });
+    });
+  }
+}

@@ -1,0 +1,80 @@
+// The agent's end of its heartbeat process, as agent/shell/heartbeat-process has it: pings are
+// answered from the main loop, and a request says in which ring it was made.
+
+import { mayAskAgain, NO_LEASE_RINGS, noteLeaseRing } from "../../../agent/core/guard/index.ts";
+import type {
+  HeartbeatCommand,
+  HeartbeatReport,
+  LeaseRequest,
+  RingId,
+} from "../../../agent/core/model/index.ts";
+
+/** Called once with what went wrong; null: nothing did. */
+type Told = (problem: string | null) => void;
+
+/** What the client needs: the pipe to the process, and the host's clock. */
+export interface LeaseClientPorts {
+  readonly send: (command: HeartbeatCommand) => void;
+  readonly clockMs: () => number;
+}
+
+/** One client for each heartbeat process. */
+export class LeaseClient {
+  readonly #ports: LeaseClientPorts;
+  readonly #requests = new Map<number, Told>();
+  #nextRequestId = 1;
+  #rings = NO_LEASE_RINGS;
+
+  constructor(ports: LeaseClientPorts) {
+    this.#ports = ports;
+  }
+
+  /** True when the report was meant for this client alone. */
+  take(report: HeartbeatReport): boolean {
+    switch (report.kind) {
+      case "ping":
+        this.#ports.send({ kind: "alive", ping: report.ping });
+        return true;
+      case "leaseHeld":
+      case "leaseReleased":
+        this.#requests.get(report.requestId)?.(report.problem);
+        this.#requests.delete(report.requestId);
+        return true;
+      case "ringChanged":
+        this.#rings = noteLeaseRing(this.#rings, report);
+        return false;
+      default:
+        return false;
+    }
+  }
+
+  hold(ip: string, then: Told): void {
+    const request = { ip, prefixLength: 24, nic: "eth0", broadcast: null, label: null };
+    const ring = this.#rings.present;
+    const writtenAtMs = this.#ports.clockMs();
+    this.#ask(request, { ring, writtenAtMs }, (problem) => {
+      if (problem !== null && mayAskAgain(this.#rings, ring)) {
+        this.#ask(request, { ring: this.#rings.present, writtenAtMs }, then);
+      } else then(problem);
+    });
+  }
+
+  release(ip: string, then: Told): void {
+    const requestId = this.#open(then);
+    this.#ports.send({ kind: "releaseLease", requestId, ip, nic: "eth0" });
+  }
+
+  #ask(
+    request: LeaseRequest,
+    ground: { readonly ring: RingId | null; readonly writtenAtMs: number },
+    then: Told,
+  ): void {
+    this.#ports.send({ kind: "holdLease", requestId: this.#open(then), request, ...ground });
+  }
+
+  #open(then: Told): number {
+    const requestId = this.#nextRequestId++;
+    this.#requests.set(requestId, then);
+    return requestId;
+  }
+}

@@ -1,0 +1,188 @@
+// The network between the two hosts: tokens, messages, and the service network with the addresses.
+
+import type { MessagePacket, ResourceId, Token } from "../../../agent/core/model/index.ts";
+import type { Dice } from "../dice.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** Delay of a packet on a network that is well. */
+const QUIET_DELAY_MS = 1;
+/** Delay of a repeated packet after the first. */
+const REPEAT_DELAY_MAX_MS = 40;
+
+/** The hosts by their place in the cluster. */
+export type Side = 0 | 1;
+
+/** The other host. */
+export function otherSide(side: Side): Side {
+  return side === 0 ? 1 : 0;
+}
+
+/** What a phase of bad network does to each packet between the hosts. */
+export interface Weather {
+  readonly lossPermille: number;
+  readonly delayMaxMs: number;
+  readonly repeatPermille: number;
+}
+
+/** What the network does with what arrives. */
+export interface Receivers {
+  readonly token: (to: Side, token: Token) => void;
+  readonly packet: (to: Side, packet: MessagePacket) => void;
+}
+
+/** Counts of what is cut, per sending side: several faults may cut the same way at once. */
+interface Cuts {
+  readonly tokens: [number, number];
+  readonly packets: [number, number];
+  /** Every frame to the other host: heartbeats, messages, questions and answers about addresses. */
+  readonly frames: [number, number];
+  /** Between the hosts on the service network: addresses do not answer to the other host. */
+  service: number;
+  /** The host's own service link is down. */
+  readonly serviceLink: [number, number];
+}
+
+/** The network; every method takes effect at once. */
+export class Network {
+  readonly cuts: Cuts = {
+    tokens: [0, 0],
+    packets: [0, 0],
+    frames: [0, 0],
+    service: 0,
+    serviceLink: [0, 0],
+  };
+  /** To which host clients send what is for an address: to the one that announced it last. */
+  readonly announced = new Map<ResourceId, Side>();
+  /** What questions about addresses, and their answers, get lost each. */
+  serviceLossPermille = 0;
+  /** Since when the whole network is well; null while it is not. */
+  wellSinceMs: number | null = 0;
+  /** When the hosts could last not know of each other. */
+  apartAtMs = Number.NEGATIVE_INFINITY;
+  #wasApart = false;
+  #weather: readonly Weather[] = [];
+  readonly #timeline: Timeline;
+  readonly #dice: Dice;
+  readonly #receivers: Receivers;
+  /** What happened to single packets: tokens, messages, questions about addresses. */
+  readonly packets = { lost: 0, late: 0, repeated: 0 };
+
+  constructor(ports: {
+    readonly timeline: Timeline;
+    readonly dice: Dice;
+    readonly receivers: Receivers;
+  }) {
+    this.#timeline = ports.timeline;
+    this.#dice = ports.dice;
+    this.#receivers = ports.receivers;
+  }
+
+  /** Changes what is cut. */
+  change(apply: (cuts: Cuts) => void): void {
+    apply(this.cuts);
+    this.#noteChange();
+  }
+
+  /** From now on so many questions about addresses, and so many answers, get lost. */
+  loseQuestions(lossPermille: number): void {
+    this.serviceLossPermille = lossPermille;
+    this.#noteChange();
+  }
+
+  /** Begins a phase of bad weather; the function that is returned ends it. */
+  worsen(weather: Weather): () => void {
+    this.#weather = [...this.#weather, weather];
+    this.#noteChange();
+    return () => {
+      this.#weather = this.#weather.filter((each) => each !== weather);
+      this.#noteChange();
+    };
+  }
+
+  /** True when packets of every kind pass, or are cut, without chance. */
+  get isCalm(): boolean {
+    return this.#weather.length === 0;
+  }
+
+  /** True while tokens of `from` get through. */
+  carriesTokens(from: Side): boolean {
+    return this.cuts.tokens[from] + this.cuts.frames[from] === 0;
+  }
+
+  /** True while each host can ask who has an address that the other holds. */
+  get isServiceOpen(): boolean {
+    const { service, serviceLink, frames } = this.cuts;
+    const cuts = [service, ...serviceLink, ...frames];
+    return cuts.every((count) => count === 0);
+  }
+
+  /** True when one of so many questions about an address that answers is answered. */
+  isAnswered(questions: number): boolean {
+    if (!this.isServiceOpen) return false;
+    const isLost = (): boolean => {
+      const isSo = this.#dice.happens(this.serviceLossPermille);
+      if (isSo) this.packets.lost += 1;
+      return isSo;
+    };
+    if (this.serviceLossPermille === 0) return true;
+    return Array.from({ length: questions }).some(() => !isLost() && !isLost());
+  }
+
+  /**
+   * True when neither host could know of the other, now or within the last `ms`: no address could
+   * be asked for, and no token was sure to come in either direction.
+   */
+  wasApartWithin(ms: number): boolean {
+    return this.isApart || this.#timeline.nowMs - this.apartAtMs <= ms;
+  }
+
+  /** True while neither host can know of the other: a full cut, or one that may be. */
+  get isApart(): boolean {
+    const isHeard = this.carriesTokens(0) || this.carriesTokens(1);
+    return !this.isServiceOpen && !(isHeard && this.isCalm);
+  }
+
+  sendToken(from: Side, token: Token): void {
+    for (const delayMs of this.#delays(this.carriesTokens(from))) {
+      this.#timeline.after(delayMs, () => this.#receivers.token(otherSide(from), token));
+    }
+  }
+
+  sendPacket(from: Side, packet: MessagePacket): void {
+    const { packets, frames } = this.cuts;
+    for (const delayMs of this.#delays(packets[from] + frames[from] === 0)) {
+      this.#timeline.after(delayMs, () => this.#receivers.packet(otherSide(from), packet));
+    }
+  }
+
+  /** One delay for each copy that arrives. Random delays let packets overtake each other. */
+  #delays(isOpen: boolean): readonly number[] {
+    if (!isOpen) return this.#lose();
+    if (this.#weather.length === 0) return [QUIET_DELAY_MS];
+    const isLost = this.#weather.some(({ lossPermille }) => this.#dice.happens(lossPermille));
+    if (isLost) return this.#lose();
+    const delayMaxMs = Math.max(...this.#weather.map((weather) => weather.delayMaxMs));
+    const delayMs = QUIET_DELAY_MS + this.#dice.below(delayMaxMs + 1);
+    const repeats = this.#weather.some(({ repeatPermille }) => this.#dice.happens(repeatPermille));
+    if (delayMs > QUIET_DELAY_MS) this.packets.late += 1;
+    if (!repeats) return [delayMs];
+    this.packets.repeated += 1;
+    return [delayMs, delayMs + this.#dice.below(REPEAT_DELAY_MAX_MS)];
+  }
+
+  #lose(): readonly number[] {
+    this.packets.lost += 1;
+    return [];
+  }
+
+  #noteChange(): void {
+    const { nowMs } = this.#timeline;
+    const { tokens, packets } = this.cuts;
+    const isWhole = [...tokens, ...packets].every((count) => count === 0) && this.isServiceOpen;
+    const isWell = isWhole && this.isCalm && this.serviceLossPermille === 0;
+    if (!isWell) this.wellSinceMs = null;
+    else this.wellSinceMs ??= nowMs;
+    if (this.#wasApart) this.apartAtMs = nowMs;
+    this.#wasApart = this.isApart;
+  }
+}
