@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import type { AgentEvent, Cib, NameValues } from "../../model/index.ts";
+import { type AgentEvent, type Cib, INFINITY_SCORE, type NameValues } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state.ts";
 import { stepAgent } from "../step-agent.ts";
 
@@ -71,6 +71,21 @@ suite("a node that hears nothing of its peer claims what the peer had", () => {
 
   test("never in standby", () => {
     assert.equal(silent(justLost(cibWith({ standby: "on" })), 3).claims, false);
+  });
+
+  test("never for a server that runs on both nodes, where the address may not be here", () => {
+    const cib = cibWith({});
+    const agent = { standard: "ocf", provider: "heartbeat", type: "apache" } as const;
+    const lists = { parameters: {}, meta: {}, operations: [] };
+    const child = { kind: "primitive", id: "web", agent, ...lists } as const;
+    const warm = {
+      ...cib,
+      resources: [...cib.resources, { kind: "clone", id: "web-clone", meta: {}, child } as const],
+    };
+    const place = { resource: "vip", node: "ip1", score: -INFINITY_SCORE };
+    const constraints = [{ kind: "location", id: "not-here", ...place } as const];
+    assert.equal(silent(justLost(warm), 2).claims, true);
+    assert.equal(silent(justLost({ ...warm, constraints }), 2).claims, false);
   });
 
   test("no longer once it is put into standby", () => {

@@ -4,7 +4,7 @@
  */
 import { decidePresence, isClaiming } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
-import type { Transition } from "../../model/index.ts";
+import { type Transition, withoutNumber } from "../../model/index.ts";
 import { cloneOf } from "../operations/clone-instances.ts";
 import { placementsOf } from "../plan/ask-scheduler.ts";
 import { countVotes } from "../ring/count-votes.ts";
@@ -32,7 +32,7 @@ function hasPlaceHere(state: AgentState, placements: Transition["placements"]): 
   const { cib, identity } = state;
   return Object.entries(placements).some(([resource, node]) => {
     if (node !== identity.local.name) return false;
-    const clone = cloneOf(cib, resource);
+    const clone = cloneOf(cib, withoutNumber(resource));
     return clone === null || clone.isUnique || clone.isPromotable;
   });
 }
