@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
 import {
+  assignPlacements,
   describePresent,
   schedulePlacements,
   scheduleTransition,
@@ -50,6 +51,8 @@ suite("golden scheduler cases", () => {
       const input = buildInput(written);
       const { placements, states } = scheduleTransition(input);
       assert.deepEqual(schedulePlacements(input), placements);
+      const early = Object.entries(assignPlacements(input)).filter(([id]) => !/:\d+$/.test(id));
+      for (const [id, node] of early) assert.equal(node, placements[id], id);
       assert.deepEqual(describePresent(input), states);
     });
 

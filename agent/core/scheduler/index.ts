@@ -6,6 +6,7 @@ export {
   planOperation,
 } from "./read/index.ts";
 export {
+  assignPlacements,
   describePresent,
   schedulePlacements,
   scheduleTransition,

@@ -37,10 +37,16 @@ export function describePresent(input: SchedulerInput): Transition["states"] {
 
 /** The `placements` of the transition, where nothing else of it is needed. */
 export function schedulePlacements(input: SchedulerInput): Transition["placements"] {
+  const hasClones = input.cib.resources.some(({ kind }) => kind === "clone");
+  return hasClones ? scheduleTransition(input).placements : assignPlacements(input);
+}
+
+/**
+ * The placements before any action is made, in a fraction of the time. An instance of a clone may
+ * still lose its place when the actions are ordered; nothing else does.
+ */
+export function assignPlacements(input: SchedulerInput): Transition["placements"] {
   const working = readWorking(input);
-  // An instance may still lose its place when the actions are ordered; nothing else does.
-  const hasClones = working.resources.some(({ variant }) => variant === "clone");
-  if (hasClones) return scheduleTransition(input).placements;
   place(working);
   return describeTransition.placements(working);
 }

@@ -4,9 +4,10 @@
  */
 import { decidePresence, isClaiming } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
-import { type Transition, withoutNumber } from "../../model/index.ts";
-import { cloneOf } from "../operations/clone-instances.ts";
-import { placementsOf } from "../plan/ask-scheduler.ts";
+import { listPrimitives, type Transition, withoutNumber } from "../../model/index.ts";
+import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
+import { type CloneFacts, cloneOf } from "../operations/clone-instances.ts";
+import { schedulerInput } from "../plan/ask-scheduler.ts";
 import { countVotes } from "../ring/count-votes.ts";
 import { asIfAlone, hasOtherFiles } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
@@ -25,7 +26,13 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
  */
 export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
   const arbitration = { ...state.arbitration, peer: "gone" as const };
-  return hasPlaceHere(state, placementsOf({ ...asIfAlone(state), arbitration }, now));
+  const input = schedulerInput({ ...asIfAlone(state), arbitration }, now);
+  // Clients wait meanwhile: the whole plan is made only where the place of an instance counts.
+  const hasCountingClone = listPrimitives(state.cib).some(({ id }) => {
+    const clone = cloneOf(state.cib, id);
+    return clone !== null && runsOnce(clone);
+  });
+  return hasPlaceHere(state, (hasCountingClone ? schedulePlacements : assignPlacements)(input));
 }
 
 function hasPlaceHere(state: AgentState, placements: Transition["placements"]): boolean {
@@ -33,8 +40,13 @@ function hasPlaceHere(state: AgentState, placements: Transition["placements"]): 
   return Object.entries(placements).some(([resource, node]) => {
     if (node !== identity.local.name) return false;
     const clone = cloneOf(cib, withoutNumber(resource));
-    return clone === null || clone.isUnique || clone.isPromotable;
+    return clone === null || runsOnce(clone);
   });
+}
+
+/** True when an instance, or its role, must not be on both nodes. */
+function runsOnce({ isUnique, isPromotable }: CloneFacts): boolean {
+  return isUnique || isPromotable;
 }
 
 /** Once the peer is gone its place is in the plan, and what was expected before is over. */
