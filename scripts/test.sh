@@ -17,10 +17,16 @@ if [ -z "${LB_SHARED:-}" ] && [ -d ../shared ]; then
   export LB_SHARED
 fi
 
-run_part() {
+# Each part has a session of its own: Linux shares the processors among sessions first, so a long
+# computation of one part does not hold up the processes with deadlines of another.
+declare -A pid_of
+trap 'kill -- "${pid_of[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
+begin_part() {
   local name=$1
   shift
-  LB_TEST_COUNTS=$folder/$name.counts node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@"
+  LB_TEST_COUNTS=$folder/$name.counts \
+    setsid node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@" &
+  pid_of[$name]=$!
 }
 add_part() {
   local name=$1 status=$2 tests_passed=0 tests_failed=0
@@ -34,16 +40,13 @@ add_part() {
 with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
 # The seeds are one file that takes minutes: among the others it would begin last.
 seeds=test/sim/seeds.test.ts
-declare -A pid_of
-beside() {
-  run_part "$@" >"$folder/$1.said" 2>&1 &
-  pid_of[$1]=$!
-}
+beside() { begin_part "$@" >"$folder/$1.said" 2>&1; }
 beside seeds "$@" "$seeds"
 # One file at a time in each: some run real processes with deadlines, and need a processor.
 beside programs "$@" '{agent,cockpit,ctl,proto}/**/*.test.ts'
 beside others "$@" --ignore "$with_a_pair" --ignore "$seeds" '{resource-agents,test}/**/*.test.ts'
-run_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
+begin_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
+wait "${pid_of[pairs]}"
 add_part pairs $?
 for name in programs others seeds; do
   wait "${pid_of[$name]}"
