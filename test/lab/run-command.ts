@@ -109,10 +109,10 @@ export async function endChild(child: ChildProcess): Promise<void> {
   await gone;
 }
 
-/** Sends SIGKILL; a process (or group, negative) that is gone already is not an error. */
-export function killQuietly(pid: number): void {
+/** Sends a signal; a process (or group, negative) that is gone already is not an error. */
+export function killQuietly(pid: number, signal: NodeJS.Signals = "SIGKILL"): void {
   try {
-    process.kill(pid, "SIGKILL");
+    process.kill(pid, signal);
   } catch (error) {
     if (!isErrno(error, "ESRCH")) throw error;
   }

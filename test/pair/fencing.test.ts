@@ -85,6 +85,9 @@ suite("pair: a lost node is fenced", function () {
   test("of two nodes that lose each other the one that serves survives", async () => {
     const active = await whole();
     const standby = pair.lab.peerOf(active);
+    // As the manual says for devices that may take seconds, which they do on a busy machine.
+    await must(active, `lbctl stonith update power-${active.name} pcmk_delay_base=30s`);
+    await untilQuiet(pair);
     let isFenced = false;
     pair.lab.onHostsChanged(() => {
       isFenced ||= !standby.isUp;
@@ -94,6 +97,7 @@ suite("pair: a lost node is fenced", function () {
     await pair.lab.healNetwork();
     assert.ok(active.isUp);
     assert.equal((await whole()).name, active.name);
+    await must(active, `lbctl stonith update power-${active.name} pcmk_delay_base=`);
   });
 
   test("a node that cannot stop a resource is fenced, whoever plans", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, killGroup, pause } from "../lab/index.ts";
+import { type Host, killGroup, killQuietly, pause, type RunResult } from "../lab/index.ts";
 import {
   configOf,
   must,
@@ -10,7 +10,6 @@ import {
   setUp,
   startBoth,
   stopBoth,
-  until,
   untilQuiet,
   untilRuns,
   untilTrue,
@@ -19,16 +18,23 @@ import {
 /** So long the heartbeat process of the slow host does nothing. */
 const SLOW_MS = 2000;
 
-/** Stops the heartbeat process as soon as it is there, and lets it go on after a while. */
-async function slowHeartbeat(host: Host): Promise<void> {
-  const pid = await until("the heartbeat process runs", async () => {
-    const isOurs = (word: string): boolean => word.endsWith("lb-heartbeat.cjs");
-    const found = host.processes().find(({ command }) => command.some(isOurs));
-    return found === undefined ? { why: "not there" } : { value: found.pid, why: "" };
+/** Starts the cluster; its heartbeat process stands still for a while as soon as it is there. */
+async function startSlowly(host: Host): Promise<RunResult> {
+  let hasEnded = false;
+  const starting = run(host, "lbctl cluster start").finally(() => {
+    hasEnded = true;
   });
-  process.kill(pid, "SIGSTOP");
-  await pause(SLOW_MS);
-  process.kill(pid, "SIGCONT");
+  const isOurs = (word: string): boolean => word.endsWith("lb-heartbeat.cjs");
+  const find = () => host.processes().find(({ command }) => command.some(isOurs));
+  await untilTrue("the heartbeat process runs", () => hasEnded || find() !== undefined);
+  // An agent that fails ends it, also before it was seen here.
+  const pid = find()?.pid;
+  if (pid !== undefined) {
+    killQuietly(pid, "SIGSTOP");
+    await pause(SLOW_MS);
+    killQuietly(pid, "SIGCONT");
+  }
+  return starting;
 }
 
 suite("pair: cluster start says what came of it", function () {
@@ -51,10 +57,7 @@ suite("pair: cluster start says what came of it", function () {
       const holder = host.spawn("node", ["-e", script], { stdio: ["ignore", "pipe", "inherit"] });
       try {
         await new Promise((resolve) => holder.stdout?.once("data", resolve));
-        const [started] = await Promise.all([
-          run(host, "lbctl cluster start"),
-          slowHeartbeat(host),
-        ]);
+        const started = await startSlowly(host);
         assert.equal(started.status, 3, started.stderr);
         assert.match(
           started.stderr,
@@ -69,7 +72,8 @@ suite("pair: cluster start says what came of it", function () {
 
   test("a slow host whose ports are free: up when the command returns", async () => {
     const host = pair.first;
-    await Promise.all([must(host, "lbctl cluster start"), slowHeartbeat(host)]);
+    const started = await startSlowly(host);
+    assert.equal(started.status, 0, started.stderr);
     assert.match(await must(host, "ss -lun"), /192\.168\.33\.18:5405 /);
     await must(host, "lbctl cluster stop");
   });

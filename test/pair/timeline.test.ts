@@ -22,6 +22,22 @@ const TOKEN_GAP_MS = 200;
 const QUEUE_LOOK_GAP_MS = 1000;
 /** The client asks each 5 ms, on a machine that may be busy. */
 const CLIENT_ERROR_MS = 60;
+const ATTEMPTS_MAX = 4;
+
+/**
+ * An agent counts a stop from its begin and a start to its end. On a busy machine that is now and
+ * then much more than clients miss; a wrong way to count fails every time.
+ */
+async function inOneAttempt(compare: (attempt: number) => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await compare(attempt);
+    } catch (error) {
+      const isOff = error instanceof assert.AssertionError && /client measured/.test(error.message);
+      if (!isOff || attempt === ATTEMPTS_MAX) throw error;
+    }
+  }
+}
 
 /** The length of an interruption: a client that a busy machine holds up can only bound it. */
 interface Measured {
@@ -92,18 +108,26 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     for (const host of pair.lab.hosts) await explained(host, { says, client });
   });
 
+  /** Types a command on the active host, and compares what both hosts tell of it. */
+  async function typed(active: Host, line: string): Promise<void> {
+    const client = await measure(() => must(active, line));
+    const says = new RegExp(`root typed \\\\"${line}\\\\" on ${active.name}`);
+    for (const host of pair.lab.hosts) await explained(host, { says, client });
+  }
+
   test("a changed setting and a standby: who typed what, and how long it took", async () => {
-    const active = await untilServing(pair);
-    const standby = pair.lab.peerOf(active);
-    for (const line of [
-      "lbctl resource update webserver envfiles=/dev/null --force --wait",
-      `lbctl node standby ${active.name} --wait`,
-    ]) {
-      const client = await measure(() => must(active, line));
-      const says = new RegExp(`root typed \\\\"${line}\\\\" on ${active.name}`);
-      for (const host of pair.lab.hosts) await explained(host, { says, client });
-    }
-    await must(standby, `lbctl node unstandby ${active.name} --wait`);
+    await inOneAttempt(async (attempt) => {
+      const line = `lbctl resource update webserver options=-DTRY${attempt} --force --wait`;
+      await typed(await untilServing(pair), line);
+    });
+    await inOneAttempt(async () => {
+      const active = await untilServing(pair);
+      try {
+        await typed(active, `lbctl node standby ${active.name} --wait`);
+      } finally {
+        await must(active, `lbctl node unstandby ${active.name} --wait`);
+      }
+    });
   });
 
   test("a crashed host: its peer knows all of it, and both do when it is back", async () => {

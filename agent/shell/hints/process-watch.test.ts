@@ -68,8 +68,7 @@ suite("process watch", function () {
     await sleep(100); // The next poll sees that it waits: from here on there is none for a second.
     assert.ok(isAlive(waiter));
     child.kill("SIGKILL");
-    await until(() => told > 0);
-    assert.ok(!isAlive(waiter));
+    await until(() => told > 0 && !isAlive(waiter));
     await sleep(60);
     assert.equal(told, 1);
     assert.deepEqual(watch.waiterPids, []);
