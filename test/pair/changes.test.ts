@@ -8,7 +8,9 @@ import {
   must,
   openPair,
   type Pair,
+  placeOf,
   refused,
+  resourceIn,
   run,
   statusOf,
   untilServing,
@@ -72,17 +74,21 @@ suite("pair: what runs stays where it is", function () {
   });
 
   test("a monitor that cannot work is refused from either host, and nothing is left", async () => {
+    const slow = "slow ocf:pacemaker:Dummy op_sleep=1";
+    await must(active, `lbctl resource create ${slow} --wait`);
+    const place = placeOf(resourceIn(await statusOf(active), "slow"));
     const before = await configOf(active);
     const deep = "lbctl resource op add webserver monitor interval=60s OCF_CHECK_LEVEL=10";
     const noPage = "testurl=http://localhost/nosuch op monitor interval=60s OCF_CHECK_LEVEL=10";
     for (const host of pair.lab.hosts) {
       await refused(host, deep, { status: 2, says: ["testurl missing", "--force"] });
-      const short = "lbctl resource op add webserver monitor interval=61s timeout=1ms";
-      await refused(host, short, { status: 2, says: [`fails on ${active.name}: no result`] });
+      const short = "lbctl resource op add slow monitor interval=61s timeout=1ms";
+      await refused(host, short, { status: 2, says: [`fails on ${place}: no result`] });
       const update = await run(host, `lbctl resource update webserver ${noPage}`);
       assert.match(update.stderr, /answered 404/);
     }
     assert.deepEqual(await configOf(active), before);
+    await must(passive, "lbctl resource delete slow");
     await must(passive, "lbctl resource op add webserver monitor interval=62s");
     await must(passive, `${deep} --force`);
     await must(passive, "lbctl resource op remove webserver monitor interval=60s");
