@@ -1,6 +1,8 @@
 // A short report: one line for each top suite, one for each slow test, every failure in full.
-// Writes "passed failed" to the file in LB_TEST_COUNTS, for the closing line of `npm test`.
-const { writeFileSync } = require("node:fs");
+// For the end of `npm test` it writes "passed failed" to the file in LB_TEST_COUNTS, and the
+// failures to the one in LB_TEST_FAILURES.
+const { appendFileSync, writeFileSync } = require("node:fs");
+const { format } = require("node:util");
 const { Runner, reporters } = require("mocha");
 
 const SLOW_TEST_MS = 1000;
@@ -33,13 +35,18 @@ class ShortReporter extends reporters.Base {
     });
     runner.once(events.EVENT_RUN_END, () => {
       const { passes, failures } = this.stats;
-      if (failures > 0) reporters.Base.list(this.failures);
+      if (failures > 0) listFailures(this.failures, process.env.LB_TEST_FAILURES);
       const file = process.env.LB_TEST_COUNTS;
       if (file) writeFileSync(file, `${passes} ${failures}\n`);
       // What a failed test left open would hold this process for good.
       if (failures > 0) setTimeout(() => process.exit(1), LEFT_OPEN_MS).unref();
     });
   }
+}
+
+function listFailures(failures, file) {
+  if (file) reporters.Base.consoleLog = (...parts) => appendFileSync(file, `${format(...parts)}\n`);
+  reporters.Base.list(failures);
 }
 
 module.exports = ShortReporter;

@@ -24,7 +24,7 @@ trap 'kill -- "${pid_of[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
 begin_part() {
   local name=$1
   shift
-  LB_TEST_COUNTS=$folder/$name.counts \
+  LB_TEST_COUNTS=$folder/$name.counts LB_TEST_FAILURES=$folder/$name.failures \
     setsid node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@" &
   pid_of[$name]=$!
 }
@@ -53,5 +53,7 @@ for name in programs others seeds; do
   add_part "$name" $?
   cat "$folder/$name.said"
 done
+# Last, where also the end of a long log shows them.
+cat "$folder"/*.failures 2>/dev/null
 printf '%d passed, %d failed\n' "$passed" "$failed"
 [ "$failed" -eq 0 ]
