@@ -107,6 +107,7 @@ suite("a start that follows a stop", () => {
     ["may still hold it", started, false, 5, undefined],
     ["could not start it", historyOf(refused), true, 5, undefined],
     ["did not have it", stopped, true, 5, undefined],
+    ["had another address", historyOf({ operation: "start", digest: "e" }), true, 5, undefined],
   ] as const) {
     test(`a peer whose agent has ended ${name}`, () => {
       const ring = { representative: 1, seq: 5 };

@@ -81,9 +81,7 @@ function openOrder(
  */
 function followsStop(state: AgentState, order: OperationOrder, now: Instant): boolean {
   if (order.operation !== "start") return false;
-  const { lastRelease } = state;
-  const isJustReleased = lastRelease !== null && now - lastRelease.at <= STOP_FRESH_MS;
-  if (isJustReleased && lastRelease.resources.includes(order.resource)) return true;
+  if (wasJustReleased(state, order, now)) return true;
   const histories = hasPeer(state) ? [state.localHistory, state.peerHistory] : [state.localHistory];
   return histories.some(({ resources }) => {
     const own = resources.find(({ resource }) => resource === order.resource);
@@ -94,6 +92,18 @@ function followsStop(state: AgentState, order: OperationOrder, now: Instant): bo
     if (before !== order.parameters["ip"]) return false;
     return hasSucceeded(newest) && now - newest.changedAt <= STOP_FRESH_MS;
   });
+}
+
+/** True when the peer has let go of it just now, and ran it with the parameters of this order. */
+function wasJustReleased(
+  { lastRelease }: AgentState,
+  order: OperationOrder,
+  now: Instant,
+): boolean {
+  if (lastRelease === null || now - lastRelease.at > STOP_FRESH_MS) return false;
+  return lastRelease.resources.some(
+    ({ resource, digest }) => resource === order.resource && digest === order.digest,
+  );
 }
 
 function isFailedStart(record: OperationRecord): boolean {

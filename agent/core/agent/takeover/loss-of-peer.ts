@@ -41,11 +41,12 @@ export function notePeerLost(
 }
 
 function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
-  const running = peerHistory.resources.filter((entry) => {
+  const resources = peerHistory.resources.flatMap((entry) => {
     const newest = newestRecord(entry);
-    return isActive(entry) && newest !== null && hasSucceeded(newest);
+    const hasRun = isActive(entry) && newest !== null && hasSucceeded(newest);
+    return hasRun ? [{ resource: entry.resource, digest: newest.digest }] : [];
   });
-  return { at: now, resources: running.map(({ resource }) => resource) };
+  return { at: now, resources };
 }
 
 /** The peer is a member again. */

@@ -36,8 +36,8 @@ export interface TakeoverPart {
 /** A peer has let go of all its addresses at once, without a stop of each. */
 export interface Release {
   readonly at: Instant;
-  /** The resources that ran there until then. */
-  readonly resources: readonly ResourceId[];
+  /** The resources that ran there until then, each with the digest of its parameters. */
+  readonly resources: readonly { readonly resource: ResourceId; readonly digest: string }[];
 }
 
 /** Nothing is known of the peer. */
