@@ -63,7 +63,6 @@ function addAsPrimary(
     for (const colocation of parent.asPrimary) insertSorted(list, colocation, "dependent");
     return;
   }
-  if (origin !== parent.children.at(-1)) return;
   for (const colocation of parent.asPrimary) insertSorted(list, colocation, "dependent");
   if (parent.parent !== null) addAsPrimary(parent.parent, origin, list);
   addMembersOwn(parent, origin, { list, side: "dependent" });
