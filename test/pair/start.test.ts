@@ -19,7 +19,7 @@ import {
 const SLOW_MS = 2000;
 
 /** Starts the cluster; its heartbeat process stands still for a while as soon as it is there. */
-async function startSlowly(host: Host): Promise<RunResult> {
+async function startSlowly(host: Host): Promise<RunResult & { readonly wasHeldUp: boolean }> {
   let hasEnded = false;
   const starting = run(host, "lbctl cluster start").finally(() => {
     hasEnded = true;
@@ -34,7 +34,7 @@ async function startSlowly(host: Host): Promise<RunResult> {
     await pause(SLOW_MS);
     killQuietly(pid, "SIGCONT");
   }
-  return starting;
+  return { ...(await starting), wasHeldUp: pid !== undefined };
 }
 
 suite("pair: cluster start says what came of it", function () {
@@ -74,6 +74,7 @@ suite("pair: cluster start says what came of it", function () {
     const host = pair.first;
     const started = await startSlowly(host);
     assert.equal(started.status, 0, started.stderr);
+    assert.ok(started.wasHeldUp);
     assert.match(await must(host, "ss -lun"), /192\.168\.33\.18:5405 /);
     await must(host, "lbctl cluster stop");
   });
