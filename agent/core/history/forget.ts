@@ -31,6 +31,24 @@ export function clearFailures(history: NodeHistory, resource: ResourceId | null)
   };
 }
 
+/**
+ * Takes back the count for a monitor that has failed and was followed by nothing else yet. Without
+ * one, the result is the same history.
+ */
+export function uncountMonitor(
+  history: NodeHistory,
+  { resource, records }: ResourceHistory,
+): NodeHistory {
+  const failed = records.filter((record) => record.intervalMs > 0 && isFailure(record));
+  const counted = history.failcounts.find(
+    (one) => one.resource === resource && failed.some(({ callId }) => callId === one.last?.callId),
+  );
+  if (counted === undefined) return history;
+  const others = history.failcounts.filter((one) => one !== counted);
+  const left = counted.count > 1 ? [{ ...counted, count: counted.count - 1 }] : [];
+  return { ...history, failcounts: [...others, ...left] };
+}
+
 /** Forgets all that the node did with a resource and all its failures: it will be probed again. */
 export function forgetResource(history: NodeHistory, resource: ResourceId): NodeHistory {
   return {

@@ -5,6 +5,7 @@ export {
   forgetAll,
   forgetOperation,
   forgetResource,
+  uncountMonitor,
 } from "./forget.ts";
 export {
   degradedStatus,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { recordResult } from "../../history/index.ts";
+import { countFailures, recordResult } from "../../history/index.ts";
 import {
   emptyHistory,
   type NodeHistory,
@@ -221,6 +221,19 @@ suite("an address that has gone", () => {
       const back = report(failed, { operation: "start", intervalMs: 0 }, 0);
       const again = report(back, { operation: "monitor", intervalMs: 10_000 }, 7);
       assert.equal(again.localHistory.failcounts.length, 1);
+    });
+
+    test(`${name}, also if its monitor is the first to tell`, () => {
+      const lost = { kind: "leaseLost", ip: "192.0.2.10", nic: "eth0", reason: "" } as const;
+      const fail = (state: AgentState): AgentState => {
+        const started = report(state, { operation: "start", intervalMs: 0 }, 0);
+        return report(started, { operation: "monitor", intervalMs: 10_000 }, 7);
+      };
+      const tell = (state: AgentState) => acceptHeartbeat(state, { ...lost, ...more }, NOW).state;
+      const failed = fail(stateWith(emptyHistory("ip2"), false));
+      assert.equal(countFailures(tell(failed).localHistory, "vip"), expected);
+      // A failure before that stays, however often this is told.
+      assert.equal(countFailures(tell(tell(fail(failed))).localHistory, "vip"), expected + 1);
     });
   }
 

@@ -1,12 +1,12 @@
 /** Reports of the heartbeat process: rings, suspicion, links, leases. */
 import { canonicalJson, type Instant } from "../../base/index.ts";
 import type { HeartbeatReport } from "../../model/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { inTurn, log, nothing, perform } from "../effects.ts";
 import { acceptWatchdog } from "../fencing/self-fencing.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { describeVersions, findPeerVersions } from "../status/describe-versions.ts";
 import { notePeerHeard, notePeerSuspected, notePeerVoice } from "../takeover/weigh-evidence.ts";
-import { noteLetGo } from "./let-go.ts";
+import { acceptLetGo } from "./lost-lease.ts";
 import { changeRing } from "./new-ring.ts";
 import { notePause } from "./pauses.ts";
 
@@ -44,8 +44,10 @@ export function acceptHeartbeat(
       return noteRefused(state, report);
     case "leaseLost": {
       const { ip, reason, wasRemoved } = report;
-      const noted = wasRemoved === true ? state : noteLetGo(state, ip);
-      return perform(noted, log("warning", "leaseLost", { ip, reason }));
+      return inTurn(state, [
+        (next) => perform(next, log("warning", "leaseLost", { ip, reason })),
+        (next) => (wasRemoved === true ? nothing(next) : acceptLetGo(next, ip, now)),
+      ]);
     }
     case "paused": {
       const { gapMs, isAgent: isAgentAlone, beganAt = "" } = report;

@@ -1,0 +1,27 @@
+/** The heartbeat process has let go of an address: `let-go.ts` says why that is no failure. */
+import type { Instant } from "../../base/index.ts";
+import { uncountMonitor } from "../../history/index.ts";
+import { inTurn, nothing } from "../effects.ts";
+import { changeHistory } from "../operations/local-operations.ts";
+import { planAnew } from "../plan/plan-anew.ts";
+import type { AgentState, AgentStep } from "../state.ts";
+import { noteLetGo, wasLetGo } from "./let-go.ts";
+
+/**
+ * Notes that. If the heartbeat process alone stood still, the monitor has found the address gone
+ * before: what was counted for that is taken back.
+ */
+export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentStep {
+  const noted = noteLetGo(state, ip);
+  const entry = state.localHistory.resources.find(
+    ({ lastCall }) =>
+      lastCall !== undefined && wasLetGo(noted, lastCall) && !wasLetGo(state, lastCall),
+  );
+  if (entry === undefined) return nothing(noted);
+  const history = uncountMonitor(state.localHistory, entry);
+  if (history === state.localHistory) return nothing(noted);
+  return inTurn(noted, [
+    (next) => changeHistory(next, entry.resource, { change: () => history, now }),
+    planAnew,
+  ]);
+}
