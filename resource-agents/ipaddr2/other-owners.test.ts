@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { AddressTable, AgentContext, KernelAddress } from "../contract.ts";
+import { askTogether } from "./ask-by-arp.ts";
 import { IPADDR2_AGENT } from "./index.ts";
-import { askTogether } from "./other-owners.ts";
 
 const PEER = "02:00:00:00:00:02";
 const STRANGER = "02:00:00:00:00:99";
@@ -9,9 +9,9 @@ const OWN: KernelAddress = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", rem
 const VIP: KernelAddress = { ...OWN, ip: "192.0.2.10" };
 
 /** What `arping -c 1` of iputils writes, as far as it comes within the time. */
-function arping(macs: readonly string[]): string {
-  const replies = macs.map((mac) => `Unicast reply from 192.0.2.10 [${mac.toUpperCase()}]  0.6ms`);
-  return ["ARPING 192.0.2.10 from 192.0.2.2 eth0", ...replies, ""].join("\n");
+function arping(macs: readonly string[], ip = "192.0.2.10"): string {
+  const replies = macs.map((mac) => `Unicast reply from ${ip} [${mac.toUpperCase()}]  0.6ms`);
+  return [`ARPING ${ip} from 192.0.2.2 eth0`, ...replies, ""].join("\n");
 }
 
 function contextOf(link: {
@@ -98,7 +98,7 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
     const context: AgentContext = {
       ...contextOf({ answers: [] }),
       run: async (_program, args) => {
-        asked.push(args.at(-1) ?? "");
+        asked.push(...args);
         return { kind: "timedOut", stdout: "", stderr: "" };
       },
     };
@@ -123,6 +123,31 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
     ]);
   });
 
+  test("200 addresses take a few commands a round, also after they have moved", async () => {
+    const ips = Array.from({ length: 200 }, (_, index) => `198.51.100.${index}`);
+    let commands = 0;
+    const context: AgentContext = {
+      ...contextOf({ answers: [] }),
+      run: async (_program, args) => {
+        if (args.includes("eth7")) commands += 1;
+        const macs = args.includes("198.51.100.150") ? [STRANGER] : [];
+        return { kind: "exited", status: 0, stdout: arping(macs, "198.51.100.150"), stderr: "" };
+      },
+    };
+    const startedAt = performance.now();
+    for (const [round, isHeld] of [false, false, true].entries()) {
+      commands = 0;
+      const answered: string[] = [];
+      for (const ip of ips) {
+        const now = startedAt + round * 30_000;
+        const macs = await askTogether(context, { ip, nic: "eth7", isHeld }, now);
+        if (macs?.length !== 0) answered.push(ip);
+      }
+      assert.deepEqual(answered, ["198.51.100.150"]);
+      if (round > 0) assert.equal(commands, 2);
+    }
+  });
+
   test("an address that comes and goes at once is asked for again when it has gone", async () => {
     let isHeld = false;
     const context: AgentContext = {
@@ -130,7 +155,7 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
       // The kernel sends its question from the address once it has it, and nobody answers that.
       run: async (_program, args) => {
         const macs = isHeld && !args.includes("-D") ? [] : [STRANGER];
-        return { kind: "timedOut", stdout: arping(macs), stderr: "" };
+        return { kind: "timedOut", stdout: arping(macs, "192.0.2.30"), stderr: "" };
       },
     };
     const place = { ip: "192.0.2.30", nic: "eth0" };

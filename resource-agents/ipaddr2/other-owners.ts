@@ -2,18 +2,14 @@
 import { isIPv6 } from "node:net";
 import type { AddressRequest, AgentContext, ReadinessFinding } from "../contract.ts";
 import { listOwnMacs } from "../host-checks/own-macs.ts";
+import { askTogether } from "./ask-by-arp.ts";
 
-/** arping ends by itself after a second, in which all that have the address answer. */
-const ARPING_MAX_MS = 3000;
 /** IPv6: longest wait for the first answer. */
 const ANSWER_WAIT_MS = 300;
-/** Addresses that are looked at one after the other are asked for together, with the first. */
-const TOGETHER_MS = 5000;
 /** Time until a start asks again after the other node has answered. */
 const ASK_AGAIN_MS = 50;
 /** A link that loses packets also loses answers: one silence does not undo an answer. */
 const SILENCES_AFTER_PEER = 10;
-const ANSWER = /^\w+ reply from \S+ \[([0-9a-f:]+)\]/gim;
 
 /** True when the answer came from a machine that is surely not the peer. */
 export function isStranger({ peerMacs }: AgentContext, mac: string): boolean {
@@ -114,70 +110,4 @@ export async function listAnswering(
   // The kernel keeps one answer, and does not ask for an address that it has itself.
   const mac = isHeld ? null : await context.addresses.whoHas(ip, nic, ANSWER_WAIT_MS);
   return mac === null ? [] : [mac];
-}
-
-/** The address that is asked for. `isHeld`: this host has it, too. */
-interface Asked extends Pick<AddressRequest, "ip" | "nic"> {
-  readonly isHeld: boolean;
-}
-
-interface Question {
-  readonly place: Asked;
-  readonly askedAt: number;
-  /** Null once it was used: each answer serves one look. */
-  answer: Promise<readonly string[] | null> | null;
-}
-
-/** The latest question for each address. */
-const questions = new Map<string, Question>();
-
-/**
- * The hardware addresses of all that answer by ARP, this host's other interfaces too; null: there
- * is no arping. `now` is of `performance.now()`.
- */
-export async function askTogether(
-  context: AgentContext,
-  place: Asked,
-  now = performance.now(),
-): Promise<readonly string[] | null> {
-  const key = keyOf(place);
-  const known = questions.get(key);
-  // A host that has the address hears less: its answers do not count once it has let go.
-  const isAsked =
-    known !== undefined &&
-    known.place.isHeld === place.isHeld &&
-    now - known.askedAt <= TOGETHER_MS;
-  if (!isAsked || known.answer === null) {
-    for (const [each, question] of questions) {
-      if (each === key || now - question.askedAt <= TOGETHER_MS) continue;
-      // An answer that served no look: the address has moved, or its resource is gone.
-      if (question.answer !== null) questions.delete(each);
-      else ask(context, question.place, now);
-    }
-    ask(context, place, now);
-  }
-  const question = questions.get(key);
-  const answer = question?.answer ?? null;
-  if (question !== undefined) question.answer = null;
-  return answer;
-}
-
-function ask(context: AgentContext, place: Asked, askedAt: number): void {
-  questions.set(keyOf(place), { place, askedAt, answer: arping(context, place) });
-}
-
-function keyOf({ ip, nic }: Asked): string {
-  return `${nic} ${ip}`;
-}
-
-async function arping(
-  context: AgentContext,
-  { ip, nic, isHeld }: Asked,
-): Promise<readonly string[] | null> {
-  // An owner of the address answers no question that comes from the same address.
-  const args = [...(isHeld ? ["-D"] : []), "-c", "1", "-I", nic, ip];
-  const result = await context.run("arping", args, { timeoutMs: ARPING_MAX_MS });
-  if (result.kind === "notSpawned") return null;
-  const macs = [...result.stdout.matchAll(ANSWER)].map(([, mac]) => mac?.toLowerCase() ?? "");
-  return [...new Set(macs)];
 }
