@@ -1,19 +1,37 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import type { Change } from "../../agent/core/model/index.ts";
 import { ADDRESSES, ask, FIRST_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
 import type { Side } from "./world/network.ts";
 
-/** A host crashes that had a group of addresses and a server; the one that is left. */
-function crashed(prepare: (left: Host) => void): { readonly left: Host; readonly runs: string[] } {
+/** Ways in which the host that has the group loses it. */
+const LOSSES = {
+  "takeover by the host that is left": (sim: Simulation, side: Side) => sim.crash(side),
+  "move to the host that does not schedule": (sim: Simulation, side: Side) => {
+    const { dc, identity } = sim.hosts[side].agent?.state() ?? assert.fail("no agent");
+    assert.equal(dc, identity.local.name);
+    apply(sim, [{ kind: "setNodeAttributes", node: dc, values: { standby: "on" } }]);
+  },
+};
+
+function apply(sim: Simulation, changes: readonly Change[]): void {
+  ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "test", atWallMs: 0 });
+}
+
+/** A host loses a group of addresses and a server; the other host, and its starts. */
+function moved(
+  lose: (sim: Simulation, side: Side) => void,
+  prepare: (left: Host) => void,
+): { readonly left: Host; readonly runs: string[] } {
   const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null };
   const sim = new Simulation({ ...settings, quorum: TWO_NODE });
   sim.startNode(0);
+  sim.runMs(3000);
   sim.startNode(1);
   sim.runMs(3000);
-  const changes = [...FIRST_CHANGES, ...ADDRESSES.changes];
-  ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "test", atWallMs: 0 });
+  apply(sim, [...FIRST_CHANGES, ...ADDRESSES.changes]);
   sim.runMs(10_000);
   const side: Side = sim.hosts[0].active.has("ip") ? 0 : 1;
   const left = sim.hosts[side === 0 ? 1 : 0];
@@ -24,28 +42,30 @@ function crashed(prepare: (left: Host) => void): { readonly left: Host; readonly
     if (order.operation === "start") runs.push(`${sim.timeline.nowMs} ${order.resource}`);
     noteRun(host, order);
   };
-  sim.crash(side);
+  lose(sim, side);
   sim.runMs(10_000);
   return { left, runs };
 }
 
-suite("a group of addresses in a simulated takeover", () => {
-  test("all are handed over at once, the server when they are there", () => {
-    const { left, runs } = crashed(() => {});
-    assert.deepEqual([...left.active.keys()].sort(), [...ADDRESSES.resources].sort());
-    const times = new Map(runs.map((run) => [run.split(" ")[1], Number(run.split(" ")[0])]));
-    const { ip = 0, web = 0, ...others } = Object.fromEntries(times);
-    assert.deepEqual(others, { ip2: ip, ip3: ip, ip4: ip });
-    assert.ok(web > ip, `server at ${web} ms, addresses at ${ip} ms`);
-  });
+for (const [name, lose] of Object.entries(LOSSES)) {
+  suite(`a group of addresses in a simulated ${name}`, () => {
+    test("all are handed over at once, the server when they are there", () => {
+      const { left, runs } = moved(lose, () => {});
+      assert.deepEqual([...left.active.keys()].sort(), [...ADDRESSES.resources].sort());
+      const times = new Map(runs.map((run) => [run.split(" ")[1], Number(run.split(" ")[0])]));
+      const { ip = 0, web = 0, ...others } = Object.fromEntries(times);
+      assert.deepEqual(others, { ip2: ip, ip3: ip, ip4: ip });
+      assert.ok(web > ip, `server at ${web} ms, addresses at ${ip} ms`);
+    });
 
-  test("behind one that fails nothing runs, and nothing else counts as failed", () => {
-    const { left } = crashed((host) => host.troubles.set("ip2 start", "fails"));
-    assert.deepEqual([...left.active.keys()], ["ip"]);
-    const failcounts = left.agent?.state().localHistory.failcounts ?? [];
-    assert.deepEqual(
-      failcounts.map(({ resource }) => resource),
-      ["ip2"],
-    );
+    test("behind one that fails nothing runs, and nothing else counts as failed", () => {
+      const { left } = moved(lose, (host) => host.troubles.set("ip2 start", "fails"));
+      assert.deepEqual([...left.active.keys()], ["ip"]);
+      const failcounts = left.agent?.state().localHistory.failcounts ?? [];
+      assert.deepEqual(
+        failcounts.map(({ resource }) => resource),
+        ["ip2"],
+      );
+    });
   });
-});
+}

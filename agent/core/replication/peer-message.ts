@@ -43,6 +43,8 @@ export interface Hello {
   readonly newer?: string;
   /** The sender takes unconfirmed changes back; an older release does not say so. */
   readonly takesBack?: true;
+  /** The sender takes `actions`; an older release does not say so, and gets one at a time. */
+  readonly startsTogether?: true;
   /** Digests of the configurations that `stamp` came out of; an older release does not say them. */
   readonly ancestors?: readonly string[];
 }
@@ -65,6 +67,8 @@ export type PeerMessage =
     }
   | { readonly kind: "cibStored"; readonly commitId: number; readonly problem: string | null }
   | { readonly kind: "action"; readonly transitionId: number; readonly action: Action }
+  /** Starts of addresses, some behind others. Each is answered by `actionDone`. */
+  | { readonly kind: "actions"; readonly transitionId: number; readonly actions: readonly Action[] }
   | {
       readonly kind: "actionDone";
       readonly transitionId: number;

@@ -2,12 +2,10 @@
 import { decidePresence } from "../../arbitration/index.ts";
 import { earliest, type Instant } from "../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import { type Action, renderAgentName } from "../../model/index.ts";
+import type { Action } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import {
-  type ActionBehind,
   abortWalk,
-  actionsBehind,
   beginWalk,
   isWalkOver,
   markBegun,
@@ -29,6 +27,7 @@ import { witnessInForce } from "../takeover/witness-in-force.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
+import { startsBehind, startsForPeer } from "./starts-together.ts";
 import { wordsOfDecisions } from "./words-of-decisions.ts";
 
 /** Plans in one span before planning rests: a plan that comes to nothing must not spin. */
@@ -116,32 +115,18 @@ function advanceWalk(state: AgentState, now: Instant): AgentStep {
   if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now);
   const ready = readyActions(walk);
   if (ready.length === 0) return nothing({ ...state, walk });
-  const behind = actionsBehind(walk, ready, (action) => isAddressStartHere(state, action));
-  const all = [...ready, ...behind.map(startBehind)];
-  const begun = { ...state, walk: markBegun(walk, all, now) };
+  const there = startsForPeer(state, walk, ready);
+  const others = [
+    ...ready.filter((action) => !there.includes(action)),
+    ...startsBehind(walk, ready, state.identity.local.name),
+  ];
+  const begun = { ...state, walk: markBegun(walk, [...others, ...there], now) };
+  const message = { kind: "actions", transitionId: walk.transitionId, actions: there } as const;
   return inTurn(begun, [
-    ...all.map((action) => (next: AgentState) => dispatch(next, action, now)),
+    (next) => (there.length === 0 ? nothing(next) : send(next, message, now)),
+    ...others.map((action) => (next: AgentState) => dispatch(next, action, now)),
     (next) => advanceWalk(next, now),
   ]);
-}
-
-/**
- * Addresses that wait for one another are started together: if each waited for the one before, the
- * last of many would be back seconds after the first (docs/decisions/0029).
- */
-function isAddressStartHere({ identity }: AgentState, { node, task }: Action): boolean {
-  if (task.kind !== "operation" || node !== identity.local.name) return false;
-  const { agent, operation } = task.order;
-  return operation === "start" && renderAgentName(agent) === "ocf:heartbeat:IPaddr2";
-}
-
-function startBehind({ action, behind }: ActionBehind): Action {
-  const { task } = action;
-  if (task.kind !== "operation") return action;
-  const ids = behind.flatMap((each) =>
-    each.task.kind === "operation" ? [each.task.order.resource] : [],
-  );
-  return { ...action, task: { ...task, order: { ...task.order, behind: ids } } };
 }
 
 function dispatch(state: AgentState, action: Action, now: Instant): AgentStep {

@@ -47,6 +47,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     answersDeep: true,
     newer: digestNewer(state.cib),
     takesBack: true,
+    startsTogether: true,
     ancestors: listAncestors(state.cib),
   };
   const greeted = { ...state, meeting: { ...state.meeting, sentHello: hello } };

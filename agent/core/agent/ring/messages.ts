@@ -1,7 +1,7 @@
 /** Messages of the peer, in order, from the member of this ring. */
 import { assert, type Instant } from "../../base/index.ts";
 import { receivePacket } from "../../messaging/index.ts";
-import type { MessagePacket } from "../../model/index.ts";
+import type { Action, MessagePacket } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
 import { acceptCib } from "../changes/adopt-cib.ts";
 import { noteWrittenThere } from "../changes/commit.ts";
@@ -67,6 +67,8 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
         : noteWrittenThere(state, { ...message, now });
     case "action":
       return acceptAction(state, message, now);
+    case "actions":
+      return acceptActions(state, message, now);
     case "actionDone":
       return noteActionEnd(state, message);
     case "history":
@@ -108,6 +110,17 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     default: // A newer release may say what this one does not understand.
       return dropEvent(state);
   }
+}
+
+/** All begin in one step: a start must find those that it is behind still under way. */
+function acceptActions(
+  state: AgentState,
+  { transitionId, actions }: PeerMessage & { readonly kind: "actions" },
+  now: Instant,
+): AgentStep {
+  const accept = (action: Action) => (next: AgentState) =>
+    acceptAction(next, { kind: "action", transitionId, action }, now);
+  return inTurn(state, actions.map(accept));
 }
 
 function acceptAction(
