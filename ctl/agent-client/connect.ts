@@ -75,6 +75,8 @@ export interface ApplyOptions {
   readonly withoutDefaultOperations?: boolean;
   /** What runs may move to a node that could not start it. */
   readonly isAgreed?: boolean;
+  /** The answer also has what a dry run would have given just before. */
+  readonly withForecast?: boolean;
   /** It takes back what the same command has done: nobody is told or asked first. */
   readonly isUndo?: boolean;
 }

@@ -60,7 +60,9 @@ export function tellingAgent(agent: AgentClient, telling: Telling): AgentClient 
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
-      return tellThenApply(agent, { changes, how }, telling);
+      const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
+      const isFirst = isAsked || changes.some((one) => isForAgents(one) || NAMING.has(one.kind));
+      return (isFirst ? tellThenApply : applyAndTell)(agent, { changes, how }, telling);
     },
     runCommand: async (command) => {
       await tellCommand(agent, command, telling);
@@ -97,6 +99,21 @@ async function tellThenApply(
   const isAgreed = telling.isAgreed || isHazardAgreed;
   const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
   return { ...applied, input: applied.input ?? input };
+}
+
+/** Where no person can say no, one request brings change and forecast: a move begins earlier. */
+async function applyAndTell(
+  agent: AgentClient,
+  { changes, how }: Request,
+  telling: Telling,
+): Promise<Applied> {
+  const agreed = telling.isAgreed ? { isAgreed: true } : {};
+  const applied = await agent.apply(changes, { ...how, ...agreed, withForecast: true });
+  await tellFirst(telling, {
+    look: () => judgeChanges(agent, changes, applied),
+    findHazards: (impact) => hazardsOf(agent, listMoves(impact)),
+  });
+  return applied;
 }
 
 /** Tells people of a command first, for commands that are not given to the agent itself. */
