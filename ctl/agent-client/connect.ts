@@ -75,8 +75,8 @@ export interface ApplyOptions {
   readonly withoutDefaultOperations?: boolean;
   /** What runs may move to a node that could not start it. */
   readonly isAgreed?: boolean;
-  /** The answer also has what a dry run would have given just before. */
-  readonly withForecast?: boolean;
+  /** A dry run also asks the nodes to which something would move, and is refused if one cannot. */
+  readonly withArrivals?: boolean;
   /** It takes back what the same command has done: nobody is told or asked first. */
   readonly isUndo?: boolean;
 }

@@ -7,8 +7,8 @@ import { changingAgent } from "../../test/ctl/changing-agent.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
 import { exampleInput } from "../../test/what-if/example.ts";
-import type { AgentClient, ApplyOptions } from "../agent-client/connect.ts";
-import { refusedBy } from "../ctl-error.ts";
+import type { AgentClient } from "../agent-client/connect.ts";
+import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
 import { tellCommand } from "./index.ts";
 
@@ -31,9 +31,8 @@ function agentWith(input: SchedulerInput, { answers = [], breaks = false }: Pers
   const agent: Partial<AgentClient> = {
     getStatus: async () => ({ ...EXAMPLE_STATUS, localNode: "ip1", nodes }),
     getCib: async () => input.cib,
-    apply: async (changes, { isDryRun = false, withForecast = false } = {}) => {
+    apply: async (changes, { isDryRun = false } = {}) => {
       if (isDryRun && breaks) throw new TypeError("no such thing");
-      const isForetold = isDryRun || withForecast;
       const context = { stamp: { by: "", atWallMs: 1 }, nodes: NODES };
       const result = applyChanges(input.cib, changes, context);
       if (result.kind === "refused") throw refusedBy(result.problems);
@@ -44,9 +43,9 @@ function agentWith(input: SchedulerInput, { answers = [], breaks = false }: Pers
         cibVersion: "",
         notes: [],
         savedOn: [],
-        decisions: isForetold ? scheduleTransition(changed).decisions : [],
+        decisions: isDryRun ? scheduleTransition(changed).decisions : [],
         input: changed,
-        ...(isForetold ? { forecast: { anyway, absence: ABSENCE } } : {}),
+        ...(isDryRun ? { forecast: { anyway, absence: ABSENCE } } : {}),
       };
     },
     runCommand: async ({ kind }) => {
@@ -267,17 +266,40 @@ suite("what a command stops or moves", () => {
     }
   });
 
-  test("where nobody is asked, one request brings the change and its forecast", async () => {
+  for (const line of ["node standby ip1", "node standby ip1 --yes"]) {
+    test(`${line}: nobody is asked, and it is said before it is done`, async () => {
+      const { agent } = agentWith(exampleInput());
+      const apply = agent.apply ?? assert.fail();
+      const failing: typeof apply = (changes, how = {}) =>
+        how.isDryRun === true ? apply(changes, how) : Promise.reject(failed("no answer"));
+      const { err } = await runWithAgent(line, { ...agent, apply: failing });
+      assert.match(err, /^Moves address and server from ip1 to ip2.*\nError: no answer$/);
+    });
+  }
+
+  test("a move that the other node cannot take is refused, and not announced", async () => {
     const { agent } = agentWith(exampleInput());
     const apply = agent.apply ?? assert.fail();
-    const requests: ApplyOptions[] = [];
+    const unready: typeof apply = (changes, how = {}) =>
+      (how.isDryRun === true ? how.withArrivals === true : how.isAgreed !== true)
+        ? Promise.reject(failed("cannot start on ip2"))
+        : apply(changes, how);
+    for (const line of ["node standby ip1", "resource ban address ip1"]) {
+      const { err } = await runWithAgent(line, { ...agent, apply: unready });
+      assert.equal(err, "Error: cannot start on ip2");
+    }
+  });
+
+  test("the other node is asked once for a move of a script", async () => {
+    const { agent } = agentWith(exampleInput());
+    const apply = agent.apply ?? assert.fail();
+    const asks: boolean[] = [];
     const noting: typeof apply = (changes, how = {}) => {
-      requests.push(how);
+      asks.push(how.isDryRun === true ? how.withArrivals === true : how.isAgreed !== true);
       return apply(changes, how);
     };
-    const { err } = await runWithAgent("node standby ip1", { ...agent, apply: noting });
-    assert.deepEqual(requests, [{ withForecast: true }]);
-    assert.match(err, /^Moves address and server from ip1 to ip2/);
+    await runWithAgent("node standby ip1", { ...agent, apply: noting });
+    assert.deepEqual(asks, [true, false]);
   });
 
   test("a forecast that breaks holds nothing back", async () => {

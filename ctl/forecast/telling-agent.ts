@@ -60,9 +60,7 @@ export function tellingAgent(agent: AgentClient, telling: Telling): AgentClient 
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
-      const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
-      const isFirst = isAsked || changes.some((one) => isForAgents(one) || NAMING.has(one.kind));
-      return (isFirst ? tellThenApply : applyAndTell)(agent, { changes, how }, telling);
+      return tellThenApply(agent, { changes, how }, telling);
     },
     runCommand: async (command) => {
       await tellCommand(agent, command, telling);
@@ -82,38 +80,34 @@ async function tellThenApply(
   { changes, how }: Request,
   telling: Telling,
 ): Promise<Applied> {
+  const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
+  // Where nobody can agree, a move to a node that is not ready is refused, and so not announced.
+  const withArrivals = !isAsked && !telling.isAgreed && how.isForced !== true;
   let input: SchedulerInput | null = null;
+  let impact: Impact | null = null;
   const look = async () => {
     // The agents' own checks belong to the change, and need not be made twice.
-    const looked = await agent.apply(changes, { ...how, isDryRun: true, isForced: true });
+    const options = { ...how, isDryRun: true, isForced: true, withArrivals };
+    const looked = await agent.apply(changes, options);
     input = looked.input;
-    return judgeChanges(agent, changes, looked);
+    impact = await judgeChanges(agent, changes, looked);
+    return impact;
   };
   // A change that would be refused must not be announced. The forecast does not ask the agents.
   const check = async () => {
     if (changes.some(isForAgents)) await agent.apply(changes, { ...how, isDryRun: true });
   };
   const isFinal = changes.some(({ kind }) => kind === "deleteResource");
-  const findThem = (impact: Impact) => hazardsOf(agent, listMoves(impact));
-  const isHazardAgreed = await tellFirst(telling, { look, check, isFinal, findHazards: findThem });
-  const isAgreed = telling.isAgreed || isHazardAgreed;
+  const findThem = async (seen: Impact | null) =>
+    seen === null ? [] : hazardsOf(agent, listMoves(seen));
+  const findFirst = isAsked ? findThem : async () => [];
+  const isHazardAgreed = await tellFirst(telling, { look, check, isFinal, findHazards: findFirst });
+  const isAgreed = telling.isAgreed || isHazardAgreed || (withArrivals && input !== null);
   const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
+  // Where they cannot hold a move back, it does not wait for them.
+  const hazards = isAsked ? null : await inTime(() => findThem(impact), telling.terminal);
+  for (const hazard of hazards ?? []) telling.terminal.err(`Warning: ${hazard}`);
   return { ...applied, input: applied.input ?? input };
-}
-
-/** Where no person can say no, one request brings change and forecast: a move begins earlier. */
-async function applyAndTell(
-  agent: AgentClient,
-  { changes, how }: Request,
-  telling: Telling,
-): Promise<Applied> {
-  const agreed = telling.isAgreed ? { isAgreed: true } : {};
-  const applied = await agent.apply(changes, { ...how, ...agreed, withForecast: true });
-  await tellFirst(telling, {
-    look: () => judgeChanges(agent, changes, applied),
-    findHazards: (impact) => hazardsOf(agent, listMoves(impact)),
-  });
-  return applied;
 }
 
 /** Tells people of a command first, for commands that are not given to the agent itself. */

@@ -42,7 +42,7 @@ import { metadataName, VALIDATE_TIMEOUT_MS } from "./agent-catalogue.ts";
 import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 import { checkResourceChanges } from "./check-resource.ts";
-import { checkWithAgents, planFirst } from "./check-with-agents.ts";
+import { checkWithAgents } from "./check-with-agents.ts";
 import { isReading } from "./reading-calls.ts";
 import type { Refusals } from "./refusals.ts";
 import type { StatusWatch } from "./status-watch.ts";
@@ -233,10 +233,9 @@ async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer
     withoutDefaultOperations: message["withoutDefaultOperations"] === true,
   });
   if (checked.kind === "refused") return checked;
-  const mayMove = isDryRun || isForced || message["isAgreed"] === true;
-  const isForetold = !isDryRun && message["withForecast"] === true;
-  const planned = isForetold ? await planFirst(checked.changes, parts) : undefined;
-  const problems = await checkWithAgents(checked.changes, parts, { isForced, mayMove, planned });
+  const isAgreed = isForced || message["isAgreed"] === true;
+  const mayMove = isDryRun ? message["withArrivals"] !== true : isAgreed;
+  const problems = await checkWithAgents(checked.changes, parts, { isForced, mayMove });
   if (problems.length > 0) return { kind: "refused", problems };
   const command = hideSecrets(textOf(message["command"]), checked.secrets);
   const reply = await parts.handle({
@@ -248,8 +247,7 @@ async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer
     asked: askedBy(command, message),
   });
   if (reply.kind !== "applied") return unexpected(reply);
-  const { cibVersion, savedOn } = reply;
-  const { decisions, input, forecast } = planned?.kind === "applied" ? planned : reply;
+  const { cibVersion, savedOn, decisions, input, forecast } = reply;
   const warnings = checked.tolerated.map((problem) => `Warning: ${renderProblem(problem)}`);
   return messageOf({
     cibVersion,

@@ -20,7 +20,6 @@ import {
   type ApiMessage,
   decodeCib,
   decodeDecision,
-  decodeForecast,
   decodeProblems,
   decodeSchedulerInput,
   decodeStatus,
@@ -251,24 +250,6 @@ suite("API over a unix socket", () => {
       ? answer["decisions"]
       : [];
     assert.deepEqual(decisions.map(decodeDecision), [decision]);
-  });
-
-  test("a change with its forecast is planned once, and then made", async () => {
-    const made = { kind: "applied", cibVersion: "0.8.0", notes: [], savedOn: ["ip1"] } as const;
-    const decision = { what: "move", resource: "web", from: "ip1", to: "ip2" } as const;
-    const decisions = [{ ...decision, isBlocked: false, reason: "" }];
-    const forecast = { anyway: [], absence: { ms: 80, isWhole: true } };
-    reply = (request) =>
-      request.kind === "apply" && request.isDryRun
-        ? { ...made, cibVersion: "", decisions, forecast }
-        : { ...made, decisions: [] };
-    const change = { kind: "setNodeAttributes", node: "ip1", values: { standby: "on" } } as const;
-    const answer = await call("Apply", { changes: [encodeChange(change)], withForecast: true });
-    const applies = asked.flatMap((one) => (one.kind === "apply" ? [one.isDryRun] : []));
-    assert.deepEqual(applies, [true, false]);
-    assert.equal(answer["cibVersion"], "0.8.0");
-    assert.deepEqual([answer["decisions"]].flat().map(decodeDecision), decisions);
-    assert.deepEqual(decodeForecast(answer["forecast"]), forecast);
   });
 
   test("a new resource gets the operations that its agent recommends", async () => {

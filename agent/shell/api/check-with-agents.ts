@@ -3,7 +3,6 @@
  * clones that an agent cannot run, monitors that cannot work, moves to a node that is not ready.
  */
 import {
-  type ApiReply,
   type Change,
   isForAgents,
   MONITOR_CHANGES,
@@ -20,23 +19,13 @@ export interface Settled {
   readonly isForced: boolean;
   /** What runs may move to a node that is not ready. */
   readonly mayMove: boolean;
-  /** The answer to a dry run of these changes that was just made. */
-  readonly planned?: ApiReply | undefined;
-}
-
-/** Asks the core what these changes would do. */
-export function planFirst(
-  changes: readonly Change[],
-  { handle }: Pick<MonitorCheckPorts, "handle">,
-): Promise<ApiReply> {
-  return handle({ kind: "apply", changes, isDryRun: true, by: "", atWallMs: Date.now() });
 }
 
 /** One problem for each thing that cannot work. The change itself tells what the core refuses. */
 export async function checkWithAgents(
   changes: readonly Change[],
   ports: MonitorCheckPorts,
-  { isForced, mayMove, planned: known }: Settled = { isForced: false, mayMove: false },
+  { isForced, mayMove }: Settled = { isForced: false, mayMove: false },
 ): Promise<readonly Problem[]> {
   const isForThem = !isForced && changes.some(isForAgents);
   if (!isForThem && mayMove) return [];
@@ -44,7 +33,7 @@ export async function checkWithAgents(
   const mayBringMonitors = changes.some(({ kind }) => MONITOR_CHANGES.has(kind));
   const { agents, handle } = ports;
   const [planned, present] = await Promise.all([
-    known ?? planFirst(changes, ports),
+    handle({ kind: "apply", changes, isDryRun: true, by: "", atWallMs: Date.now() }),
     handle({ kind: "getCib" }),
   ]);
   if (planned.kind !== "applied" || planned.input === undefined || present.kind !== "cib") {
