@@ -75,6 +75,16 @@ suite("connections that a server does not accept", function () {
     assert.equal(told[0]?.[0], "web");
   }).timeout(60_000);
 
+  test("are told of the first client after a time without any", async () => {
+    const { pid, port } = await start(SERVER);
+    queues.watch("web", [pid]);
+    await sleep(LOOKS_MS);
+    process.kill(pid, "SIGSTOP");
+    ask(port);
+    await until(() => told.length >= 2);
+    assert.ok(told.every(([owner, forMs]) => owner === "web" && forMs > 0));
+  });
+
   test("are not told of another server", async () => {
     const [web, other] = [await start(SERVER), await start(SERVER)];
     queues.watch("web", [web.pid]);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { socketsOf } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
+import { ConnectionCount } from "./connection-count.ts";
 import { ListenTable } from "./listen-table.ts";
 
 /** Time between two looks at the queues, which come with the agent's other looks once a second. */
@@ -23,13 +24,16 @@ interface Server {
 
 /**
  * Watches the connections that the kernel has accepted for servers, and that they have not taken:
- * they wait when a server hangs, and for moments when it is busy. Reads two tables of the kernel,
+ * they wait when a server hangs, and for moments when it is busy. Reads tables of the kernel,
  * sends nothing, and causes no wake-up of its own.
  */
 export class AcceptQueues {
   readonly #tell: (owner: string, forMs: number) => void;
   readonly #tables = [new ListenTable("/proc/net/tcp"), new ListenTable("/proc/net/tcp6")];
   readonly #servers = new Map<string, Server>();
+  readonly #count = new ConnectionCount();
+  /** The count at the last look, if no connection waited then. */
+  #countWhenEmpty: string | null = null;
   #timer: NodeJS.Timeout | null = null;
 
   /** `tell`: connections of `owner` have waited for at most `forMs`; 0: none waits any more. */
@@ -59,6 +63,7 @@ export class AcceptQueues {
     this.#servers.clear();
     this.#arm();
     for (const table of this.#tables) table.close();
+    this.#count.close();
   }
 
   #findNewSockets(): void {
@@ -66,6 +71,7 @@ export class AcceptQueues {
     if (found.length === 0) return;
     for (const server of found) server.sockets = this.#findSockets(server.pids);
     this.#chooseRows();
+    this.#countWhenEmpty = null;
   }
 
   #findSockets(pids: readonly number[]): ReadonlySet<string> {
@@ -112,7 +118,7 @@ export class AcceptQueues {
 
   /** Servers with connections that wait; the time of the others begins again. */
   #findWaiting(): readonly (readonly [string, Server])[] {
-    const waiting = new Set(this.#tables.flatMap((table) => table.findWaiting()));
+    const waiting = this.#findWaitingSockets();
     return [...this.#servers].filter(([owner, server]) => {
       if ([...(server.sockets ?? [])].some((inode) => waiting.has(inode))) return true;
       server.emptyAtMs = performance.now();
@@ -120,6 +126,15 @@ export class AcceptQueues {
       server.isTold = false;
       return false;
     });
+  }
+
+  /** The kernel goes through all its sockets for a table, so none is read until a client comes. */
+  #findWaitingSockets(): ReadonlySet<string> {
+    const count = this.#count.read();
+    if (count !== null && count === this.#countWhenEmpty) return new Set();
+    const waiting = new Set(this.#tables.flatMap((table) => table.findWaiting()));
+    this.#countWhenEmpty = waiting.size === 0 ? count : null;
+    return waiting;
   }
 
   #tellWaiting(waiting: readonly (readonly [string, Server])[]): void {
