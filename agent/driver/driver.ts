@@ -20,6 +20,7 @@ import type {
   MonitorTrials,
   OperationRunner,
   Replies,
+  StrayRemover,
   Transport,
   WitnessStore,
 } from "../ports/index.ts";
@@ -33,6 +34,7 @@ export interface DriverPorts {
   readonly runner: OperationRunner;
   readonly disk: Disk;
   readonly prober: AddressProber;
+  readonly strays: StrayRemover;
   readonly files: FileReader;
   readonly deepLooks: DeepLooks;
   readonly monitorTrials: MonitorTrials;
@@ -114,16 +116,13 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
       write(effect, context);
       break;
     case "runOperation":
-      ports.runner.run(effect.orderId, effect.order);
-      break;
     case "cancelOperation":
-      ports.runner.cancel(effect.resource, effect.operation, effect.intervalMs);
-      break;
     case "monitorNow":
-      ports.runner.monitorNow(effect.resource);
-      break;
     case "announceAgain":
-      ports.runner.announceAgain(effect.resources);
+      operate(effect, ports.runner);
+      break;
+    case "removeStray":
+      ports.strays.removeStray(effect);
       break;
     case "probeAddresses":
       ports.prober.probe(effect);
@@ -157,6 +156,29 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
       break;
     case "exit":
       ports.lifecycle.exit();
+      break;
+    default:
+      assertNever(effect);
+  }
+}
+
+type RunnerEffect = AgentEffect & {
+  readonly kind: "runOperation" | "cancelOperation" | "monitorNow" | "announceAgain";
+};
+
+function operate(effect: RunnerEffect, runner: OperationRunner): void {
+  switch (effect.kind) {
+    case "runOperation":
+      runner.run(effect.orderId, effect.order);
+      break;
+    case "cancelOperation":
+      runner.cancel(effect.resource, effect.operation, effect.intervalMs);
+      break;
+    case "monitorNow":
+      runner.monitorNow(effect.resource);
+      break;
+    case "announceAgain":
+      runner.announceAgain(effect.resources);
       break;
     default:
       assertNever(effect);

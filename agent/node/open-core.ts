@@ -82,6 +82,7 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
     clock: withTurnEnds(clock, { parts, strays }),
     prober,
+    strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.inspectNow(askId) },
     witness: openWitness(settings.start, (askId, answer) =>
       post(parts, { kind: "witnessAnswered", askId, answer }),
@@ -157,7 +158,7 @@ function openHostHints(parts: NodeParts, { addresses, executor, strays }: HintLi
   const log = parts.settings.log.write;
   return openHints({
     addresses,
-    onAddressShown: (place) => strays.noteAdded(place),
+    onAddressShown: (shown) => strays.noteAdded(shown),
     onHint: (resource) => executor.noteEnd(resource),
     onWaiting: (resource, forMs) => post(parts, { kind: "connectionsWait", resource, forMs }),
     onLinkChanged: (nic, isUp) => {

@@ -14,6 +14,7 @@ export type {
   LogSink,
   MonitorTrials,
   Replies,
+  StrayRemover,
   Transport,
   WitnessStore,
 } from "./outside.ts";

@@ -24,6 +24,11 @@ export interface AddressProber {
   probe(order: AgentEffect & { readonly kind: "probeAddresses" }): void;
 }
 
+/** Takes an address that somebody else has added off this host; no event follows. */
+export interface StrayRemover {
+  removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void;
+}
+
 /** Reads text files of this host; ends in one `filesRead` event a question. */
 export interface FileReader {
   read(askId: number, names: readonly string[]): void;

@@ -91,6 +91,7 @@ export type AgentEvent =
       readonly kind: "addressSeen";
       readonly resource: ResourceId;
       readonly ip: string;
+      readonly prefixLength: number;
       readonly nic: string;
     }
   /** Another host answers for an address that this one holds for a resource. */
@@ -235,6 +236,13 @@ export type AgentEffect =
   /** Run the quickest recurring monitor at once, or once more when it is running. */
   | { readonly kind: "monitorNow"; readonly resource: ResourceId }
   | { readonly kind: "announceAgain"; readonly resources: readonly ResourceId[] }
+  /** Take an address off this host now; the stop that follows finds out whether it has gone. */
+  | {
+      readonly kind: "removeStray";
+      readonly ip: string;
+      readonly prefixLength: number;
+      readonly nic: string;
+    }
   | {
       readonly kind: "probeAddresses";
       readonly probeId: number;

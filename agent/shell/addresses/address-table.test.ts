@@ -117,6 +117,14 @@ suite("address table, on a real NIC in a namespace", () => {
     assert.deepEqual(asked, [], "it was no lease of ours");
   });
 
+  test("a stray has gone before the next question is answered; twice does no harm", async () => {
+    ip("addr", "add", "10.77.0.5/16", "dev", "v0");
+    const stray = { ip: "10.77.0.5", prefixLength: 16, nic: "v0" };
+    table.removeStray(stray);
+    table.removeStray(stray);
+    assert.deepEqual(await shown("10.77.0.5"), []);
+  });
+
   test("a lease is asked for again each time and ended by its holder", async () => {
     assert.equal(await table.hold(V4, { lease: true }), null);
     assert.equal(await table.hold(V4, { lease: true }), null);

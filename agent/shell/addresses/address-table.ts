@@ -6,7 +6,7 @@ import type {
 import { messageOf } from "../../core/base/index.ts";
 import { canonicalIp } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import { type Place, placeKey } from "./address-place.ts";
+import { type Place, placeKey, type ShownPlace } from "./address-place.ts";
 import { IpBatch } from "./ip-batch.ts";
 import { shareReadings } from "./share-readings.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
@@ -29,6 +29,8 @@ export interface AddressTablePorts {
 export interface OpenAddressTable extends AddressTable {
   /** True for an address whose renewal this agent has asked for. */
   readonly isLeased: (place: Place) => boolean;
+  /** Gives `ip` the order to remove an address, and waits for nothing. */
+  readonly removeStray: (address: ShownPlace) => void;
   /** Ends the `ip` child. Leases stay with the heartbeat process, addresses with the kernel. */
   readonly close: () => void;
 }
@@ -52,6 +54,10 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
     ...(ports.noteOwners === undefined ? {} : { noteOwners: ports.noteOwners }),
     ...(ports.noteRival === undefined ? {} : { noteRival: ports.noteRival }),
     isLeased: (place) => table.isLeased(place),
+    removeStray: (address) => {
+      // The stop of its resource follows, and reports an address that is still there.
+      batch.ask(deleteLine(address)).catch(() => {});
+    },
     close: () => batch.close(),
   };
 }

@@ -40,7 +40,7 @@ async function look(
     onSeen: ({ resource, ip, nic }) => seen.push(`${resource} ${ip} ${nic}`),
     log: () => {},
   });
-  for (const ip of addresses) strays.noteAdded({ ip, nic: "eth0" });
+  for (const ip of addresses) strays.noteAdded({ ...OWN, ip, isPermanent: false });
   await new Promise((resolve) => setImmediate(resolve));
   return seen;
 }
@@ -58,6 +58,20 @@ suite("addresses of resources that nobody asked for", () => {
       assert.deepEqual(seen, expected);
     });
   }
+
+  test("one without a lifetime is told before the kernel is asked, a renewal is not", () => {
+    const seen: string[] = [];
+    const strays = new StrayAddresses({
+      addresses: { list: () => new Promise(() => {}) },
+      isLeased: () => false,
+      resources: () => PROBES,
+      onSeen: ({ resource }) => seen.push(resource),
+      log: () => {},
+    });
+    strays.noteAdded({ ...OWN, ip: "fd00::10", isPermanent: false });
+    strays.noteAdded({ ...OWN, ip: "192.0.2.10", isPermanent: true });
+    assert.deepEqual(seen, ["vip"]);
+  });
 
   test("one that was left is told again, and nothing is looked at once it has gone", async () => {
     let found = [{ ...OWN, ip: "192.0.2.10" }];

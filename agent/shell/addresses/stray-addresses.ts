@@ -1,12 +1,12 @@
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { messageOf } from "../../core/base/index.ts";
 import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
-import { canonicalIp } from "../hints/index.ts";
+import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import type { Place } from "./address-place.ts";
+import type { Place, ShownPlace } from "./address-place.ts";
 
 /** An address that this host has although no resource holds it here. */
-export interface SeenAddress extends Place {
+export interface SeenAddress extends ShownPlace {
   readonly resource: ResourceId;
 }
 
@@ -34,8 +34,11 @@ export class StrayAddresses {
   }
 
   /** The kernel has told of an address. Renewals are told too, several times a second. */
-  noteAdded(place: Place): void {
-    if (!this.#ports.isLeased(place)) this.look();
+  noteAdded(shown: ShownAddress): void {
+    if (this.#ports.isLeased(shown)) return;
+    // Two hosts may answer meanwhile. Only a renewal can be late news of what this agent has ended.
+    if (shown.isPermanent) this.#tellAmong([shown]);
+    this.look();
   }
 
   /** Looks again if an address may have been left here: there is more to judge it by now. */
@@ -61,18 +64,20 @@ export class StrayAddresses {
   async #lookWhileDue(): Promise<void> {
     while (this.#isLookDue) {
       this.#isLookDue = false;
-      const found = await this.#ports.addresses.list();
-      // The resources are read afterwards: a start that has begun meanwhile is the cause of what
-      // was found.
-      const resources = this.#ports.resources();
-      this.#isOpen = resources === null;
-      for (const { resource, agent, parameters } of resources ?? []) {
-        const ip = canonicalIp(parameters["ip"] ?? "");
-        const seen = agent.type === "IPaddr2" ? found.find((one) => one.ip === ip) : undefined;
-        if (seen === undefined || this.#ports.isLeased(seen)) continue;
-        this.#isOpen = true;
-        this.#ports.onSeen({ resource, ip, nic: seen.nic });
-      }
+      this.#tellAmong(await this.#ports.addresses.list());
+    }
+  }
+
+  /** Reads the resources only now: a start that has begun meanwhile is the cause of a find. */
+  #tellAmong(found: readonly ShownPlace[]): void {
+    const resources = this.#ports.resources();
+    this.#isOpen = resources === null;
+    for (const { resource, agent, parameters } of resources ?? []) {
+      const ip = canonicalIp(parameters["ip"] ?? "");
+      const seen = agent.type === "IPaddr2" ? found.find((one) => one.ip === ip) : undefined;
+      if (seen === undefined || this.#ports.isLeased(seen)) continue;
+      this.#isOpen = true;
+      this.#ports.onSeen({ resource, ip, prefixLength: seen.prefixLength, nic: seen.nic });
     }
   }
 }

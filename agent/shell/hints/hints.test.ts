@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
@@ -131,6 +131,10 @@ suite("hints, on real NICs and processes", () => {
     await until("vip: 10.77.1.5");
     assert.equal(told[0], "kernelWatchEnded");
     assert.notEqual(hints.monitorPid(), pid);
+  });
+
+  test("the child comes before the usual work of the host", () => {
+    assert.ok(getPriority(hints.monitorPid() ?? assert.fail()) < 0);
   });
 
   test("NICs going down, up and away are told once each", async () => {

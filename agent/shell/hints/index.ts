@@ -1,2 +1,2 @@
 export { type Hints, type HintsPorts, openHints } from "./hints.ts";
-export { canonicalIp } from "./kernel-lines.ts";
+export { canonicalIp, type ShownAddress } from "./kernel-lines.ts";

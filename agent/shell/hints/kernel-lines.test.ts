@@ -15,7 +15,14 @@ const rows = [
     "Deleted 7: ppp0    inet 10.0.0.1 peer 10.0.0.2/32 scope global ppp0",
     { kind: "addressDeleted", ip: "10.0.0.1", nic: "ppp0" },
   ],
-  [ADDRESS, { kind: "addressShown", ip: "10.9.9.5", nic: "v0" }],
+  [
+    ADDRESS,
+    { kind: "addressShown", ip: "10.9.9.5", prefixLength: 32, nic: "v0", isPermanent: false },
+  ],
+  [
+    ADDRESS.replace("9sec", "forever").replace("/32", "/24"),
+    { kind: "addressShown", ip: "10.9.9.5", prefixLength: 24, nic: "v0", isPermanent: true },
+  ],
   ["", null],
   ["netlink receive error No buffer space available (105)", null],
   [

@@ -1,14 +1,24 @@
 import { isIPv6, SocketAddress } from "node:net";
 
+/** An address that was added or renewed. */
+export interface ShownAddress {
+  readonly ip: string;
+  readonly prefixLength: number;
+  readonly nic: string;
+  /** It has no lifetime, so it is no lease. */
+  readonly isPermanent: boolean;
+}
+
 /** The meaning of one line of `ip -o monitor link address` for the hints. */
 export type KernelLine =
   | { readonly kind: "addressDeleted"; readonly ip: string; readonly nic: string }
   /** Added or renewed: the kernel tells both in the same way. */
-  | { readonly kind: "addressShown"; readonly ip: string; readonly nic: string }
+  | ({ readonly kind: "addressShown" } & ShownAddress)
   | { readonly kind: "link"; readonly nic: string; readonly isUp: boolean };
 
 const BANNER = /^\[[A-Z]+\]/;
-const ADDRESS = /^(Deleted )?\d+: ([^\s@]+)\S*\s+inet6? ([0-9a-fA-F.:]+)[/\s]/;
+const ADDRESS =
+  /^(Deleted )?\d+: ([^\s@]+)\S*\s+inet6? ([0-9a-fA-F.:]+)(?: peer [^/\s]+)?(?:\/(\d+)|\s)/;
 const LINK = /^(Deleted )?\d+: ([^\s@:]+)(?:@[^\s:]*)?: <([^>]*)>/;
 
 /**
@@ -24,8 +34,11 @@ export function parseKernelLine(line: string): KernelLine | null {
   }
   const address = ADDRESS.exec(text);
   if (address === null) return null;
-  const kind = address[1] === undefined ? "addressShown" : "addressDeleted";
-  return { kind, nic: address[2] ?? "", ip: canonicalIp(address[3] ?? "") };
+  const place = { nic: address[2] ?? "", ip: canonicalIp(address[3] ?? "") };
+  if (address[1] !== undefined) return { kind: "addressDeleted", ...place };
+  const prefixLength = Number(address[4] ?? (isIPv6(place.ip) ? 128 : 32));
+  const isPermanent = text.includes(" valid_lft forever");
+  return { kind: "addressShown", ...place, prefixLength, isPermanent };
 }
 
 /** One spelling for every way to write the same address; other texts are returned as they are. */

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 
+import { makeUrgent } from "../../../resource-agents/index.ts";
 import { splitLines } from "../heartbeat/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
@@ -56,6 +57,7 @@ export class KernelMonitor {
     const child = spawn("ip", ["-o", "monitor", "link", "address"], {
       stdio: ["ignore", "pipe", "pipe"],
     });
+    makeUrgent(child);
     this.#child = child;
     // Read by lines and at once: the delay of a hint is the delay of one pipe.
     splitLines(child.stdout, LINE_MAX, {

@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { makeUrgent } from "../../../resource-agents/index.ts";
 
 /** The helper dies with the thread that started it, so a killed agent leaves none behind. */
 const COMMAND = ["setpriv", "--pdeathsig", "KILL", "pidwait", "-F", "/dev/stdin"] as const;
@@ -34,6 +35,7 @@ export class ProcessWaiter {
     };
     this.#child = start(pid);
     if (this.#child === null) setImmediate(end);
+    else makeUrgent(this.#child);
     this.#child?.on("error", end).on("exit", end);
   }
 

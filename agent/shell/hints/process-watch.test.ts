@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
@@ -72,6 +72,10 @@ suite("process watch", function () {
     await sleep(60);
     assert.equal(told, 1);
     assert.deepEqual(watch.waiterPids, []);
+  });
+
+  test("the waiter comes before the usual work of the host", async () => {
+    assert.ok(getPriority(await waiterOf()) < 0);
   });
 
   test("a waiter that was killed says nothing, and the process is watched as before", async () => {

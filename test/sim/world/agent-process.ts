@@ -306,6 +306,7 @@ export class AgentProcess {
         },
       },
       drillFaults: { strike: () => {} },
+      strays: { removeStray: () => {} },
       witness: { ask: (order) => this.#askWitness(order) },
       prober: {
         probe: (order) => this.#probe(order),

@@ -15,7 +15,8 @@ import { judgesStraysAlike } from "./stray-address.ts";
 
 const NOW = 5_000_000;
 const PEER_MAC = "02:00:00:00:02:00";
-const SEEN = { kind: "addressSeen", resource: "vip", ip: "192.0.2.10", nic: "eth0" } as const;
+const PLACE = { ip: "192.0.2.10", prefixLength: 24, nic: "eth0" } as const;
+const SEEN = { kind: "addressSeen", resource: "vip", ...PLACE } as const;
 const STARTED: Partial<OperationRecord> = { operation: "start" };
 const NOT_HERE: Partial<OperationRecord> = {
   operation: "monitor",
@@ -127,6 +128,11 @@ suite("an address that somebody added on the node that stands by", () => {
       assert.deepEqual(stops(stepAgent(state, SEEN, NOW).effects), expected);
     });
   }
+
+  test("is removed before anything else is done", () => {
+    const [first] = stepAgent(agreed(NOT_HERE, STARTED), SEEN, NOW).effects;
+    assert.deepEqual(first, { kind: "removeStray", ...PLACE });
+  });
 
   test("is looked for while others are being stopped, and not while it is itself", () => {
     const [web, state] = [{ ...EXAMPLE_ADDRESS, id: "web" }, agreed(NOT_HERE, STARTED)];

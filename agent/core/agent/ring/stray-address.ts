@@ -25,6 +25,7 @@ const GROUNDS = [
 export interface SeenAddress {
   readonly resource: ResourceId;
   readonly ip: string;
+  readonly prefixLength: number;
   readonly nic: string;
 }
 
@@ -32,15 +33,14 @@ export interface SeenAddress {
  * Removes the address when it surely is one too many; the peer, which is told of the end of each
  * such drop, announces it again. Where that is not sure it stays: see docs/decisions/0023.
  */
-export function acceptAddress(
-  state: AgentState,
-  { resource, ip, nic }: SeenAddress,
-  now: Instant,
-): AgentStep {
-  if (!isStray(state, { resource, ip, nic }, now)) return nothing(state);
+export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant): AgentStep {
+  if (!isStray(state, seen, now)) return nothing(state);
+  const { resource, ip, prefixLength, nic } = seen;
   const runsOn = state.identity.peer.name;
   const line = log("warning", "strayAddress", { resource, ip, nic, runsOn });
   return inTurn(state, [
+    // Two hosts may answer until it has gone: that waits for no log, no message and no stop.
+    (next) => perform(next, { kind: "removeStray", ip, prefixLength, nic }),
     (next) => perform(next, line),
     (next) => dropResources(next, [resource], now),
   ]);
