@@ -37,17 +37,19 @@ export function acceptCib(
   const { id: writeId, taken } = takeId(state);
   const { commitId, cib, notes = NO_NOTES } = message;
   const { setAside, again, effects } = giveWay(state, cib);
-  const adopting = { writeId, commitId, cib, cibNotes: notes, again };
-  return {
-    state: { ...taken, adopting, setAside, unshared: [] },
-    effects: [...effects, { kind: "writeCib", writeId, cib, notes }],
-  };
+  const adopting = { writeId, commitId, cib, cibNotes: notes };
+  return inTurn({ ...taken, adopting, setAside, unshared: [] }, [
+    // Before the writes, which this agent or this ring may not outlive. The DC keeps the requests
+    // until the meeting is over, one way or the other.
+    ...again.map((change) => (next: AgentState) => askAgain(next, change, now)),
+    (next) => perform(next, ...effects, { kind: "writeCib", writeId, cib, notes }),
+  ]);
 }
 
 /** The DC's configuration is on this disk, or could not be written. */
 export function finishAdopting(state: AgentState, problem: string | null, now: Instant): AgentStep {
   if (state.adopting === null) return nothing(state);
-  const { commitId, cib, cibNotes, again } = state.adopting;
+  const { commitId, cib, cibNotes } = state.adopting;
   const adopted = {
     ...withNotes(state, cibNotes, now),
     adopting: null,
@@ -62,30 +64,23 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
       : log("error", "cibWriteFailed", { version, problem });
   const stored = (next: AgentState): AgentStep =>
     commitId === null ? nothing(next) : send(next, { kind: "cibStored", commitId, problem }, now);
-  return inTurn(adopted, [
-    (next) => perform(next, line),
-    stored,
-    // Nobody waits for the answers: a change that is refused is still named.
-    ...(commitId === null ? [] : again).map((change) => (next: AgentState): AgentStep => {
-      // Alerts are still here: the older release of the peer has no place for them.
-      if (refuseForPeer(next, change.changes) !== null) return nothing(next);
-      return send(
-        next,
-        { kind: "forward", requestId: 0, request: askAgain(next, change, now) },
-        now,
-      );
-    }),
-  ]);
+  return inTurn(adopted, [(next) => perform(next, line), stored]);
 }
 
-function askAgain(
-  { wallAheadMs }: AgentState,
-  { changes, by, command, at }: UnsharedChange,
-  now: Instant,
-): ApiRequest {
-  const atWallMs = now + wallAheadMs;
-  const asked = { command, at };
-  return { kind: "apply", changes: changes.map(waitAgain), isDryRun: false, by, atWallMs, asked };
+/** Nobody waits for the answer: a change that is refused is still named. */
+function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
+  const { changes, by, command, at } = change;
+  // Alerts are still here: the older release of the peer has no place for them.
+  if (refuseForPeer(state, changes) !== null) return nothing(state);
+  const request: ApiRequest = {
+    kind: "apply",
+    changes: changes.map(waitAgain),
+    isDryRun: false,
+    by,
+    atWallMs: now + state.wallAheadMs,
+    asked: { command, at },
+  };
+  return send(state, { kind: "forward", requestId: 0, request }, now);
 }
 
 /**
@@ -98,7 +93,7 @@ export function writeAgain(state: AgentState): AgentStep {
   if (!isCibUnwritten || !hasRoom || adopting !== null || openCommit !== null)
     return nothing(state);
   const { id: writeId, taken } = takeId(state);
-  const again = { writeId, commitId: null, cib, cibNotes, again: [] };
+  const again = { writeId, commitId: null, cib, cibNotes };
   const writing = { ...taken, adopting: again };
   return perform(writing, { kind: "writeCib", writeId, cib, notes: cibNotes });
 }

@@ -107,8 +107,6 @@ export interface ChangesPart {
     readonly commitId: number | null;
     readonly cib: Cib;
     readonly cibNotes: CibNotes;
-    /** Changes of this node that it lacks, and that the DC is asked to make again. */
-    readonly again: readonly UnsharedChange[];
   } | null;
   /** Accepted while the peer could not be told, oldest first. */
   readonly unshared: readonly UnsharedChange[];
