@@ -16,7 +16,7 @@ import type {
   ResourceId,
   ResourceState,
 } from "../../model/index.ts";
-import { scheduleTransition } from "../../scheduler/index.ts";
+import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
@@ -58,7 +58,7 @@ export function settleStopping(state: AgentState, now: Instant): AgentStep {
   const { stopping } = state;
   if (stopping === null || stopping.hasLeft || isBusy(state)) return nothing(state);
   const mine = state.localHistory.resources.filter(isActive).map((entry) => entry.resource);
-  const { states } = scheduleTransition(schedulerInput(state, now));
+  const states = describePresent(schedulerInput(state, now));
   // A resource that could not be stopped is left alone like an unmanaged one, and still runs.
   const blocked = mine.find((id) => find(states, id)?.isBlocked === true);
   if (blocked !== undefined) return refuse(state, blocked, now);
