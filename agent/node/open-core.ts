@@ -141,6 +141,7 @@ function withTurnEnds(
     wakeAt: (at) => {
       clock.wakeAt(at);
       noteTurn(parts, clock.now());
+      parts.heartbeat?.noteWork();
       const state = parts.driver?.state();
       if (before && state && !judgesStraysAlike(before, state)) strays.lookAgain();
       before = state;

@@ -41,6 +41,12 @@ suite("guard: does the agent work", () => {
     assert.equal(lookAtAgent(asked(), 9000).due, "nothing");
   });
 
+  test("work counts as an answer, unless the agent is unwell already", () => {
+    assert.equal(noteAnswer(asked(), null).hasAnswered, true);
+    const unwell = { ...asked(), isUnwell: true };
+    assert.deepEqual(noteAnswer(unwell, null), unwell);
+  });
+
   test("an answer to an earlier ping says nothing", () => {
     const watch = asked();
     assert.equal(noteAnswer(watch, watch.ping - 1).hasAnswered, false);

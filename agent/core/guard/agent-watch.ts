@@ -72,7 +72,11 @@ export function lookDueAt({ askedAt, hasAnswered, limitMs }: AgentWatch): Instan
   return askedAt + (hasAnswered ? PING_AFTER_MS + PING_SLACK_MS : limitMs);
 }
 
-/** The agent has answered a ping; only the last one counts. */
-export function noteAnswer(watch: AgentWatch, ping: number): AgentWatch {
+/**
+ * The agent has answered a ping; only the last one counts. Null: it is at work, and has not read
+ * the ping yet. That keeps it well, but does not make it so: it has to read what it has missed.
+ */
+export function noteAnswer(watch: AgentWatch, ping: number | null): AgentWatch {
+  if (ping === null) return watch.isUnwell ? watch : { ...watch, hasAnswered: true };
   return ping === watch.ping ? { ...watch, hasAnswered: true, isUnwell: false } : watch;
 }

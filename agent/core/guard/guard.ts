@@ -35,7 +35,7 @@ export type GuardEvent =
   | { readonly kind: "releaseAsked"; readonly requestId: number; readonly place: AddressPlace }
   | KernelAnswered
   /** The agent answered a ping. */
-  | { readonly kind: "agentAnswered"; readonly ping: number }
+  | { readonly kind: "agentAnswered"; readonly ping: number | null }
   /** Effect `readAll` was carried out: an answer of the agent would have been read. */
   | { readonly kind: "allRead" }
   /** `hasGivenWay`: the peer takes over, and does not hear this node. */

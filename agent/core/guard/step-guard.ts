@@ -138,7 +138,7 @@ function judgeAgent(state: Guard, now: Instant): GuardStep {
   return releaseAll(unwell, `the agent did not answer for ${now - watch.askedAt} ms`);
 }
 
-function acceptPong(state: Guard, ping: number, now: Instant): GuardStep {
+function acceptPong(state: Guard, ping: number | null, now: Instant): GuardStep {
   const watch = noteAnswer(state.watch, ping);
   const answered = { ...state, watch };
   if (!state.watch.isUnwell || watch.isUnwell) return unchanged(answered);

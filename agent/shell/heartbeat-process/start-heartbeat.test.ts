@@ -366,6 +366,35 @@ suite("lb-heartbeat, two real processes", function () {
     });
   });
 
+  test("an agent that is too busy to read a ping keeps its address while it works", async () => {
+    const reports: HeartbeatReport[] = [];
+    let pings = 0;
+    const heartbeat = startHeartbeat({
+      scriptPath,
+      launcher: ["ip", "netns", "exec", NAMESPACES[0] ?? ""],
+      onReport: (report) => reports.push(report),
+      isWell: () => ++pings > 0,
+    });
+    const keys = { authkeyHex: AUTHKEY, otherAuthkeyHex: null };
+    const common = { ...keys, ringSeqFloor: 0, isSupervised: false, facts: FACTS };
+    heartbeat.send({ kind: "configure", config: pairConfig(UNICAST), localNode: "n1", ...common });
+    await waitUntil(() => reports.some(isRing()));
+    assert.equal(await heartbeat.holdLease(LEASE), null);
+    const losesItInWorkOf = async (ms: number): Promise<boolean> => {
+      const before = pings;
+      await waitUntil(() => pings > before);
+      for (const endsAt = performance.now() + ms; performance.now() < endsAt; )
+        heartbeat.noteWork();
+      return !hasAddress(0, "e0", LEASE.ip);
+    };
+    try {
+      assert.equal(await losesItInWorkOf(4000), false);
+      assert.equal(await losesItInWorkOf(10_000), true);
+    } finally {
+      await heartbeat.leave();
+    }
+  });
+
   test("one that hangs is killed: its ports are free for the next one", async () => {
     const reports: HeartbeatReport[] = [];
     const start = (silenceMaxMs: number) => {

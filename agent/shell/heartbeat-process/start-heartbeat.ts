@@ -44,6 +44,8 @@ export interface Heartbeat {
   readonly pid: number | undefined;
   /** Sends one command; after the end of the process it is dropped. */
   send(command: HeartbeatCommand): void;
+  /** The agent has dealt with an event: if a ping waits behind many of them, this is the answer. */
+  noteWork(): void;
   /**
    * Adds an address and keeps it; null when it is held, otherwise why not. It is meant for the ring
    * that was reported last: refused when there is another by then, unless the change of the ring
@@ -69,6 +71,11 @@ const SILENCE_MAX_MS = 5000;
 /** Silence is counted in looks: a pause of the host counts as one, however long it was. */
 const SILENT_LOOKS_MAX = 5;
 const ERROR_CHARACTERS_MAX = 2000;
+/** Pings come each second: so long after one, the next one waits to be read. */
+const PING_LATE_MS = 1200;
+/** Work stands in for answers for so long: an agent that never reads its pipe again is not well. */
+const WORK_COUNTS_MAX_MS = 5000;
+const WORK_TOLD_EVERY_MS = 200;
 
 /**
  * Runs V8 without helper threads, which a realtime process would have to wait for, and keeps its
@@ -92,6 +99,8 @@ interface Client {
   silentLooks: number;
   /** Begins with its first word, which may take long on a slow host. */
   watch: NodeJS.Timeout | null;
+  pingedAtMs: number;
+  workToldAtMs: number;
   errors: string;
   nextRequestId: number;
   rings: LeaseRings;
@@ -107,6 +116,7 @@ export function startHeartbeat(options: HeartbeatOptions): Heartbeat {
   return {
     pid: client.child.pid,
     send,
+    noteWork: () => noteWork(client),
     holdLease: (request) => holdLease(client, request),
     releaseLease: (ip, nic) =>
       askLease(client, (requestId) => send({ kind: "releaseLease", requestId, ip, nic })),
@@ -142,6 +152,8 @@ function startClient(options: HeartbeatOptions): Client {
     ended,
     silentLooks: 0,
     watch: null,
+    pingedAtMs: Number.NEGATIVE_INFINITY,
+    workToldAtMs: 0,
     errors: "",
     nextRequestId: 1,
     rings: NO_LEASE_RINGS,
@@ -192,6 +204,7 @@ function takeLine(client: Client, line: string): void {
   }
   switch (report.kind) {
     case "ping":
+      client.pingedAtMs = performance.now();
       if (client.options.isWell?.() ?? true)
         sendCommand(client, { kind: "alive", ping: report.ping });
       break;
@@ -207,6 +220,15 @@ function takeLine(client: Client, line: string): void {
       client.hasFailed ||= report.kind === "fatal";
       client.options.onReport(report);
   }
+}
+
+function noteWork(client: Client): void {
+  const nowMs = performance.now();
+  const unreadMs = nowMs - client.pingedAtMs;
+  if (unreadMs < PING_LATE_MS || unreadMs > WORK_COUNTS_MAX_MS) return;
+  if (nowMs - client.workToldAtMs < WORK_TOLD_EVERY_MS) return;
+  client.workToldAtMs = nowMs;
+  sendCommand(client, { kind: "alive", ping: null });
 }
 
 function sendCommand(client: Client, command: HeartbeatCommand): void {

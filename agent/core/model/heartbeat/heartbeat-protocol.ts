@@ -46,7 +46,8 @@ export type HeartbeatCommand =
       readonly isSupervised: boolean;
       readonly facts: TokenFacts;
     }
-  | { readonly kind: "alive"; readonly ping: number } // Answers report `ping`.
+  /** Answers report `ping`; null: the agent works through events, and has not read it yet. */
+  | { readonly kind: "alive"; readonly ping: number | null }
   /** `claims`: see `Token.claims`. */
   | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
   /** Nothing answers for the addresses of a peer that is suspected: the wait for it ends. */
