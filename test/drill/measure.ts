@@ -41,7 +41,7 @@ export interface RunFigures {
   readonly prober_pause_ms: number;
   /**
    * With `--addresses`: from the fault to the end of the longest silence after it, of the address
-   * that was back first and of the last one. 0: silent for less than 60 ms. null: not back.
+   * that was back first and of the last one. 0: never silent for long. null: not back.
    */
   readonly addresses?: { readonly first_ms: number | null; readonly last_ms: number | null };
   readonly notes: readonly string[];

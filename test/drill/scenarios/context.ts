@@ -73,13 +73,14 @@ function stretched(ms: number, slowness: number): number {
  * client is served again, at most as long as anything may take.
  */
 export async function observe(
-  { watch, slowness, tokenMs }: DrillContext,
+  { watch, pings, slowness, tokenMs }: DrillContext,
   { ms, tokens = 0 }: { readonly ms: number; readonly tokens?: number },
 ): Promise<void> {
   const leastMs = stretched(ms, slowness) + tokens * tokenMs;
   await pause(leastMs);
   const limitMs = Math.max(0, limitFor(slowness) - leastMs);
   await watch.untilHealthy({ forMs: stretched(HEALTHY_AFTER_MS, slowness), limitMs });
+  await pings?.untilAllAnswer(limitMs);
 }
 
 /** Runs an lbctl command that must do what it says. */

@@ -12,15 +12,17 @@ suite("pings of many addresses", () => {
     assert.equal(parseAnswer("PING 10.0.0.9 (10.0.0.9) 56(84) bytes of data.", 0), undefined);
   });
 
+  const asked = { sinceAt: 100, untilAt: 130, intervalMs: 15 };
   const rows = [
     { times: [90, 105, 125, 135], back: 0, what: "answered all the time" },
     { times: [90, 100, 400, 410], back: 300, what: "back after 300 ms" },
     { times: [90, 400, 410], back: 300, what: "the silence began before" },
     { times: [90, 130, 430, 440, 520], back: 330, what: "the longest silence counts" },
     { times: [80, 90], back: null, what: "never again" },
+    { times: [90, 105, 120], back: null, what: "gone a moment later, and not back" },
     { times: [], back: null, what: "never" },
   ];
   for (const { times, back, what } of rows) {
-    test(`${what}: ${back}`, () => assert.equal(backAfterMs(times, 100), back));
+    test(`${what}: ${back}`, () => assert.equal(backAfterMs(times, asked), back));
   }
 });

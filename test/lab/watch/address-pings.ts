@@ -1,25 +1,35 @@
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
-import { wallToMonotonicMs } from "../clock.ts";
+import { monotonicMs, pause, wallToMonotonicMs } from "../clock.ts";
 import { endChild } from "../run-command.ts";
 import type { WatchClient } from "./watch.ts";
 
-const INTERVAL_SECONDS = "0.01";
-/** So long without an answer is an outage of an address that is asked every 10 ms. */
-const SILENCE_MIN_MS = 60;
+/** With 10 ms or less `ping` does not sleep between two questions, and starves the hosts. */
+const INTERVAL_MIN_MS = 15;
+/** Of all addresses together: the client shares its processors with the hosts. */
+const QUESTIONS_PER_MS_MAX = 4;
+/** So many intervals without an answer are an outage of an address. */
+const SILENT_INTERVALS_MIN = 4;
 
-/** The client asks many addresses by `ping`, so often that each outage is seen to 10 ms. */
+/** The client asks many addresses by `ping`: each every 15 ms, or 200 every 50 ms. */
 export class AddressPings {
   /** When each address answered, monotonic ms. */
   readonly #answeredAt = new Map<string, number[]>();
   readonly #pings: readonly ChildProcess[];
   readonly #offsetMs = wallToMonotonicMs();
+  readonly #intervalMs: number;
+  /** An address that has not answered since then is not back. */
+  #lookedAt = 0;
 
   constructor(client: WatchClient, addresses: readonly string[]) {
+    this.#intervalMs = Math.max(
+      INTERVAL_MIN_MS,
+      Math.ceil(addresses.length / QUESTIONS_PER_MS_MAX),
+    );
     this.#pings = addresses.map((address) => {
       const times: number[] = [];
       this.#answeredAt.set(address, times);
-      const args = ["-D", "-n", "-i", INTERVAL_SECONDS, address];
+      const args = ["-D", "-n", "-i", String(this.#intervalMs / 1000), address];
       const ping = client.spawn("ping", args, { stdio: ["ignore", "pipe", "inherit"] });
       if (ping.stdout === null) throw new Error("ping: no output");
       createInterface({ input: ping.stdout }).on("line", (line) => {
@@ -32,7 +42,18 @@ export class AddressPings {
 
   /** By address, from `sinceAt` to the end of its longest silence after it, as `backAfterMs`. */
   backAfterMs(sinceAt: number): (number | null)[] {
-    return [...this.#answeredAt.values()].map((times) => backAfterMs(times, sinceAt));
+    const asked = { sinceAt, untilAt: this.#lookedAt, intervalMs: this.#intervalMs };
+    return [...this.#answeredAt.values()].map((times) => backAfterMs(times, asked));
+  }
+
+  /** Resolves when each address has answered since this call, or when the time is over. */
+  async untilAllAnswer(limitMs: number): Promise<void> {
+    const sinceAt = monotonicMs();
+    this.#lookedAt = sinceAt;
+    const isSilent = (times: readonly number[]): boolean => (times.at(-1) ?? 0) < sinceAt;
+    while ([...this.#answeredAt.values()].some(isSilent) && monotonicMs() - sinceAt < limitMs) {
+      await pause(this.#intervalMs);
+    }
   }
 
   /** Forgets what was seen before. */
@@ -60,17 +81,29 @@ export function parseAnswer(line: string, offsetMs: number): number | undefined 
   return seconds === undefined ? undefined : Number(seconds) * 1000 + offsetMs;
 }
 
+/** From when to when an address was asked, and how often. */
+interface Asked {
+  readonly sinceAt: number;
+  readonly untilAt: number;
+  readonly intervalMs: number;
+}
+
 /**
  * From `sinceAt` to the end of the longest silence that ends after it; 0 when there was none of
- * note, null when no answer came since.
+ * note, null when no answer came from `untilAt` on.
  */
-export function backAfterMs(times: readonly number[], sinceAt: number): number | null {
+export function backAfterMs(
+  times: readonly number[],
+  { sinceAt, untilAt, intervalMs }: Asked,
+): number | null {
   const since = times.filter((at) => at >= sinceAt);
-  if (since.length === 0) return null;
+  if (!since.some((at) => at >= untilAt)) return null;
   const gaps = since.map((at, index) => {
     const before = index === 0 ? times.findLast((each) => each < sinceAt) : since[index - 1];
     return { at, silentMs: at - (before ?? sinceAt) };
   });
   const longest = gaps.reduce((a, b) => (b.silentMs > a.silentMs ? b : a));
-  return longest.silentMs < SILENCE_MIN_MS ? 0 : Math.round(longest.at - sinceAt);
+  return longest.silentMs < SILENT_INTERVALS_MIN * intervalMs
+    ? 0
+    : Math.round(longest.at - sinceAt);
 }
