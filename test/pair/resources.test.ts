@@ -271,6 +271,14 @@ suite("pair: what people do with resources", function () {
     assert.ok(!JSON.stringify(constraints).includes('"d1"'));
   });
 
+  test("what is deleted while a node is in standby is gone from the status", async () => {
+    await must(pair.first, "lbctl resource create d2 ocf:heartbeat:Dummy --wait");
+    await must(pair.first, "lbctl node standby ip2 --wait");
+    assert.match(await must(pair.first, "lbctl resource delete d2"), /stopped d2 on ip1/);
+    assert.doesNotMatch(await must(pair.first, "lbctl resource status"), /d2/);
+    await must(pair.first, "lbctl node unstandby ip2 --wait");
+  });
+
   test("a start that fails on one node succeeds on the other, and status shows why", async () => {
     await must(pair.first, "lbctl resource create f1 ocf:pacemaker:Dummy fail_start_on=ip1");
     await must(pair.first, "lbctl constraint location f1 prefers ip1=100");

@@ -192,9 +192,8 @@ function describeResources(state: AgentState, plan: Transition): readonly Resour
   );
   const ids = new Set(entries.map(({ id }) => id));
   const others = plan.states
-    .map((entry) => entry.resource)
-    .filter((id) => !ids.has(id))
-    .map((id) => ({ id, primitive: null }));
+    .filter((entry) => !ids.has(entry.resource) && !isGone(entry))
+    .map(({ resource }) => ({ id: resource, primitive: null }));
   const statesOf = byResource(plan.states);
   const decisionsOf = byResource(plan.decisions);
   const historiesOf = byResource(histories(state).flatMap(({ resources }) => resources));
@@ -202,6 +201,11 @@ function describeResources(state: AgentState, plan: Transition): readonly Resour
     const known = { found: statesOf(id)[0], decisions: decisionsOf(id), told: historiesOf(id) };
     return describeResource(state, { id, primitive, ...known });
   });
+}
+
+/** Deleted and stopped: a node in standby keeps its history until it takes part again. */
+function isGone({ isOrphan, activeOn, failedOn }: ResourceState): boolean {
+  return isOrphan && activeOn.length === 0 && failedOn.length === 0;
 }
 
 /** Looks entries up by their resource, without a search for each of hundreds. */
