@@ -12,9 +12,9 @@ export class ConnectionCount {
   readonly #file: number | null;
   readonly #bytes = Buffer.allocUnsafe(FILE_BYTES_MAX);
 
-  constructor(path = "/proc/net/snmp") {
+  constructor() {
     try {
-      this.#file = openSync(path, "r");
+      this.#file = openSync("/proc/net/snmp", "r");
     } catch {
       this.#file = null;
     }
