@@ -39,7 +39,7 @@ suite("fence agents", () => {
     writeFileSync(join(folder, "told"), "");
     const base = { agentType: "fence_toy", node: "ip1", method: "off", timeoutMs: 30_000 } as const;
     const result = await fenceNode(
-      { ...base, parameters, isDelayed: false, ...wish },
+      { ...base, parameters, isDelayed: false, letsTargetWin: false, ...wish },
       { run: runCommand, wait: waitMs, random: () => 0, onLeftOff: () => {}, folder },
     );
     const told = readFileSync(join(folder, "told"), "utf8").split("\n--\n");
@@ -77,6 +77,15 @@ suite("fence agents", () => {
       assert.equal((await fence(parameters)).result.kind, expected);
     });
   }
+
+  test("a node that is to lose a race first asks its device a question", async () => {
+    const { result, told } = await fence({ pcmk_host_list: "ip1" }, { letsTargetWin: true });
+    assert.equal(result.kind, "done");
+    assert.deepEqual(
+      told.map((lines) => lines.at(-1)),
+      ["action=status", "action=off"],
+    );
+  });
 
   test("a reboot is off, which is enough, and on", async () => {
     const own = { pcmk_host_list: "ip1" };

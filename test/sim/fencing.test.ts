@@ -54,6 +54,16 @@ suite("simulated fencing", () => {
     }
   });
 
+  test("the node that serves also survives where fence agents take seconds", () => {
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const { sim, active } = settled(seed);
+      sim.fenceDevice.slowness = 8;
+      sim.partition(1);
+      sim.runMs(10_000);
+      assert.deepEqual([active.active.has("ip"), sim.fenceDevice.fenced], [true, 1], `${seed}`);
+    }
+  });
+
   test("a cut of the heartbeat alone fences nobody, and moves nothing", () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const { sim, active } = settled(seed);

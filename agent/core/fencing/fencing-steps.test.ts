@@ -17,6 +17,7 @@ const WISH: FencingWish = {
   client: "the cluster",
   delayMs: 0,
   isDelayed: true,
+  letsTargetWin: false,
 };
 const DONE: FenceOutcome = { kind: "done" };
 const REFUSED: FenceOutcome = { kind: "failed", reason: "refused" };

@@ -35,6 +35,8 @@ export interface FencingWish {
   readonly delayMs: number;
   /** True when the devices' own delays are kept. */
   readonly isDelayed: boolean;
+  /** True when the target may be fencing this node too, and is to win. */
+  readonly letsTargetWin: boolean;
 }
 
 /** A fencing under way. */
@@ -201,7 +203,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
   const [step] = open.steps;
   if (step === undefined) return tryNextLevel(fencing, open, facts);
   const callId = facts.nextCallId;
-  const { target, isDelayed } = open;
+  const { target, isDelayed, letsTargetWin } = open;
   const { method, device } = step;
   const isFirst = open.usedDevices.length === 0 && open.failedAttempts === 0;
   const order = {
@@ -210,6 +212,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     method,
     timeoutMs: facts.timeoutMs,
     isDelayed: isDelayed && isFirst,
+    letsTargetWin: letsTargetWin && isDelayed && isFirst,
   };
   // Power supplies that go on again may bring the node back: that life is not to end any more.
   const life = step.isNeeded ? facts.targetLife : open.life;

@@ -22,6 +22,8 @@ export interface FenceOrder {
   readonly timeoutMs: number;
   /** True: the device's own delay is kept. */
   readonly isDelayed: boolean;
+  /** True: the target may be fencing this node right now, and is to be the quicker one. */
+  readonly letsTargetWin: boolean;
 }
 
 /**

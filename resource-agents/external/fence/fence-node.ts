@@ -6,6 +6,9 @@ import type { DeviceAction } from "./cluster-parameters.ts";
 import { FENCE_FOLDER_DEFAULT, type FenceAgent, findFenceAgent } from "./describe-agent.ts";
 import { hostCheckOf, isListed, nameOnDevice, readNodeMap } from "./node-names.ts";
 
+/** Longest time for the question that lets the other node win: a device may hang. */
+const GIVING_TIME_MAX_MS = 10_000;
+
 /** The action that is wanted for a node, and the device for it. */
 export interface FenceWish {
   /** Such as `fence_ipmilan`. */
@@ -15,6 +18,8 @@ export interface FenceWish {
   readonly method: "reboot" | "off" | "on";
   /** True: the device's own delay is kept. Fencing that a person asks for is not delayed. */
   readonly isDelayed: boolean;
+  /** True: the node may be fencing this one right now, and is to be the quicker one. */
+  readonly letsTargetWin: boolean;
   readonly timeoutMs: number;
 }
 
@@ -43,7 +48,10 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
   if (isForIt !== true) {
     return isForIt === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForIt };
   }
-  if (wish.isDelayed) await ports.wait(delayOf(wish, ports.random));
+  await Promise.all([
+    wish.isDelayed ? ports.wait(delayOf(wish, ports.random)) : null,
+    wish.letsTargetWin ? letTargetWin({ ...wish, agent }, run) : null,
+  ]);
   const tell = (action: DeviceAction) =>
     callDevice({ ...wish, agent, action }, run).then(({ status, reason }) =>
       status === 0 ? null : reason,
@@ -57,6 +65,16 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
     void tell("on").then((reason) => (reason === null ? undefined : ports.onLeftOff(reason)));
   }
   return resultOf(failure);
+}
+
+/**
+ * Takes as long as the other node needs to reach its device, however slow devices and hosts are at
+ * this moment: this node first asks its own device a question, whose answer does not count.
+ */
+async function letTargetWin(about: DeviceFor, run: RunAgentCommand): Promise<void> {
+  const timeoutMs = Math.min(about.timeoutMs, GIVING_TIME_MAX_MS);
+  const action = about.agent.able.has("status") ? "status" : "monitor";
+  await callDevice({ ...about, action, timeoutMs }, run);
 }
 
 /** True when a reboot is made of off and on: it is certain as soon as the node is off. */

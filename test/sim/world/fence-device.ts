@@ -23,6 +23,8 @@ export class FenceDevice {
   isInForce = false;
   /** It has said that a host is off which runs, and the hosts have not met since. */
   hasLied = false;
+  /** By how much the program is slower than usual, as on busy hosts. */
+  slowness = 1;
   /** How often it has switched a host off. */
   fenced = 0;
   readonly #sim: Simulation;
@@ -43,13 +45,18 @@ export class FenceDevice {
       timeline.after(order.timeoutMs, () => done(late));
       return;
     }
-    kernel.after(this.#dice.between(REACH_LEAST_MS, REACH_MOST_MS), () => {
+    const askedMs = order.letsTargetWin ? this.#reachMs() : 0;
+    kernel.after(askedMs + this.#reachMs(), () => {
       if (mood === "works") this.#switch(order);
       if (mood === "lies") this.hasLied = true;
       kernel.after(this.#dice.below(VERIFY_MOST_MS), () => {
         done(mood === "fails" ? { kind: "failed", reason: "refused" } : { kind: "done" });
       });
     });
+  }
+
+  #reachMs(): number {
+    return this.slowness * this.#dice.between(REACH_LEAST_MS, REACH_MOST_MS);
   }
 
   #switch({ target, method }: FenceOrder): void {

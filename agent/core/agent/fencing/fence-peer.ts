@@ -62,8 +62,9 @@ export function fenceForPlan(
   about: { readonly purpose: Purpose; readonly now: Instant },
 ): AgentStep {
   const { method, delayMs = 0 } = task;
-  const delay = { delayMs: delayMs + headStartMs(state), isDelayed: true };
-  const wish = { target: node, method, client: CLUSTER, ...delay };
+  const letsTargetWin = isPeerToWin(state);
+  const delay = { delayMs: delayMs + (letsTargetWin ? headStartMs(state) : 0), isDelayed: true };
+  const wish = { target: node, method, client: CLUSTER, ...delay, letsTargetWin };
   const fencing = beginFencing(state.fencing, wish, about.now);
   const waiter: FencingWaiter = { kind: "action", purpose: about.purpose };
   return settleFencing(
@@ -80,7 +81,7 @@ export function fenceForPerson(
 ): AgentStep {
   const { method, client, asker } = wish;
   const target = state.identity.peer.name;
-  const asked = { target, method, client, delayMs: 0, isDelayed: false };
+  const asked = { target, method, client, delayMs: 0, isDelayed: false, letsTargetWin: false };
   const fencing = beginFencing(state.fencing, asked, now);
   const waiter: FencingWaiter = { kind: "person", asker };
   return settleFencing(
@@ -255,14 +256,14 @@ function levelsOf(state: AgentState, now: Instant): readonly FencingLevel[] {
 }
 
 /** Two nodes that lose each other fence each other: the one that serves is to win. */
-function headStartMs(state: AgentState): number {
-  if (hasPeer(state) || state.arbitration.reason !== "tokenLost") return 0;
-  const [serves, peerServes] = [state.localHistory, state.peerHistory].map((history) =>
-    isServing(state, history),
-  );
-  const isSecond = state.identity.local.id > state.identity.peer.id;
-  const waits = serves === peerServes ? isSecond : peerServes;
+function isPeerToWin(state: AgentState): boolean {
+  if (hasPeer(state) || state.arbitration.reason !== "tokenLost") return false;
+  const serves = isServing(state, state.localHistory);
+  const peerServes = isServing(state, state.peerHistory);
+  return serves === peerServes ? state.identity.local.id > state.identity.peer.id : peerServes;
+}
+
+function headStartMs({ identity }: AgentState): number {
   const { part, of, leastMs } = HEAD_START;
-  const aheadMs = Math.max(leastMs, Math.floor((state.identity.config.tokenTimeoutMs * part) / of));
-  return waits ? aheadMs : 0;
+  return Math.max(leastMs, Math.floor((identity.config.tokenTimeoutMs * part) / of));
 }
