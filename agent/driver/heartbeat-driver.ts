@@ -14,6 +14,7 @@ import {
   type Guard,
   type GuardEffect,
   type GuardEvent,
+  type GuardSettings,
   guardDeadline,
   initialGuard,
   leaseMarginMs,
@@ -63,7 +64,7 @@ export interface HeartbeatPorts {
 }
 
 /** Settings that a process is started with. */
-export type HeartbeatSettings = MembershipSettings & { readonly isSupervised: boolean };
+export type HeartbeatSettings = MembershipSettings & GuardSettings;
 
 type Posted =
   | { readonly to: "membership"; readonly event: MembershipEvent }
@@ -245,6 +246,10 @@ export class HeartbeatDriver {
         hasGivenWay,
         isEvicted: effects.some(isEviction),
       });
+    }
+    const isPeerHeard = state.memberIds.length > 1 && !state.isSuspected;
+    if (isPeerHeard !== this.#guard.isPeerHeard) {
+      this.#stepGuard({ kind: "hearingChanged", isPeerHeard });
     }
     // Work that may be a little late is done in a wake-up that happens anyway.
     this.#stepGuard({ kind: "timePassed" });

@@ -7,7 +7,10 @@ const STEP_MS = 100;
 /** A guard on a clock of its own, whose agent answers unless it is told not to. */
 class World {
   now = 0;
-  guard = initialGuard({ tokenTimeoutMs: 1000, isSupervised: true }, 0);
+  guard = initialGuard(
+    { tokenTimeoutMs: 1000, isSupervised: true, hasWitness: false, shortLeasesMax: 32 },
+    0,
+  );
   answers = true;
   /** What was done with the watchdog, and when. */
   readonly done: string[] = [];

@@ -16,6 +16,9 @@ export interface GuardSettings {
   readonly tokenTimeoutMs: number;
   /** True when a supervisor (systemd) starts a dead agent again at once. */
   readonly isSupervised: boolean;
+  readonly hasWitness: boolean;
+  /** Leases of more addresses than this are longer while all is well. */
+  readonly shortLeasesMax: number;
 }
 
 /** Everything that the guard reacts to. */
@@ -46,6 +49,8 @@ export type GuardEvent =
       /** The peer has formed a ring without this node, and may have taken over. */
       readonly isEvicted: boolean;
     }
+  /** Tokens of a peer that is a member come in time, or no longer do. */
+  | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
   /** These addresses, and no others, stay here whatever becomes of the agent. */
   | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
   /** The addresses held here may stay for `forMs`; null: without an end. */
@@ -97,8 +102,10 @@ export type GuardEffect =
 /** A lease that goes on. */
 export interface Lease {
   readonly request: LeaseRequest;
-  /** Time at which the last renewal that worked was written. */
+  /** Time at which the last renewal that worked was written, plus its extra lifetime. */
   readonly renewedAt: Instant;
+  /** True when it has an extra lifetime; see long-leases.ts. */
+  readonly isLong: boolean;
   /** Earliest time for the next renewal. */
   readonly renewAfter: Instant;
   /** The kernel keeps it until somebody removes it. */
@@ -110,6 +117,7 @@ export interface Lease {
 export interface Renewal {
   readonly taskId: number;
   readonly isEndless: boolean;
+  readonly extraMs: number;
 }
 
 /** Something that is done to one address; the others wait for their turn. */
@@ -169,6 +177,7 @@ export interface Guard {
   readonly settings: GuardSettings;
   readonly watch: AgentWatch;
   readonly ring: RingId | null;
+  readonly isPeerHeard: boolean;
   readonly hasGivenWay: boolean;
   readonly isLeaving: boolean;
   /** The agent was taken for dead, and the peer is told once all is removed. */
@@ -197,6 +206,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     settings,
     watch: startWatch(settings.tokenTimeoutMs, now),
     ring: null,
+    isPeerHeard: false,
     hasGivenWay: false,
     isLeaving: false,
     isUnwellUntold: false,

@@ -10,6 +10,7 @@ import {
   lifetimeMs,
   needsNobody,
 } from "./guard.ts";
+import { extraLifetimeMs } from "./long-leases.ts";
 import { FRESH, loseLease, put, RENEW_AFTER_MS, refuseUse } from "./take-turns.ts";
 
 /**
@@ -83,9 +84,10 @@ export function endRenewal(
   if (tookMs > lifetimeMs(state)) {
     return loseLease(state, holding, { reason: `renewed after ${tookMs} ms` });
   }
-  const renewAfter = writtenAt + RENEW_AFTER_MS;
-  const isEndless = lease.renewal?.isEndless === true;
-  const renewed = { ...lease, renewal: null, isEndless, renewedAt: writtenAt, renewAfter };
+  const { isEndless = false, extraMs = 0 } = lease.renewal ?? {};
+  const renewedAt = writtenAt + extraMs;
+  const times = { renewedAt, renewAfter: renewedAt + RENEW_AFTER_MS, isLong: extraMs > 0 };
+  const renewed = { ...lease, renewal: null, isEndless, ...times };
   const renewedAges = notePeak(state.renewedAges, tookMs, now);
   return unchanged(put({ ...state, renewedAges }, { ...holding, lease: renewed }));
 }
@@ -97,8 +99,9 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
   if (refusal !== null) return loseLease(state, holding, { reason: refusal });
   const taskId = state.nextTaskId;
   const isEndless = isKept(state, place);
-  const lifetimeSec = isEndless ? FOREVER_SEC : lifetimeMs(state) / 1000;
-  const renewing = { ...lease, renewal: { taskId, isEndless } };
+  const extraMs = isEndless ? 0 : extraLifetimeMs(state);
+  const lifetimeSec = isEndless ? FOREVER_SEC : (lifetimeMs(state) + extraMs) / 1000;
+  const renewing = { ...lease, renewal: { taskId, isEndless, extraMs } };
   // An endless lease was not looked at for long: it may be gone by now, and the peer may have it.
   const task: KernelTask = lease.isEndless
     ? { kind: "show", place }

@@ -32,8 +32,9 @@ class World {
   readonly added: string[] = [];
   #written: Written[] = [];
 
-  constructor(isSupervised = false) {
-    this.guard = initialGuard({ tokenTimeoutMs: 1000, isSupervised }, 0);
+  constructor(isSupervised = false, hasWitness = false) {
+    const settings = { tokenTimeoutMs: 1000, isSupervised, hasWitness, shortLeasesMax: 2 };
+    this.guard = initialGuard(settings, 0);
     this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
   }
 
@@ -156,6 +157,58 @@ function held(isSupervised = false): World {
   assert.deepEqual(world.told.splice(0), ["held 1: yes"]);
   return world;
 }
+
+/** So many addresses have been held for a while beside a peer that is heard. */
+function heldMany(count: number, hasWitness = false): World {
+  const world = new World(false, hasWitness);
+  world.post({ kind: "hearingChanged", isPeerHeard: true });
+  for (let index = 1; index <= count; index++) world.hold(index, `192.0.2.${index}`);
+  world.answer();
+  world.run(600);
+  world.told.length = 0;
+  return world;
+}
+
+suite("guard: leases of many addresses", () => {
+  const rows = [
+    // Addresses, a witness, lifetime in seconds.
+    [2, false, 1],
+    [3, false, 2],
+    [3, true, 1],
+  ] as const;
+  for (const [count, hasWitness, lifetimeSec] of rows) {
+    test(`${count} addresses, witness ${hasWitness}: ${lifetimeSec} s, and none is lost`, () => {
+      const world = heldMany(count, hasWitness);
+      world.run(60_000);
+      assert.deepEqual([...world.shown.values()], Array(count).fill(lifetimeSec));
+      assert.ok(world.told.every((text) => text === "ping"));
+    });
+  }
+
+  test("a long one is renewed a second later than a short one", () => {
+    const tasksOf = (world: World): number => {
+      const before = world.guard.nextTaskId;
+      world.run(28_000);
+      return world.guard.nextTaskId - before;
+    };
+    assert.deepEqual([tasksOf(heldMany(3)), tasksOf(heldMany(3, true))], [3 * 20, 3 * 70]);
+  });
+
+  test("they are short as soon as the peer is not heard", () => {
+    const world = heldMany(3);
+    world.post({ kind: "hearingChanged", isPeerHeard: false });
+    world.run(100);
+    assert.deepEqual([...world.shown.values()], [1, 1, 1]);
+  });
+
+  test("a pause that ends a short lease ends a long one", () => {
+    const world = heldMany(3);
+    world.now += 700;
+    world.run(100);
+    assert.equal(world.shown.size, 0);
+    assert.equal(world.told[0], "lost: not renewed for 800 ms");
+  });
+});
 
 suite("guard: leases", () => {
   test("one that is renewed is never lost", () => {

@@ -21,6 +21,7 @@ import {
   type KernelAnswered,
   needsNobody,
 } from "./guard.ts";
+import { checkLongLeases, shortenLeases } from "./long-leases.ts";
 import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
 import { askLease, endTask, extendLease, refuseTurn, releasePlace } from "./take-turns.ts";
 
@@ -29,7 +30,7 @@ const BOUND_SLACK_MS = 250;
 
 /** The one step of the guard. Whatever wakes the process also renews, and looks at the agent. */
 export function stepGuard(state: Guard, event: GuardEvent, now: Instant): GuardStep {
-  const reacted = react(state, event, now);
+  const reacted = react(checkLongLeases(state, now), event, now);
   const { isUnwellUntold, farewell } = reacted.state;
   return isUnwellUntold || farewell !== null ? andThen(reacted, settle) : reacted;
 }
@@ -70,6 +71,8 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       return judgeAgent(state, now);
     case "ringChanged":
       return changeRing(state, event, now);
+    case "hearingChanged":
+      return unchanged({ ...state, isPeerHeard: event.isPeerHeard });
     case "keptChanged":
       return unchanged({ ...state, kept: event.addresses });
     case "leasesBound": {
@@ -192,10 +195,11 @@ function leaveReleasing(state: Guard, as: Farewell["as"]): GuardStep {
 
 function leaveHolding(state: Guard, forSec: number, as: Farewell["as"]): GuardStep {
   if (state.isLeaving) return unchanged(state);
-  const leaving = { ...state, isLeaving: true, farewell: { as, keepsAddresses: true } };
+  const farewell = { as, keepsAddresses: true };
+  const leaving = { ...shortenLeases(state), isLeaving: true, farewell };
   return inTurn(
     leaving,
-    state.holdings
+    leaving.holdings
       .filter((holding) => !needsNobody(state, holding))
       .map((holding) => (next: Guard) => extendLease(next, holding, forSec)),
   );

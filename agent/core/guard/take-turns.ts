@@ -65,8 +65,13 @@ export function refuseUse(
   more: Pick<LeaseFacts, "askedIn" | "askedAgoMs" | "renewedAgoMs" | "gapMs">,
 ): string | null {
   const { isLeaving, watch, hasGivenWay, ring, settings } = state;
+  // Named one by one: a spread costs more than all the rules, twice for each renewal.
+  const { askedIn, askedAgoMs, renewedAgoMs, gapMs } = more;
   return refuseLease(use, {
-    ...more,
+    askedIn,
+    askedAgoMs,
+    renewedAgoMs,
+    gapMs,
     isLeaving,
     isAgentUnwell: watch.isUnwell,
     hasGivenWay,
@@ -206,7 +211,8 @@ function endAdding(
 function leaseOf(request: Lease["request"], writtenAt: Instant): Lease {
   const renewAfter = writtenAt + RENEW_AFTER_MS;
   // An address that is to stay gets its lifetime without an end by the first renewal.
-  return { request, renewedAt: writtenAt, renewAfter, isEndless: false, renewal: null };
+  const usual = { isEndless: false, isLong: false };
+  return { request, renewedAt: writtenAt, renewAfter, ...usual, renewal: null };
 }
 
 function endRemoving(

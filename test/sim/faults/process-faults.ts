@@ -6,6 +6,7 @@ import { Dice } from "../dice.ts";
 import { type HostHabits, STEADY_HOSTS } from "../world/host.ts";
 import type { Side } from "../world/network.ts";
 import type { FaultContext, FaultKind, Lasting } from "./faults.ts";
+import { isDense } from "./protection.ts";
 
 const SIDES: readonly [Side, Side] = [0, 1];
 
@@ -37,7 +38,9 @@ export function hostHabits(seed: number): HostHabits {
   if (dice.happens(400)) return STEADY_HOSTS;
   const most = dice.pick([100, 1000, 10_000]);
   const [a, b] = [dice.between(-most, most), dice.between(-most, most)];
-  return { driftsPpm: [a, b], endsLifetimesLate: dice.happens(700) };
+  const endsLifetimesLate = dice.happens(700);
+  const hasLongLeases = isDense(seed) && dice.happens(500);
+  return { driftsPpm: [a, b], endsLifetimesLate, hasLongLeases };
 }
 
 /** Under systemd: the addresses stay, and the next agent finds them. */

@@ -1,5 +1,6 @@
 // The heartbeat process of one node: the production driver and its two machines on simulated ports.
 
+import { SHORT_LEASES_MAX } from "../../../agent/core/guard/index.ts";
 import type { Membership } from "../../../agent/core/membership/index.ts";
 import type {
   ClusterConfig,
@@ -56,6 +57,8 @@ export class HeartbeatProcess {
       ringSeqFloor,
       facts,
       isSupervised,
+      hasWitness: config.witness !== undefined,
+      shortLeasesMax: host.hasLongLeases ? 0 : SHORT_LEASES_MAX,
     };
     this.#driver = new HeartbeatDriver(settings, this.#openPorts());
   }

@@ -52,6 +52,8 @@ export interface HostHabits {
   readonly driftsPpm: readonly [number, number];
   /** The kernels remove addresses up to 1.25 s after their lifetimes. */
   readonly endsLifetimesLate: boolean;
+  /** Their few addresses have the leases of many. Absent: they do not. */
+  readonly hasLongLeases?: boolean;
 }
 
 /** Clocks that agree, and kernels that are in time. */
@@ -74,6 +76,7 @@ export class Host {
   readonly name: NodeName;
   readonly disk: SimulatedDisk;
   readonly addresses: SimulatedKernel;
+  readonly hasLongLeases: boolean;
   readonly watchdog: HostWatchdog;
   /** Life of the kernel: ends with a crash, and every boot has another one. */
   kernel: Life;
@@ -110,6 +113,7 @@ export class Host {
       ports.events.onCib(this, cib);
     });
     const { habits, dice } = ports;
+    this.hasLongLeases = habits.hasLongLeases === true;
     this.#rate = 1 + habits.driftsPpm[ports.side] / 1_000_000;
     this.addresses = new SimulatedKernel(this, dice.split("kernel"), habits.endsLifetimesLate);
     this.kernel = this.#boot();
