@@ -90,6 +90,24 @@ suite("addresses of the kernel, in a network namespace", function () {
     assert.deepEqual(await tell(renew), THERE);
   });
 
+  test("an address on the loopback is renewed like any other", async () => {
+    const request = { ...LEASE, nic: "lo" };
+    assert.deepEqual(await tell(add(request)), THERE);
+    assert.deepEqual(await tell({ kind: "renew", request, lifetimeSec: 100 }), THERE);
+  });
+
+  test("of addresses that are changed together each gets its own answer", async () => {
+    const other = { ...LEASE, ip: "203.0.113.8" };
+    await tell(add(other));
+    const answers = await Promise.all([
+      tell(add(LEASE)),
+      tell({ kind: "remove", place: placeOf(other.ip, "d0"), prefixLengths: [24] }),
+      tell(add(V6)),
+      tell({ kind: "renew", request: { ...V6, ip: "fd51::8" }, lifetimeSec: 100 }),
+    ]);
+    assert.deepEqual(answers, [THERE, GONE, { ...THERE, prefixLengths: [64] }, GONE]);
+  });
+
   test("what is refused when its turn has come is not written", async () => {
     assert.deepEqual(await tell(add(LEASE), "too late"), { kind: "refused", reason: "too late" });
     assert.equal(shown(), "");

@@ -35,11 +35,11 @@ async function tell(
     return talk.refuse();
   };
   const isFresh = task.kind === "add" && task.isFresh;
-  // Addresses that are renewed together are looked at by one question.
-  const look = task.kind === "renew" ? { look: `addr show dev ${task.request.nic}` } : {};
-  const answer = await batch.run(linesOf(task), { refuse, isFresh, ...look });
-  const { ip, nic } = task.kind === "add" || task.kind === "renew" ? task.request : task.place;
-  talk.answer(Math.floor(writtenAt), read(answer, { ip, nic }));
+  const where = task.kind === "add" || task.kind === "renew" ? task.request : task.place;
+  // One question shows all addresses that are changed together. A renewal is asked about before.
+  const question = task.kind === "renew" ? { look: showLine(where) } : { check: showLine(where) };
+  const answer = await batch.run(linesOf(task), { refuse, isFresh, ...question });
+  talk.answer(Math.floor(writtenAt), read(answer, where));
 }
 
 type Where = Pick<AddressPlace, "ip" | "nic">;
@@ -47,16 +47,12 @@ type Where = Pick<AddressPlace, "ip" | "nic">;
 function linesOf(task: KernelTask): readonly string[] {
   switch (task.kind) {
     case "add":
-      return [replaceLine(task.request, task.lifetimeSec), showLine(task.request)];
     case "renew":
       return [replaceLine(task.request, task.lifetimeSec)];
     case "show":
-      return [showLine(task.place)];
-    case "remove": {
-      const { place, prefixLengths } = task;
-      const deletions = prefixLengths.map((length) => deleteLine(place, length));
-      return [...deletions, showLine(place)];
-    }
+      return [];
+    case "remove":
+      return task.prefixLengths.map((length) => deleteLine(task.place, length));
   }
 }
 
@@ -70,8 +66,9 @@ function read(answer: IpAnswer, { ip, nic }: Where): KernelAnswer {
   return { kind: "answered", prefixLengths, problem };
 }
 
+/** All addresses of the same family on the NIC. */
 function showLine({ ip, nic }: Where): string {
-  return `addr show dev ${nic} to ${ip}/${isIPv6(ip) ? 128 : 32}`;
+  return `addr show dev ${nic} to ${isIPv6(ip) ? "::" : "0.0.0.0"}/0`;
 }
 
 function deleteLine({ ip, nic }: Where, prefixLength: number): string {

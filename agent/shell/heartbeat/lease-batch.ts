@@ -24,6 +24,8 @@ export interface RunOptions {
   readonly isFresh?: boolean;
   /** A question that comes before the lines; runs written together ask each but once. */
   readonly look?: string;
+  /** The same after the lines. A run has one of the two at most. */
+  readonly check?: string;
 }
 
 /** Asked right before lines are written: null lets them pass, a text says why they must not. */
@@ -34,6 +36,7 @@ interface Run {
   readonly refuse: RefuseRun;
   readonly isFresh: boolean;
   readonly look: string | null;
+  readonly check: string | null;
   readonly resolve: (answer: IpAnswer) => void;
 }
 
@@ -52,7 +55,7 @@ interface WrittenBlock {
 }
 
 /** Runs that are written at once: together they leave the pipe far from full. */
-const WRITTEN_MAX = 64;
+const WRITTEN_MAX = 128;
 /** Longest time for an answer, from the writing or from the answer before. */
 const ANSWER_TIMEOUT_MS = 200;
 const RESTART_AFTER_MS = 100;
@@ -95,9 +98,9 @@ export class IpBatch {
    * were right when they were given may be wrong by then.
    */
   run(lines: readonly string[], options: RunOptions = {}): Promise<IpAnswer> {
-    const { refuse = () => null, isFresh = false, look = null } = options;
+    const { refuse = () => null, isFresh = false, look = null, check = null } = options;
     return new Promise((resolve) => {
-      this.#waiting.push({ lines, refuse, isFresh, look, resolve });
+      this.#waiting.push({ lines, refuse, isFresh, look, check, resolve });
       queueMicrotask(() => this.#next());
     });
   }
@@ -125,10 +128,7 @@ export class IpBatch {
     }
     if (runs[0]?.isFresh === true) this.#replace();
     const lines: string[] = [];
-    while (runs.length > 0) {
-      const end = runs.findIndex(({ look }) => look === null);
-      lines.push(...this.#addBlock(runs.splice(0, end < 0 ? runs.length : Math.max(1, end))));
-    }
+    while (runs.length > 0) lines.push(...this.#addBlock(runs.splice(0, countAlike(runs))));
     if (lines.length > 0) this.#write(`${lines.join("\n")}\n`);
   }
 
@@ -139,9 +139,9 @@ export class IpBatch {
       lines.push(...run.lines);
       return { lastLine: this.#lines + lines.length, problem: null, resolve: run.resolve };
     });
-    lines.push(LAST_QUESTION);
+    lines.push(...new Set(runs.flatMap(({ check }) => check ?? [])), LAST_QUESTION);
     this.#lines += lines.length;
-    // A complaint about the last question belongs to the last run.
+    // A complaint about the last questions belongs to the last run.
     const last = written.at(-1);
     if (last !== undefined) last.lastLine = this.#lines;
     this.#written.push({ runs: written, shown: [] });
@@ -233,4 +233,12 @@ export class IpBatch {
     child.stdin?.end();
     this.#start();
   }
+}
+
+/** Number of runs, from the first, that can share their questions: all before, or all after. */
+function countAlike(runs: readonly Run[]): number {
+  const [first] = runs;
+  const side = first?.look === null ? "check" : "look";
+  const end = runs.findIndex((run) => run[side] === null);
+  return end < 0 ? runs.length : Math.max(1, end);
 }
