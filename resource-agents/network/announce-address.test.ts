@@ -1,25 +1,42 @@
 import assert from "node:assert/strict";
 import { findFreeHost } from "./announce-address.ts";
-import { sendInTurn } from "./announcer.ts";
+import { type Announcer, sendInTurn } from "./announcer.ts";
 
 suite("announcing an address", () => {
+  /** The lines for the shell, up to the one that has these words. */
+  function linesUpTo(last: string, sendAll: (send: Announcer["send"]) => void): Promise<string[]> {
+    const lines: string[] = [];
+    return new Promise((resolve) => {
+      sendAll(
+        sendInTurn((line) => {
+          lines.push(line.trimEnd());
+          if (line.includes(last)) resolve(lines);
+        }),
+      );
+    });
+  }
+
   test("of many addresses each is told once before any is told again", async () => {
     const ips = Array.from({ length: 40 }, (_, index) => `192.0.2.${index + 1}`);
-    const written: string[] = [];
-    const send = sendInTurn((text) => written.push(text));
-    for (const ip of ips) {
-      send({ kind: "reply", ip, nic: "eth0", isFirst: true });
-      send({ kind: "request", ip, nic: "eth0" });
-    }
-    assert.deepEqual(
-      written,
-      ips.map((ip) => `reply eth0 ${ip}\n`),
-      "the first words do not wait",
-    );
-    await new Promise((resolve) => setImmediate(resolve));
-    const lines = written.slice(ips.length).join("").trimEnd().split("\n");
-    const others = ips.map((ip) => `request eth0 ${ip}`);
-    assert.deepEqual(lines, [others.slice(0, 32).join(" "), others.slice(32).join(" ")]);
+    const lines = await linesUpTo("request eth0 192.0.2.40", (send) => {
+      for (const ip of ips) {
+        send({ kind: "reply", ip, nic: "eth0", isFirst: true });
+        send({ kind: "request", ip, nic: "eth0" });
+      }
+    });
+    const expected = ["reply", "request"].flatMap((kind) => {
+      const words = ips.map((ip) => `${kind} eth0 ${ip}`);
+      return [words.slice(0, 32).join(" "), words.slice(32).join(" ")];
+    });
+    assert.deepEqual(lines, expected);
+  });
+
+  test("a repeat that has waited is left out once its address has gone", async () => {
+    const lines = await linesUpTo("192.0.2.2", (send) => {
+      send({ kind: "request", ip: "192.0.2.1", nic: "eth0", isStillTrue: () => false });
+      send({ kind: "request", ip: "192.0.2.2", nic: "eth0", isStillTrue: () => true });
+    });
+    assert.deepEqual(lines, ["request eth0 192.0.2.2"]);
   });
 
   for (const [cidr, taken, host] of [

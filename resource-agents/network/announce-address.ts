@@ -72,8 +72,9 @@ export function announceAddress(request: AddressRequest, announcement: Announcem
   repeat(announcement, request, async (isFirst, sent) => {
     if (send === null) return askKernel(request, announcement);
     const hasTwo = isFirst && kinds[0] !== kinds[1];
-    if (hasTwo) send({ kind: kinds[1], ip, nic, isFirst });
-    send({ kind: kinds[sent % 2 === 0 ? 0 : 1], ip, nic, isFirst: isFirst && !hasTwo });
+    const packet = { ip, nic, isStillTrue: () => isHere(request) };
+    if (hasTwo) send({ ...packet, kind: kinds[1], isFirst });
+    send({ ...packet, kind: kinds[sent % 2 === 0 ? 0 : 1], isFirst: isFirst && !hasTwo });
   }).catch(say);
 }
 

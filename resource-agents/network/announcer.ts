@@ -17,6 +17,8 @@ export interface AnnouncedPacket {
   readonly nic: string;
   /** The first word of an address: it goes out at once, and before all others. */
   readonly isFirst?: boolean;
+  /** Asked before a packet that has waited is sent. Absent: it is. */
+  readonly isStillTrue?: () => boolean;
 }
 
 /** Sends packets and returns at once; failures are silent, because nobody could mend them. */
@@ -36,6 +38,8 @@ const NIC_NAME = /^[A-Za-z0-9_.:@-]{1,15}$/;
 
 /** Packets that one process of the shell starts the programs for. */
 const PACKETS_OF_LINE_MAX = 32;
+/** Time that is set aside for the program of one packet: about twice the processor time of it. */
+const PACKET_TAKES_MS = 3;
 
 const SEND_FUNCTION = `send() {
   case $1 in
@@ -106,29 +110,41 @@ export function openAnnouncer(): Announcer {
 }
 
 /**
- * Writes packets as lines for the shell, each "kind nic ip" up to 32 times: the first word of an
- * address at once, all others when this turn of the loop is over.
+ * Writes packets as lines for the shell, each "kind nic ip" up to 32 times. The first words of
+ * addresses go at once. All others wait until the programs before them have had their time: the
+ * repeats of many addresses would take the processor from those that were not announced yet.
  */
 export function sendInTurn(write: (lines: string) => void): Announcer["send"] {
-  let waiting: string[] = [];
-  const flush = (): void => {
-    const words = waiting;
-    waiting = [];
-    const lines: string[] = [];
-    for (let at = 0; at < words.length; at += PACKETS_OF_LINE_MAX) {
-      lines.push(`${words.slice(at, at + PACKETS_OF_LINE_MAX).join(" ")}\n`);
-    }
-    write(lines.join(""));
+  const first: AnnouncedPacket[] = [];
+  const waiting = new Map<string, AnnouncedPacket>();
+  let freeAt = 0;
+  const writeLine = (packets: readonly AnnouncedPacket[]): void => {
+    freeAt = Math.max(freeAt, performance.now()) + packets.length * PACKET_TAKES_MS;
+    if (packets.length > 0) write(`${packets.map(wordsOf).join(" ")}\n`);
   };
-  return ({ kind, ip, nic, isFirst }) => {
-    const words = `${kind} ${nic} ${ip}`;
-    if (isFirst === true) {
-      write(`${words}\n`);
+  const writeFirst = (): void => {
+    while (first.length > 0) writeLine(first.splice(0, PACKETS_OF_LINE_MAX));
+  };
+  const writeWaiting = (): void => {
+    if (performance.now() >= freeAt) {
+      const next = [...waiting].slice(0, PACKETS_OF_LINE_MAX);
+      for (const [words] of next) waiting.delete(words);
+      writeLine(next.map(([, packet]) => packet).filter((one) => one.isStillTrue?.() ?? true));
+    }
+    if (waiting.size > 0) setTimeout(writeWaiting, freeAt - performance.now());
+  };
+  return (packet) => {
+    if (packet.isFirst === true) {
+      if (first.push(packet) === 1) process.nextTick(writeFirst);
       return;
     }
-    if (waiting.length === 0) setImmediate(flush);
-    waiting.push(words);
+    if (waiting.size === 0) setImmediate(writeWaiting);
+    waiting.set(wordsOf(packet), packet);
   };
+}
+
+function wordsOf({ kind, nic, ip }: AnnouncedPacket): string {
+  return `${kind} ${nic} ${ip}`;
 }
 
 /** An address that is announced again and again by a process that outlives this one. */

@@ -3,7 +3,10 @@ import type { EventName } from "./event-names.ts";
 /** Lines of one event name in one window; more are counted, not written. */
 export const LINES_IN_WINDOW_MAX = 50;
 /** The same of events that come once for each resource when many of them move. */
-const LINES_OF_EVENT_MAX: Partial<Record<EventName, number>> = { operationFinished: 500 };
+const LINES_OF_EVENT_MAX: Partial<Record<EventName, number>> = {
+  operationFinished: 1000,
+  addressAnnounced: 500,
+};
 /** Length of the window. */
 export const WINDOW_MS = 10_000;
 
