@@ -5,6 +5,9 @@ import { tellHappened } from "../render/transition/render-happened.ts";
 import { askKeepers } from "./ask-keepers.ts";
 
 const POLL_INTERVAL_MS = 100;
+/** A status of hundreds of resources takes its time: the agent gets so much more for its work. */
+const PAUSE_OF_ANSWER_TIMES = 5;
+const POLL_INTERVAL_MAX_MS = 2000;
 /** Polls in a row that must find nothing under way before the cluster counts as stable. */
 const QUIET_POLLS = 2;
 const INTERRUPTS = ["SIGINT", "SIGTERM"] as const;
@@ -25,7 +28,12 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
   const end = Date.now() + limitMs;
   let quiet = 0;
   for (;;) {
+    const askedAt = performance.now();
     const status = await agent.getStatus();
+    const restMs = Math.min(
+      PAUSE_OF_ANSWER_TIMES * (performance.now() - askedAt),
+      POLL_INTERVAL_MAX_MS,
+    );
     const left = listUnderWay(status);
     quiet = left.length === 0 ? quiet + 1 : 0;
     if (quiet >= QUIET_POLLS) return status;
@@ -33,7 +41,7 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
       const words = left.length === 0 ? "the cluster has just become stable" : left.join("; ");
       throw failed(`not done within ${limitMs / 1000} s: ${words}`);
     }
-    await pause(POLL_INTERVAL_MS);
+    await pause(Math.max(POLL_INTERVAL_MS, quiet > 0 ? 0 : Math.min(restMs, end - Date.now())));
   }
 }
 

@@ -3,7 +3,7 @@ import { assignResource } from "../assign/place.ts";
 import { findAction, roleOf } from "../tree.ts";
 import { ROLE, type Working, type WorkingAction, type WorkingResource } from "../working.ts";
 import { type Binding, type Blockade, orderActions, type Requirement } from "./edges.ts";
-import { originalTask, type Standing, standingOf } from "./standing.ts";
+import { isEndPoint, originalTask, type Standing, standingOf } from "./standing.ts";
 
 /** Ends of an edge that have changed. */
 export interface Changed {
@@ -39,6 +39,7 @@ function spreadEdge(update: Update): Changed {
   const { first, next, revisit } = update;
   if (canInterleave(first, next)) return applyNodeByNode(update);
   const changed = applyToEnds(update);
+  if (next.resource?.variant === "group" && isEndPoint(next)) return changed;
   const isClone = next.resource?.variant === "clone";
   for (const child of next.resource?.children ?? []) {
     const own = findAction(child, { task: next.task });

@@ -4,7 +4,7 @@ import { applyEdge, type Changed } from "./apply-edge.ts";
 import { blockDependents } from "./block-dependents.ts";
 import { type Edge, orderActions } from "./edges.ts";
 import { isWithin } from "./orderings.ts";
-import { standingFor } from "./standing.ts";
+import { type Standing, standingFor } from "./standing.ts";
 
 /**
  * Updates an action by what those that come before it mean for it, and them by what it means for
@@ -19,11 +19,18 @@ export function updateForOrderings(working: Working, next: WorkingAction): void 
     if (next.requiredBefore === 0) next.requiredBefore = 1;
     next.isRunnable = false;
   }
+  // That of a group takes a look at each member, and a group has an edge from each.
+  let known: Standing | null = null;
+  const standingOfNext = (node: WorkingNode | null): Standing => {
+    if (known === null || next.resource?.variant !== "group") known = standingFor(next, node);
+    return known;
+  };
   // Edges that are added meanwhile are at the end: the next update of the action looks at them.
   for (let index = next.before.length - 1; index >= 0; index--) {
     const edge = next.before[index];
     if (edge === undefined || edge.isVoid) continue;
-    const change = followEdge(working, edge, revisit);
+    const change = followEdge(working, edge, { revisit, standingOfNext });
+    if (change.first || change.next) known = null;
     isChanged ||= change.next;
     if (!change.first) continue;
     const first = meantBy(edge);
@@ -41,10 +48,16 @@ export function updateForOrderings(working: Working, next: WorkingAction): void 
 
 const UNCHANGED: Readonly<Changed> = { first: false, next: false };
 
+interface Visit {
+  readonly revisit: (action: WorkingAction) => void;
+  /** For an edge whose first action is on that node. */
+  readonly standingOfNext: (node: WorkingNode | null) => Standing;
+}
+
 function followEdge(
   working: Working,
   edge: Edge,
-  revisit: (action: WorkingAction) => void,
+  { revisit, standingOfNext }: Visit,
 ): Readonly<Changed> {
   const { first, next, binding } = edge;
   // Finding the place of a group means asking each member.
@@ -64,7 +77,7 @@ function followEdge(
     return { first: false, next: edge.isVoid };
   }
   const standing = standingFor(first, nextNode);
-  const isNextRequired = !standingFor(next, firstNode).isOptional;
+  const isNextRequired = !standingOfNext(firstNode).isOptional;
   const changed = applyEdge({ working, first, next, binding, standing, revisit });
   if (binding.shows === "next" && !standing.isOptional && first.isRunnable) {
     next.isPrintedAlways = true;

@@ -41,6 +41,11 @@ const BEGINNING: Readonly<Record<string, string>> = {
   demoted: "demote",
 };
 
+/** True for the point at which a group or clone has done something: no primitive has its like. */
+export function isEndPoint({ task }: WorkingAction): boolean {
+  return task in BEGINNING;
+}
+
 /** The task of a child that stands behind a task of its group or clone. */
 function taskOfChild(child: WorkingResource, task: string): string {
   return child.variant === "primitive" ? (BEGINNING[task] ?? task) : task;
