@@ -12,6 +12,7 @@ import type { Instant, Step } from "../core/base/index.ts";
 import {
   type AgentEffect,
   type AgentEvent,
+  type Cib,
   listPrimitives,
   renderAgentName,
 } from "../core/model/index.ts";
@@ -52,6 +53,9 @@ export class Recorder implements StepRecorder {
   readonly #digests = new ShownDigests(this.#standIns);
   readonly #texts = new ArrivedTexts(this.#standIns);
   readonly #knownAgents = new Set<string>();
+  readonly #usedAgents = new Set<string>();
+  /** Configurations whose agents are not among those yet. */
+  readonly #unreadCibs: Cib[] = [];
   readonly #sentTexts = new WeakMap<ArrayBufferLike, Uint8Array>();
   #shortener = new EventShortener();
   #waiting: RecordedStep[] = [];
@@ -73,7 +77,9 @@ export class Recorder implements StepRecorder {
   }
 
   begin(state: AgentState, event: AgentEvent, at: Instant): void {
+    if (this.#before === null) this.#unreadCibs.push(state.cib);
     this.#before ??= { state, at };
+    for (const agent of agentsAskedFor(event)) this.#usedAgents.add(renderAgentName(agent));
     this.#open = { event, at };
   }
 
@@ -86,6 +92,7 @@ export class Recorder implements StepRecorder {
     // A step that changes nothing need not be repeated: most of those of an idle node.
     if (isAnswer && before !== undefined && isSame(state, before)) return;
     this.#waiting.push({ ...step, state, effects });
+    if (state.cib !== before?.cib) this.#unreadCibs.push(state.cib);
     if (effects.some(isDecision)) this.#decidedAt = step.at;
   }
 
@@ -107,11 +114,10 @@ export class Recorder implements StepRecorder {
 
   /** Agents whose metadata may name secrets, and that have not been asked for yet. */
   unknownAgents(): readonly string[] {
-    const cibs = new Set([this.#before?.state.cib, ...this.#waiting.map(({ state }) => state.cib)]);
-    const used = [...cibs].flatMap((cib) => (cib === undefined ? [] : listPrimitives(cib)));
-    const asked = this.#waiting.flatMap(({ event }) => agentsAskedFor(event));
-    const names = new Set([...used.map(({ agent }) => agent), ...asked].map(renderAgentName));
-    return [...names].filter((name) => !this.#knownAgents.has(name));
+    for (const cib of this.#unreadCibs.splice(0)) {
+      for (const { agent } of listPrimitives(cib)) this.#usedAgents.add(renderAgentName(agent));
+    }
+    return [...this.#usedAgents].filter((name) => !this.#knownAgents.has(name));
   }
 
   /** Notes the parameters of an agent that are secrets by its metadata. */
@@ -157,6 +163,7 @@ export class Recorder implements StepRecorder {
     const last = this.#waiting.at(-1);
     if (last !== undefined) this.#before = { state: last.state, at: last.at };
     this.#waiting = [];
+    this.#unreadCibs.splice(0, this.#unreadCibs.length - 1);
     this.#learned = 0;
     this.endFile();
   }
