@@ -1,10 +1,9 @@
 /** Asks by `arping` who has an address, and in the same second who has the others. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { AddressRequest, AgentContext } from "../contract.ts";
 
 /** arping ends by itself after a second, in which all that have the address answer. */
 const ARPING_MAX_MS = 3000;
-/** Addresses that are looked at one after the other are asked for together, with the first. */
-const TOGETHER_MS = 5000;
 /** Addresses for one shell: what their arpings write fits into the output that is kept. */
 const SHELL_ADDRESSES_MAX = 100;
 /**
@@ -22,82 +21,46 @@ interface Asked extends Pick<AddressRequest, "ip" | "nic"> {
   readonly isHeld: boolean;
 }
 
-interface Question {
-  readonly place: Asked;
-  readonly askedAt: number;
-  /** Null once it was used: each answer serves one look. */
-  answer: Promise<readonly string[] | null> | null;
+/** Addresses that one command asks for, and all that it writes. */
+interface Batch {
+  readonly places: [Asked, ...Asked[]];
+  readonly written: Promise<string | null>;
 }
 
-/** The latest question for each address. */
-const questions = new Map<string, Question>();
+/** Batches that have not begun: they take more addresses until this turn of the loop is over. */
+const gathering = new Set<Batch>();
 
 /**
  * The hardware addresses of all that answer by ARP, this host's other interfaces too; null: there
- * is no arping. `now` is of `performance.now()`.
+ * is no arping. Addresses that are asked for at the same time share a command.
  */
 export async function askTogether(
   context: AgentContext,
   place: Asked,
-  now = performance.now(),
 ): Promise<readonly string[] | null> {
-  const known = questions.get(keyOf(place));
-  // A host that has the address hears less: its answers do not count once it has let go.
-  const hasMoved = known !== undefined && known.place.isHeld !== place.isHeld;
-  if (known?.answer == null || hasMoved || now - known.askedAt > TOGETHER_MS) {
-    const others = takeDue(place, now).map((other) =>
-      // Addresses move together, mostly: one that has stayed is asked for again by itself.
-      hasMoved ? { ...other, isHeld: place.isHeld } : other,
-    );
-    for (const places of inBatches([place, ...others])) ask(context, places, now);
-  }
-  const question = questions.get(keyOf(place));
-  const answer = question?.answer ?? null;
-  if (question !== undefined) question.answer = null;
-  return answer;
+  const open = [...gathering].find(({ places }) => {
+    const [{ nic, isHeld }] = places;
+    return nic === place.nic && isHeld === place.isHeld && places.length < SHELL_ADDRESSES_MAX;
+  });
+  open?.places.push(place);
+  const written = await (open ?? beginBatch(context, place)).written;
+  return written === null ? null : macsIn(written, place.ip);
 }
 
-/** The other addresses that were asked for a while ago, as far as they are still looked at. */
-function takeDue(place: Asked, now: number): Asked[] {
-  const due: Asked[] = [];
-  for (const [key, question] of questions) {
-    if (key === keyOf(place) || now - question.askedAt <= TOGETHER_MS) continue;
-    // An answer that served no look: the address has moved, or its resource is gone.
-    if (question.answer !== null) questions.delete(key);
-    else due.push(question.place);
-  }
-  return due;
-}
-
-/** Addresses that one command can ask for. */
-type Batch = [Asked, ...Asked[]];
-
-function inBatches(places: readonly Asked[]): readonly Batch[] {
-  const batches: Batch[] = [];
-  for (const place of places) {
-    const open = batches.findLast(
-      ([{ nic, isHeld }]) => nic === place.nic && isHeld === place.isHeld,
-    );
-    if (open !== undefined && open.length < SHELL_ADDRESSES_MAX) open.push(place);
-    else batches.push([place]);
-  }
-  return batches;
-}
-
-function ask(context: AgentContext, places: Batch, askedAt: number): void {
-  const written = arping(context, places);
-  for (const place of places) {
-    const answer = written.then((text) => (text === null ? null : macsIn(text, place.ip)));
-    questions.set(keyOf(place), { place, askedAt, answer });
-  }
-}
-
-function keyOf({ ip, nic }: Asked): string {
-  return `${nic} ${ip}`;
+function beginBatch(context: AgentContext, first: Asked): Batch {
+  const batch: Batch = {
+    places: [first],
+    written: nextTurn().then(() => {
+      gathering.delete(batch);
+      return arping(context, batch.places);
+    }),
+  };
+  gathering.add(batch);
+  return batch;
 }
 
 /** All that the arpings have written; null: there is none. */
-async function arping(context: AgentContext, places: Batch): Promise<string | null> {
+async function arping(context: AgentContext, places: Batch["places"]): Promise<string | null> {
   const [{ ip, nic, isHeld }] = places;
   // An owner of the address answers no question that comes from the same address.
   const option = isHeld ? ["-D"] : [];

@@ -93,59 +93,25 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
     assert.ok(findings.some(({ problem }) => problem.includes(STRANGER)));
   });
 
-  test("each address is asked for once a round, and not long after the last look", async () => {
-    const asked: string[] = [];
-    const context: AgentContext = {
-      ...contextOf({ answers: [] }),
-      run: async (_program, args) => {
-        asked.push(...args);
-        return { kind: "timedOut", stdout: "", stderr: "" };
-      },
-    };
-    const startedAt = performance.now();
-    const counts: number[][] = [];
-    for (const [round, ips] of [
-      ["192.0.2.120", "192.0.2.121"],
-      ["192.0.2.120", "192.0.2.121"],
-      ["192.0.2.120"],
-      ["192.0.2.120"],
-    ].entries()) {
-      const now = startedAt + round * 30_000;
-      for (const ip of ips) await askTogether(context, { ip, nic: "eth0", isHeld: false }, now);
-      const timesOf = (wanted: string) => asked.filter((ip) => ip === wanted).length;
-      counts.push(["192.0.2.120", "192.0.2.121"].map(timesOf));
-    }
-    assert.deepEqual(counts, [
-      [1, 1],
-      [2, 2],
-      [3, 3],
-      [4, 3],
-    ]);
-  });
-
-  test("200 addresses take a few commands a round, also after they have moved", async () => {
+  test("200 addresses that are asked for at once take two commands", async () => {
     const ips = Array.from({ length: 200 }, (_, index) => `198.51.100.${index}`);
     let commands = 0;
     const context: AgentContext = {
       ...contextOf({ answers: [] }),
       run: async (_program, args) => {
-        if (args.includes("eth7")) commands += 1;
+        commands += 1;
         const macs = args.includes("198.51.100.150") ? [STRANGER] : [];
         return { kind: "exited", status: 0, stdout: arping(macs, "198.51.100.150"), stderr: "" };
       },
     };
-    const startedAt = performance.now();
-    for (const [round, isHeld] of [false, false, true].entries()) {
-      commands = 0;
-      const answered: string[] = [];
-      for (const ip of ips) {
-        const now = startedAt + round * 30_000;
-        const macs = await askTogether(context, { ip, nic: "eth7", isHeld }, now);
-        if (macs?.length !== 0) answered.push(ip);
-      }
-      assert.deepEqual(answered, ["198.51.100.150"]);
-      if (round > 0) assert.equal(commands, 2);
-    }
+    const answers = await Promise.all(
+      ips.map((ip) => askTogether(context, { ip, nic: "eth7", isHeld: false })),
+    );
+    assert.deepEqual(
+      ips.filter((_, index) => answers[index]?.length !== 0),
+      ["198.51.100.150"],
+    );
+    assert.equal(commands, 2);
   });
 
   test("an address that comes and goes at once is asked for again when it has gone", async () => {
@@ -159,15 +125,9 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
       },
     };
     const place = { ip: "192.0.2.30", nic: "eth0" };
-    const startedAt = performance.now();
-    for (const [afterMs, isHeldThen] of [
-      [0, false],
-      [30_000, true],
-      [32_000, false],
-    ] as const) {
+    for (const isHeldThen of [false, true, false]) {
       isHeld = isHeldThen;
-      const macs = await askTogether(context, { ...place, isHeld }, startedAt + afterMs);
-      assert.deepEqual(macs, [STRANGER], `after ${afterMs} ms`);
+      assert.deepEqual(await askTogether(context, { ...place, isHeld }), [STRANGER]);
     }
   });
 

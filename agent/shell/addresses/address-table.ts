@@ -106,7 +106,8 @@ class Table {
   }
 
   isLeased(place: Place): boolean {
-    return this.#leased.has(placeKey(place));
+    // The kernel tells of each renewal, in the spelling of the keys.
+    return this.#leased.has(`${place.nic} ${place.ip}`) || this.#leased.has(placeKey(place));
   }
 
   async release(address: Place): Promise<string | null> {

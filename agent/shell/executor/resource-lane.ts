@@ -1,4 +1,5 @@
 import { endsRecurring, type OperationOrder } from "../../core/model/index.ts";
+import { untilBeatMs } from "../clock/index.ts";
 
 /** One run of an order that was given once, or of a recurring one. */
 export interface Job {
@@ -27,6 +28,8 @@ export interface Recurring {
 
 /** More orders than this for one resource at once are refused. */
 const JOBS_WAITING_MAX = 64;
+/** Longest time by which a monitor is put off so that it runs together with others. */
+const LATE_MAX_MS = 100;
 
 /**
  * The operations of one resource: one at a time, in the order given. A recurring monitor is in one
@@ -170,8 +173,16 @@ export class ResourceLane {
       this.#enqueue(recurring);
       return;
     }
-    recurring.timer = setTimeout(() => this.#enqueue(recurring), recurring.order.intervalMs);
+    recurring.timer = setTimeout(() => this.#enqueue(recurring), untilNextMs(recurring.order));
   }
+}
+
+/** Monitors of addresses run at the same moment: then they share one reading of the kernel. */
+function untilNextMs({ agent, intervalMs }: OperationOrder): number {
+  if (agent.type !== "IPaddr2") return intervalMs;
+  const untilMs = untilBeatMs(intervalMs);
+  // One that joins the others comes early rather than late.
+  return untilMs > intervalMs + LATE_MAX_MS ? untilMs - intervalMs : untilMs;
 }
 
 function keyOf(operation: string, intervalMs: number): string {

@@ -1,8 +1,9 @@
 /**
  * Looks again and again whether this host could run its resources now, and what they read here. One
  * resource after the other, and no further one once the node is busy, so that it never disturbs the
- * resources that run; a look that hangs is left behind.
+ * resources that run; a look that hangs is left behind. Addresses are looked at together.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import { listOwnMacs } from "../../../resource-agents/index.ts";
 import { canonicalJson, compareText, messageOf } from "../../core/base/index.ts";
@@ -21,6 +22,7 @@ import { type ActionPorts, oneLine, questionContext } from "../executor/index.ts
 import { FileDigests } from "./file-digests.ts";
 import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
 import { inspectResource, type Look } from "./inspect-resource.ts";
+import { planTurns } from "./look-turns.ts";
 import { readHostFacts } from "./read-host-facts.ts";
 
 /**
@@ -78,6 +80,14 @@ export function openInspector(ports: InspectorPorts): Inspector {
   const running = new RunningInspector(ports);
   running.start();
   return { inspectNow: (askId) => running.inspectNow(askId), close: () => running.close() };
+}
+
+/** The reasons for one look at everything. */
+interface WholeLook {
+  readonly askId: number;
+  readonly isAsked: boolean;
+  /** Nothing but time has passed since the last one. */
+  readonly isRoutine: boolean;
 }
 
 class RunningInspector {
@@ -140,33 +150,22 @@ class RunningInspector {
       this.start();
       return;
     }
+    const isRoutine = !isAsked && occasion === this.#occasion && this.#dueAtMs > 0;
     this.#occasion = occasion;
     this.#dueAtMs = performance.now() + INTERVAL_MS;
-    const look = { askId: this.#askedId, isAsked };
+    const look = { askId: this.#askedId, isAsked, isRoutine };
     await this.#inspectAll(orders, look);
     this.start();
   }
 
-  async #inspectAll(
-    orders: readonly OperationOrder[],
-    { askId, isAsked }: { readonly askId: number; readonly isAsked: boolean },
-  ): Promise<void> {
-    const resources: ResourceInspection[] = [];
+  async #inspectAll(orders: readonly OperationOrder[], look: WholeLook): Promise<void> {
+    const { askId, isAsked } = look;
     this.#clientPorts = new Set();
     // Whoever asks wants to know the present state, and not that of some looks ago.
     if (isAsked) this.#pass = 0;
     if (this.#pass % AGENTS_KEPT_FOR === 0) this.#agents = new Map();
-    const isCopied = (order: OperationOrder) => this.#ports.runsEverywhere(order.resource);
-    const coming = { all: addressesOf(orders), copied: addressesOf(orders.filter(isCopied)) };
-    for (const order of addressesLast(orders)) {
-      if (this.#ports.isBusy()) {
-        // There may be a failover: it gets the host to itself, and all is looked at after it.
-        this.#dueAtMs = 0;
-        return;
-      }
-      resources.push(await this.#inspect(order, isCopied(order) ? coming.copied : coming.all));
-      if (this.#abort.signal.aborted) return;
-    }
+    const resources = await this.#inspectResources(orders, look);
+    if (resources === null) return;
     this.#pass += 1;
     this.#begunId = askId;
     const keys = new Set(orders.map((order) => canonicalJson(order)));
@@ -190,6 +189,38 @@ class RunningInspector {
       ...(closedPorts === null ? {} : { closedPorts }),
     };
     this.#ports.onInspected(inspection, askId, ...facts);
+  }
+
+  /** Null: the look was given up. */
+  async #inspectResources(
+    orders: readonly OperationOrder[],
+    { isRoutine }: WholeLook,
+  ): Promise<ResourceInspection[] | null> {
+    const lastOf = (order: OperationOrder) => this.#last.get(canonicalJson(order));
+    const mayRest = (order: OperationOrder): boolean => {
+      const last = isRoutine ? lastOf(order) : undefined;
+      return last !== undefined && !isAmiss(last);
+    };
+    const { turns, resting } = planTurns(orders, { pass: this.#pass, mayRest });
+    const resources = resting.flatMap((order) => lastOf(order) ?? []);
+    const isCopied = (order: OperationOrder) => this.#ports.runsEverywhere(order.resource);
+    const coming = { all: addressesOf(orders), copied: addressesOf(orders.filter(isCopied)) };
+    for (const turn of turns) {
+      if (this.#ports.isBusy()) {
+        // There may be a failover: it gets the host to itself, and all is looked at after it.
+        this.#dueAtMs = 0;
+        return null;
+      }
+      const before = turn.map(lastOf);
+      const found = await Promise.all(
+        turn.map((order) => this.#inspect(order, isCopied(order) ? coming.copied : coming.all)),
+      );
+      if (this.#abort.signal.aborted) return null;
+      // What has changed for these may have changed for those that rest.
+      if (resting.length > 0 && !isDeepStrictEqual(found, before)) this.#dueAtMs = 0;
+      resources.push(...found);
+    }
+    return resources;
   }
 
   /** None while those of the last time still count, or the node has something better to do. */
@@ -283,16 +314,6 @@ class RunningInspector {
  */
 function addressesOf(orders: readonly OperationOrder[]): readonly string[] {
   return orders.flatMap(({ parameters }) => parameters["ip"] || []);
-}
-
-/**
- * Puts addresses last: to ask who else has one takes a second. If they came first, a takeover right
- * after the agent's start would find the servers' configuration unread, and read it while nobody
- * serves.
- */
-function addressesLast(orders: readonly OperationOrder[]): readonly OperationOrder[] {
-  const isAddress = (order: OperationOrder): boolean => addressesOf([order]).length > 0;
-  return [...orders.filter((order) => !isAddress(order)), ...orders.filter(isAddress)];
 }
 
 function hasTrouble(host: HostInspection): boolean {

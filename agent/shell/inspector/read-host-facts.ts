@@ -22,7 +22,7 @@ export async function readHostFacts(
 ): Promise<HostFacts> {
   const { totalBytes, availableBytes } = await readMemory();
   const [oneMinute = 0] = loadavg();
-  const names = new Set([...nics, ...addresses.flatMap(findNics)]);
+  const names = new Set([...nics, ...findNics(addresses)]);
   return {
     memory: { totalBytes, availableBytes },
     loadHundredths: Math.round(oneMinute * 100),
@@ -32,21 +32,22 @@ export async function readHostFacts(
   };
 }
 
-/** The interfaces whose network has the address. */
-function findNics(address: string): readonly string[] {
-  const [ip = ""] = address.split("%", 1);
-  if (isIP(ip) === 0) return [];
-  const family = isIPv6(ip) ? "ipv6" : "ipv4";
+/** The interfaces whose network has one of the addresses. */
+function findNics(addresses: readonly string[]): readonly string[] {
+  const ips = addresses.flatMap((address) => address.split("%", 1)).filter((ip) => isIP(ip) !== 0);
   return Object.entries(networkInterfaces()).flatMap(([name, found = []]) => {
-    const isNear = found.some(({ cidr, internal }) => {
+    const subnets = { ipv4: new BlockList(), ipv6: new BlockList() };
+    for (const { cidr, internal } of found) {
       const [network = "", length = ""] = cidr?.split("/") ?? [];
-      if (internal || network === "" || isIPv6(network) !== isIPv6(ip)) return false;
-      const subnet = new BlockList();
-      subnet.addSubnet(network, Number(length), family);
-      return subnet.check(ip, family);
-    });
-    return isNear ? [name] : [];
+      if (internal || network === "") continue;
+      subnets[familyOf(network)].addSubnet(network, Number(length), familyOf(network));
+    }
+    return ips.some((ip) => subnets[familyOf(ip)].check(ip, familyOf(ip))) ? [name] : [];
   });
+}
+
+function familyOf(ip: string): "ipv4" | "ipv6" {
+  return isIPv6(ip) ? "ipv6" : "ipv4";
 }
 
 async function readNics(

@@ -1,0 +1,48 @@
+/** The order in which resources are looked at, and which of many addresses have their turn. */
+import type { OperationOrder } from "../../core/model/index.ts";
+
+/** Addresses that are looked at together; a routine look takes no more. Each costs a program. */
+export const ADDRESSES_OF_TURN_MAX = 32;
+
+/** The resources of one look. */
+export interface LookTurns {
+  /** One after the other; the resources of a turn are looked at together. */
+  readonly turns: readonly (readonly OperationOrder[])[];
+  /** Their last results stand. */
+  readonly resting: readonly OperationOrder[];
+}
+
+/** What is known before a look. */
+export interface LookHistory {
+  /** Number of looks before this one. */
+  readonly pass: number;
+  /** False for a resource that has to be looked at, whoever has the turn. */
+  readonly mayRest: (order: OperationOrder) => boolean;
+}
+
+/**
+ * Puts addresses last: to ask who else has one takes a second. If they came first, a takeover right
+ * after the agent's start would find the servers' configuration unread, and read it while nobody
+ * serves.
+ */
+export function planTurns(
+  orders: readonly OperationOrder[],
+  { pass, mayRest }: LookHistory,
+): LookTurns {
+  const isAddress = ({ agent }: OperationOrder): boolean => agent.type === "IPaddr2";
+  const hasIp = ({ parameters }: OperationOrder): boolean => Boolean(parameters["ip"]);
+  const others = orders.filter((order) => !isAddress(order));
+  const alone = [...others.filter((order) => !hasIp(order)), ...others.filter(hasIp)];
+  const groups = inTurns(orders.filter(isAddress));
+  const resting = groups.filter((_, index) => index !== pass % groups.length).flat();
+  const left = new Set(resting.filter(mayRest));
+  const together = inTurns(groups.flat().filter((order) => !left.has(order)));
+  return { turns: [...alone.map((order) => [order]), ...together], resting: [...left] };
+}
+
+function inTurns(orders: readonly OperationOrder[]): readonly (readonly OperationOrder[])[] {
+  const length = Math.ceil(orders.length / ADDRESSES_OF_TURN_MAX);
+  return Array.from({ length }, (_, index) =>
+    orders.slice(index * ADDRESSES_OF_TURN_MAX, (index + 1) * ADDRESSES_OF_TURN_MAX),
+  );
+}
