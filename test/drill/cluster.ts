@@ -8,6 +8,9 @@ import type { Printer } from "./printer.ts";
 const COMMAND_TIMEOUT_MS = 60_000;
 const STATUS_TIMEOUT_MS = 30_000;
 const CLUSTER_FILE = "/etc/lb-cluster/cluster.yaml";
+const HANDED_OVER =
+  '<meta_attributes id="addresses-meta">' +
+  '<nvpair id="addresses-migrate" name="allow-migrate" value="true"/></meta_attributes>';
 const TOKEN_OF_PROFILE_MS = { fast: 200, lan: 1000, vm: 5000 } as const;
 
 /** Runs a command line in a host's shell and prints it with its output. */
@@ -90,13 +93,17 @@ async function addGroup({ pair, place, options, printer }: Building): Promise<vo
   const [first] = pair.hosts;
   const exported = await first.run("lbctl", ["cib", "export"], { timeoutMs: COMMAND_TIMEOUT_MS });
   const members = addresses.map((ip, index) => memberOf(`address${index + 1}`, ip, place.link));
-  const group = `<group id="addresses">${members.join("")}</group>`;
+  const meta = options.form === "warm" ? HANDED_OVER : "";
+  const group = `<group id="addresses">${meta}${members.join("")}</group>`;
   const together =
     '<rsc_colocation id="addresses-with-virtual_ip" rsc="addresses" with-rsc="virtual_ip" ' +
     'score="INFINITY"/>';
+  const order =
+    '<rsc_order id="addresses-after-webserver" first="webserver-clone" then="addresses"/>';
+  const constraints = options.form === "warm" ? together + order : together;
   const input = exported.stdout
     .replace("</resources>", `${group}</resources>`)
-    .replace("</constraints>", `${together}</constraints>`);
+    .replace("</constraints>", `${constraints}</constraints>`);
   await mustShow(first, "lbctl cib import - --yes", { printer, input });
 }
 

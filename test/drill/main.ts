@@ -1,6 +1,6 @@
 // `npm run drill`: two hosts and a client, a cluster built by lbctl, scenarios, one table.
 import { stringify } from "yaml";
-import { openLab, VIRTUAL_IP } from "../lab/index.ts";
+import { type Lab, openLab, VIRTUAL_IP } from "../lab/index.ts";
 import { AddressPings, Watch } from "../lab/watch/index.ts";
 import { buildCluster, describeHosts, groupAddresses, runShown, tokenMsOf } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
@@ -9,6 +9,7 @@ import { cleanLabs, sayKept } from "./kept-labs.ts";
 import { type RunFigures, runFault } from "./measure.ts";
 import { type DrillOptions, parseOptions } from "./options.ts";
 import { makePrinter, type Printer } from "./printer.ts";
+import { protect } from "./protection.ts";
 import {
   type DrillContext,
   type FaultScenario,
@@ -48,7 +49,7 @@ async function main(): Promise<number> {
   }
   const lab = await openLab({ keep: options.keep, secondLink: options.secondLink });
   try {
-    const status = await drill({ pair: lab, place: LAB_PLACE }, options, printer);
+    const status = await drill({ pair: lab, place: LAB_PLACE, lab }, options, printer);
     if (options.keep) {
       sayKept(lab, printer);
       await lab.leave();
@@ -62,20 +63,28 @@ async function main(): Promise<number> {
 interface Ground {
   readonly pair: DrillPair;
   readonly place: Place;
+  /** Absent: the hosts are machines. */
+  readonly lab?: Lab;
 }
 
 async function drill(
-  { pair, place }: Ground,
+  { pair, place, lab }: Ground,
   options: DrillOptions,
   printer: Printer,
 ): Promise<number> {
   let watch: Watch | undefined;
   let pings: AddressPings | undefined;
+  let endProtection: (() => Promise<void>) | undefined;
   const reports: FaultReport[] = [];
   try {
-    const { seconds, slowness } = options;
+    const { seconds, slowness, protection } = options;
     const limitMs = limitFor(slowness);
     await buildCluster({ pair, place, options, printer });
+    endProtection =
+      lab &&
+      (await protect(lab, protection, async (host) => {
+        await runShown(host, "lbctl cluster start", { printer });
+      }));
     await untilReady(pair, limitMs);
     await runShown(pair.hosts[0], "lbctl status", { printer });
     watch = new Watch(pair, {
@@ -88,7 +97,8 @@ async function drill(
     const more = groupAddresses(options);
     if (more.length > 0) pings = new AddressPings(pair.client, more);
     const address = VIRTUAL_IP;
-    const context = { pair, place, slowness, watch, pings, printer, address, tokenMs, seconds };
+    const settings = { slowness, address, tokenMs, seconds, protection };
+    const context = { pair, place, watch, pings, printer, ...settings };
     await runScenarios(context, { options, reports });
     await printer.during("waiting until both nodes are ready", untilReady(pair, limitMs));
   } catch (error) {
@@ -96,7 +106,7 @@ async function drill(
     process.stderr.write(`drill: ${error.message}\n${await describeHosts(pair)}\n`);
     return 1;
   } finally {
-    await Promise.all([watch?.close(), pings?.close()]);
+    await Promise.all([watch?.close(), pings?.close(), endProtection?.()]);
     if (reports.length > 0) sayResults(reports, printer);
   }
   const isBad = ({ scenario, runs }: FaultReport) =>
@@ -127,7 +137,7 @@ async function runScenarios(
   for (const name of options.scenarios) {
     const scenario = SCENARIOS[name];
     if (scenario === undefined) throw new DrillError(`no scenario ${name}`);
-    const lack = lackOf(scenario, context.place);
+    const lack = lackOf(scenario, context);
     if (lack !== undefined) {
       printer.say(`\n== ${name}: not on these hosts, it ${lack}`);
       continue;
@@ -153,8 +163,12 @@ async function runScenarios(
 }
 
 /** Why a scenario cannot be run on hosts of this kind. */
-function lackOf({ needs }: Scenario, { kind }: Place): string | undefined {
-  return needs === undefined || needs.kind === kind ? undefined : needs.why;
+function lackOf(scenario: Scenario, { place, protection }: DrillContext): string | undefined {
+  if (scenario.kind === "fault" && scenario.needsProtection && protection === "nothing") {
+    return "needs --with fencing or --with witness";
+  }
+  const { needs } = scenario;
+  return needs === undefined || needs.kind === place.kind ? undefined : needs.why;
 }
 
 interface Repetition {
@@ -213,8 +227,9 @@ function sayRun({ say }: Printer, figures: RunFigures): void {
     say(`later outages: ${figures.later_gaps_ms.join(", ")} ms`);
   const announced = figures.announced.map(({ node, at_ms }) => `${node} +${at_ms}`);
   if (figures.addresses !== undefined) {
-    const { first_ms, last_ms } = figures.addresses;
-    say(`further addresses answered: first ${first_ms} ms, last ${last_ms ?? "never"} ms`);
+    const { first_ms, last_ms, lost } = figures.addresses;
+    const times = `first ${first_ms} ms, last ${last_ms ?? "never"} ms`;
+    say(`further addresses answered: ${times}; ${lost} pings lost`);
   }
   say(
     `announced: ${announced.join(", ") || "nobody"}; ` +

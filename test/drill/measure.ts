@@ -41,9 +41,14 @@ export interface RunFigures {
   readonly prober_pause_ms: number;
   /**
    * With `--addresses`: from the fault to the end of the longest silence after it, of the address
-   * that was back first and of the last one. 0: never silent for long. null: not back.
+   * that was back first and of the last one. 0: never silent for long. null: not back. `lost`:
+   * pings without an answer.
    */
-  readonly addresses?: { readonly first_ms: number | null; readonly last_ms: number | null };
+  readonly addresses?: {
+    readonly first_ms: number | null;
+    readonly last_ms: number | null;
+    readonly lost: number;
+  };
   readonly notes: readonly string[];
   /** What happened from the fault on, in order. */
   readonly events: readonly string[];
@@ -94,6 +99,7 @@ function addressFigures(pings: AddressPings, faultAt: number) {
   return {
     first_ms: known.length === 0 ? null : Math.min(...known),
     last_ms: isAllBack ? Math.max(...known) : null,
+    lost: pings.countLost(faultAt),
   };
 }
 

@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ServerName } from "../lab/index.ts";
+import { PROTECTIONS, type Protection } from "./protection.ts";
 import { DEFAULT_SCENARIOS, SCENARIOS } from "./scenarios/index.ts";
 
 const SERVER_NAMES: readonly ServerName[] = ["apache", "nginx", "haproxy"];
@@ -16,6 +17,7 @@ export interface DrillOptions {
   /** `ordered`: the guide's, the server follows the address. `warm`: the server runs on both. */
   readonly form: "ordered" | "warm";
   readonly server: ServerName;
+  readonly protection: Protection;
   readonly outputFormat: "text" | "json";
   /** How long the scenarios that only watch go on; each has its own default. */
   readonly seconds: number | undefined;
@@ -62,6 +64,11 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
       new Option("--server <name>", "what serves").choices([...SERVER_NAMES]).default("apache"),
     )
     .addOption(
+      new Option("--with <protection>", "what decides in a full cut: IPMI, or an etcd")
+        .choices(PROTECTIONS)
+        .default("nothing"),
+    )
+    .addOption(
       new Option("--output-format <format>", "json: one object a scenario, one a line")
         .choices(["text", "json"])
         .default("text"),
@@ -81,7 +88,7 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
   command.parse(argv, { from: "user" });
   const options = fromParsed(command.opts());
-  const refused = refusedOnVagrant(options);
+  const refused = refusedOnVagrant(options) ?? refusedWithProtection(options);
   if (refused !== undefined) command.error(`error: ${refused}`);
   return options;
 }
@@ -89,13 +96,19 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
 /** What cannot be asked for with hosts of the Vagrantfile, which the drill did not make. */
 function refusedOnVagrant(options: DrillOptions): string | undefined {
   if (options.hosts !== "vagrant") return undefined;
-  const { server, secondLink, keep, clean } = options;
+  const { server, secondLink, protection, keep, clean } = options;
   if (server !== "apache") return `--server ${server}: hosts of the Vagrantfile have httpd alone`;
   if (secondLink) return "--second-link: hosts of the Vagrantfile have one link";
+  if (protection !== "nothing") return `--with ${protection}: only for hosts that the drill makes`;
   if (keep) return "--keep: hosts of the Vagrantfile stay anyhow";
   if (clean !== undefined)
     return "--clean: hosts of the Vagrantfile are removed by vagrant destroy";
   return undefined;
+}
+
+function refusedWithProtection({ protection, keep }: DrillOptions): string | undefined {
+  if (protection === "nothing" || !keep) return undefined;
+  return `--keep: the devices of --with ${protection} end with the drill`;
 }
 
 function fromParsed(found: Record<string, unknown>): DrillOptions {
@@ -110,6 +123,7 @@ function fromParsed(found: Record<string, unknown>): DrillOptions {
     slowness: typeof slowness === "number" ? slowness : 1,
     transport: transport === "udp" || transport === "udpu" ? transport : undefined,
     server: SERVER_NAMES.find((name) => name === found["server"]) ?? "apache",
+    protection: PROTECTIONS.find((name) => name === found["with"]) ?? "nothing",
     form: found["form"] === "warm" ? "warm" : "ordered",
     outputFormat: found["outputFormat"] === "json" ? "json" : "text",
     seconds: typeof seconds === "number" ? seconds : undefined,

@@ -4,12 +4,12 @@ import { buildCluster } from "../drill/cluster.ts";
 import { LAB_PLACE } from "../drill/drill-pair.ts";
 import { parseOptions } from "../drill/options.ts";
 import { makePrinter, type Printer } from "../drill/printer.ts";
+import { PROTECTIONS, type Protection, protect } from "../drill/protection.ts";
 import { untilReady } from "../drill/status.ts";
 import { openLab, VIRTUAL_IP } from "../lab/index.ts";
 import { Watch } from "../lab/watch/index.ts";
 import { FAULT_KINDS } from "./kinds.ts";
 import { makePlan } from "./plan.ts";
-import { PROTECTIONS, type Protection, protect } from "./protection.ts";
 import { makeReviver, runSequence, showStatus } from "./sequence.ts";
 
 /** Coarser than a drill that measures: a sequence only has to see what a rule forbids. */

@@ -1,6 +1,6 @@
+import type { Protection } from "../drill/protection.ts";
 import type { OwnerRecord, ProbeRecord } from "../lab/watch/index.ts";
 import { findOutages } from "../lab/watch/index.ts";
-import type { Protection } from "./protection.ts";
 
 /** When a fault was in effect, and on which host. Instants are monotonic ms. */
 export interface Effect {

@@ -1,11 +1,11 @@
 import { runShown } from "../drill/cluster.ts";
 import type { Printer } from "../drill/printer.ts";
+import type { Protection } from "../drill/protection.ts";
 import { untilReady } from "../drill/status.ts";
 import { type Host, type Lab, monotonicMs, pause } from "../lab/index.ts";
 import type { Watch } from "../lab/watch/index.ts";
 import { FAULT_KINDS, type Ground, isDone } from "./kinds.ts";
 import type { Strike } from "./plan.ts";
-import type { Protection } from "./protection.ts";
 import { type Effect, findBroken } from "./rules.ts";
 
 /** How long the pair may take to be well again by itself after the last fault. */

@@ -4,6 +4,7 @@ import { runShown } from "../cluster.ts";
 import { DrillError } from "../drill-error.ts";
 import type { DrillHost, DrillPair, Place } from "../drill-pair.ts";
 import type { Printer } from "../printer.ts";
+import type { Protection } from "../protection.ts";
 import { untilReady } from "../status.ts";
 
 /** What every scenario works with. */
@@ -19,6 +20,7 @@ export interface DrillContext {
   readonly pings: AddressPings | undefined;
   readonly tokenMs: number;
   readonly seconds: number | undefined;
+  readonly protection: Protection;
 }
 
 /** The two hosts in their parts at the start of a run. */

@@ -1,6 +1,13 @@
 import { coldStart, cpuLoad, guide, idleCost, statusTime } from "./figures.ts";
 import { powerCut, reboot, watchdogReset } from "./kernel-faults.ts";
-import { heartbeatCut, ownerDeaf, ownerUnheard, partition } from "./network-faults.ts";
+import {
+  fullCut,
+  heartbeatCut,
+  ownerCutOff,
+  ownerDeaf,
+  ownerUnheard,
+  partition,
+} from "./network-faults.ts";
 import {
   addressRemoved,
   agentCrash,
@@ -36,6 +43,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "owner-unheard": ownerUnheard,
   "owner-deaf": ownerDeaf,
   partition,
+  "full-cut": fullCut,
+  "owner-cut-off": ownerCutOff,
   "watchdog-reset": watchdogReset,
   reboot,
   "power-cut": powerCut,

@@ -7,6 +7,12 @@ import type { FaultScenario } from "./scenario.ts";
 const AGENT_PORTS = [5405, 5406];
 const CUT_AT_LEAST_MS = 5_000;
 const CUT_TOKENS = 4;
+/** The host reaches neither the etcd nor the management controllers. */
+const LOSE_PROTECTION = `table inet protection {
+  chain out { type filter hook output priority 0; tcp dport 2379 drop; udp dport 6231-6232 drop; }
+}
+`;
+const FIND_PROTECTION = ["delete", "table", "inet", "protection"];
 
 /** Only the agents' packets are dropped: the service must stay where it is, and status say why. */
 export const heartbeatCut: FaultScenario = {
@@ -26,6 +32,36 @@ export const partition: FaultScenario = {
     "A fencing device or a witness prevents that; after the heal one of the two gives way.",
   act: (context) => cut(context, () => context.pair.cutHosts()),
   async restore() {},
+};
+
+/** The same where something decides: with fencing, both nodes try to switch the other one off. */
+export const fullCut: FaultScenario = {
+  kind: "fault",
+  title: "hosts cut off, one is chosen",
+  needsProtection: true,
+  service: "stays",
+  act: partition.act,
+  async restore() {},
+};
+
+/** The active host reaches neither the other one nor what decides; the client reaches both. */
+export const ownerCutOff: FaultScenario = {
+  kind: "fault",
+  title: "owner cut off from all but clients",
+  needsProtection: true,
+  service: "moves",
+  async act(context, { active }) {
+    await active.run("nft", ["-f", "-"], { input: LOSE_PROTECTION });
+    const faultAt = monotonicMs();
+    await context.pair.cutHosts();
+    await observe(context, { ms: 2_000, tokens: 4 });
+    return { faultAt, countFrom: "fault", untilAt: monotonicMs(), notes: [] };
+  },
+  async restore(context, { active }) {
+    // A host that was fenced has lost the table with its power.
+    if (context.protection !== "fencing") await active.run("nft", FIND_PROTECTION);
+    await context.pair.healNetwork();
+  },
 };
 
 /** Nothing that the active host sends reaches the other one: it is heard by the client alone. */
@@ -52,7 +88,7 @@ async function cut(context: DrillContext, doCut: () => Promise<void>) {
   try {
     await doCut();
     await pause(cutMs * 0.7);
-    const notes = await Promise.all(context.pair.hosts.map(statusNotes));
+    const notes = await Promise.all(context.pair.hosts.filter(({ isUp }) => isUp).map(statusNotes));
     await pause(Math.max(0, cutMs - (monotonicMs() - faultAt)));
     const healAt = monotonicMs();
     await context.pair.healNetwork();

@@ -39,6 +39,7 @@ export interface FaultScenario {
   /** What breaks, in a few words for the table. */
   readonly title: string;
   readonly needs?: Needs;
+  readonly needsProtection?: true;
   /** Where the service has to be afterwards, and nowhere else in between. */
   readonly service?: "moves" | "stays";
   /** Why both hosts may hold the address meanwhile, in sentences; without it they must not. */

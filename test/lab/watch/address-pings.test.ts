@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { backAfterMs, parseAnswer } from "./address-pings.ts";
+import { backAfterMs, countSkipped, parseAnswer } from "./address-pings.ts";
 
 suite("pings of many addresses", () => {
   test("an answer is a line with a time stamp and a sender, nothing else", () => {
@@ -10,6 +10,21 @@ suite("pings of many addresses", () => {
     const none = "[1.500000] From 10.0.0.1 icmp_seq=1 Destination Host Unreachable";
     assert.equal(parseAnswer(none, 0), undefined);
     assert.equal(parseAnswer("PING 10.0.0.9 (10.0.0.9) 56(84) bytes of data.", 0), undefined);
+  });
+
+  test("questions between two answers are lost, also where the count begins again", () => {
+    const pairs = [
+      [undefined, 5],
+      [5, 6],
+      [5, 9],
+      [65_535, 1],
+      [5, 5],
+      [6, 5],
+    ] as const;
+    assert.deepEqual(
+      pairs.map(([last, sequence]) => countSkipped(last, sequence)),
+      [0, 0, 3, 1, 0, 0],
+    );
   });
 
   const asked = { sinceAt: 100, untilAt: 130, intervalMs: 15 };

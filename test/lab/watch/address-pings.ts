@@ -15,6 +15,8 @@ const SILENT_INTERVALS_MIN = 4;
 export class AddressPings {
   /** When each address answered, monotonic ms. */
   readonly #answeredAt = new Map<string, number[]>();
+  /** When answers came that had skipped questions, once for each of those. */
+  #lostAt: number[] = [];
   readonly #pings: readonly ChildProcess[];
   readonly #offsetMs = wallToMonotonicMs();
   readonly #intervalMs: number;
@@ -32,9 +34,14 @@ export class AddressPings {
       const args = ["-D", "-n", "-i", String(this.#intervalMs / 1000), address];
       const ping = client.spawn("ping", args, { stdio: ["ignore", "pipe", "inherit"] });
       if (ping.stdout === null) throw new Error("ping: no output");
+      let last: number | undefined;
       createInterface({ input: ping.stdout }).on("line", (line) => {
         const at = parseAnswer(line, this.#offsetMs);
-        if (at !== undefined) times.push(at);
+        if (at === undefined) return;
+        times.push(at);
+        const sequence = Number(/ icmp_seq=(\d+)/.exec(line)?.[1]);
+        for (let left = countSkipped(last, sequence); left > 0; left--) this.#lostAt.push(at);
+        last = sequence;
       });
       return ping;
     });
@@ -44,6 +51,11 @@ export class AddressPings {
   backAfterMs(sinceAt: number): (number | null)[] {
     const asked = { sinceAt, untilAt: this.#lookedAt, intervalMs: this.#intervalMs };
     return [...this.#answeredAt.values()].map((times) => backAfterMs(times, asked));
+  }
+
+  /** Number of questions to all addresses that were found unanswered from `sinceAt` on. */
+  countLost(sinceAt: number): number {
+    return this.#lostAt.filter((at) => at >= sinceAt).length;
   }
 
   /** Resolves when each address has answered since this call, or when the time is over. */
@@ -58,6 +70,7 @@ export class AddressPings {
 
   /** Forgets what was seen before. */
   forgetBefore(at: number): void {
+    this.#lostAt = this.#lostAt.filter((each) => each >= at);
     for (const times of this.#answeredAt.values()) {
       times.splice(
         0,
@@ -79,6 +92,12 @@ export class AddressPings {
 export function parseAnswer(line: string, offsetMs: number): number | undefined {
   const [, seconds] = /^\[(\d+\.\d+)\] \d+ bytes from /.exec(line) ?? [];
   return seconds === undefined ? undefined : Number(seconds) * 1000 + offsetMs;
+}
+
+/** Number of questions between two that were answered; `ping` counts them in 16 bits. */
+export function countSkipped(last: number | undefined, sequence: number): number {
+  const step = (sequence - (last ?? sequence)) & 0xffff;
+  return step === 0 || step >= 0x8000 ? 0 : step - 1;
 }
 
 /** From when to when an address was asked, and how often. */
