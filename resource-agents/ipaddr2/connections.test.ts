@@ -35,7 +35,8 @@ suite("TCP connections of this host", () => {
       assert.equal(await hasConnections(own), false, host);
       const client = createConnection(address.port, own);
       await Promise.all([once(client, "connect"), once(server, "connection")]);
-      assert.equal(await hasConnections(own), true, host);
+      const asked = [own, "192.0.2.77"].map(hasConnections);
+      assert.deepEqual(await Promise.all(asked), [true, false], host);
       client.destroy();
       server.close();
       await once(server, "close");

@@ -1,6 +1,7 @@
 /** TCP connections of this host, by the kernel's tables in /proc/net. */
 import { createReadStream } from "node:fs";
 import { isIPv6 } from "node:net";
+import { inRounds } from "./in-rounds.ts";
 
 /** States in which the other side still expects something: RFC 793, numbered as the kernel does. */
 const OPEN_STATES: ReadonlySet<string> = new Set([
@@ -12,11 +13,15 @@ const OPEN_STATES: ReadonlySet<string> = new Set([
   "0B", // CLOSING
 ]);
 
+/** Those of the addresses to which a connection is open. */
+const findConnected = inRounds(async (ips: readonly string[]) => {
+  const found = await Promise.all(["tcp", "tcp6"].map((name) => findOpenIn(name, ips)));
+  return new Set(found.flat());
+});
+
 /** True while a connection to this address of this host is open. Unreadable is none. */
 export async function hasConnections(ip: string): Promise<boolean> {
-  const wanted = new Set(kernelForms(ip));
-  const found = await Promise.all(["tcp", "tcp6"].map((name) => hasOpenAt(name, wanted)));
-  return found.includes(true);
+  return (await findConnected(ip)).has(ip);
 }
 
 /** True for a line of /proc/net/tcp that is an open connection to one of these addresses. */
@@ -41,19 +46,27 @@ export function hexOfV6(ip: string): string {
   return wordsOfV6(ip).map(hex).join("");
 }
 
-/** Reads piece by piece, and to the first such line only: there may be hundreds of thousands. */
-async function hasOpenAt(table: string, wanted: ReadonlySet<string>): Promise<boolean> {
+/** Reads piece by piece, and only until each has been found: there may be hundreds of thousands. */
+async function findOpenIn(table: string, ips: readonly string[]): Promise<readonly string[]> {
+  const wanted = new Set(ips.flatMap(kernelForms));
+  const found: string[] = [];
   let rest = "";
   try {
     for await (const text of createReadStream(`/proc/net/${table}`, "latin1")) {
       const lines = `${rest}${text}`.split("\n");
       rest = lines.pop() ?? "";
-      if (lines.some((line) => isOpenAt(line, wanted))) return true;
+      for (const line of lines) {
+        if (!isOpenAt(line, wanted)) continue;
+        const open = ips.filter((ip) => isOpenAt(line, new Set(kernelForms(ip))));
+        for (const form of open.flatMap(kernelForms)) wanted.delete(form);
+        found.push(...open);
+      }
+      if (wanted.size === 0) break;
     }
   } catch {
     // A kernel without IPv6 has no tcp6.
   }
-  return false;
+  return found;
 }
 
 function bytesOfV4(ip: string): readonly number[] {

@@ -16,6 +16,7 @@ import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import type { AddressRequest, AgentContext } from "../contract.ts";
 import { hasConnections } from "./connections.ts";
+import { runNft } from "./run-nft.ts";
 import { silenceTable } from "./silence.ts";
 
 /** Time after which a migration has ended somehow: a stop is then a plain one again. */
@@ -117,7 +118,7 @@ export async function clearHandover(
     const ageMs = sinceBootMs() - Number(atMs);
     // A note that seems to come from the future was made before the host was last started.
     if (ageMs >= 0 && ageMs < olderThanMs) continue;
-    await context.run("nft", ["delete", "table", ...table]);
+    await runNft(context, removalOf(table.join(" ")));
     rmSync(path, { force: true });
   }
 }
@@ -152,23 +153,17 @@ async function load(
   table: string,
   lines: readonly string[],
 ): Promise<string | null> {
-  const input = [
-    `add table ${table}`,
-    `delete table ${table}`,
-    `table ${table} {`,
-    ...lines,
-    "}",
-  ].join("\n");
+  const problem = await runNft(context, [...removalOf(table), `table ${table} {`, ...lines, "}"]);
+  if (problem !== null) return problem;
   const side = table.startsWith("netdev") ? "from" : "silent";
-  const result = await context.run("nft", ["-f", "-"], { input: `${input}\n` });
-  if (result.kind === "exited" && result.status === 0) {
-    mkdirSync(context.runFolder, { recursive: true });
-    writeFileSync(noteOf(context, side), `${sinceBootMs()} ${table}`);
-    return null;
-  }
-  if (result.kind === "notSpawned") return result.reason;
-  const said = result.stderr.trim().split("\n")[0] ?? "";
-  return said === "" ? "nft did not end in time" : said;
+  mkdirSync(context.runFolder, { recursive: true });
+  writeFileSync(noteOf(context, side), `${sinceBootMs()} ${table}`);
+  return null;
+}
+
+/** Lines that remove a table, and do not fail where there is none. */
+function removalOf(table: string): readonly string[] {
+  return [`add table ${table}`, `delete table ${table}`];
 }
 
 async function readMac(nic: string): Promise<string | null> {

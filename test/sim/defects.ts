@@ -346,15 +346,15 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a plan goes on after a failure",
     file: "transition/walk.ts",
-    right: "isAborting: walk.isAborting || !isOk",
-    wrong: "isAborting: walk.isAborting",
+    right: "actionId], isAborting: true }",
+    wrong: "actionId] }",
     by: "operation-fails",
   },
   {
     name: "a plan that was given up goes on",
     file: "transition/walk.ts",
-    right: "  if (walk.isAborting) return [];\n",
-    wrong: "",
+    right: "walk.isAborting ? restOfHandovers(walk) : walk.actions",
+    wrong: "walk.actions",
     by: "operation-hangs",
   },
   {

@@ -5,6 +5,7 @@ import {
   decidePresence,
   explainHold,
   initialArbitration,
+  isAboutToDecide,
   isClaiming,
   isSilentEarly,
   noteElsewhere,
@@ -64,6 +65,14 @@ suite("arbitration: may this node take over", () => {
     const loss = { reason: "goodbye", hasReleased: false, targets: TARGETS, turns: 1 } as const;
     const state = noteLoss(member(), loss, 0);
     assert.equal(decidePresence(stepArbitration(state, 0, NO_VETO).state), "held");
+  });
+
+  test("questions that outlast the token timeout are about to decide, unless answered", () => {
+    const asking = (answer: typeof NOBODY | typeof PEER) =>
+      stepArbitration(probed(lost(member(), "tokenLost", 0), [answer], 0), 200, NO_VETO).state;
+    assert.equal(isAboutToDecide(asking(NOBODY), 200), true);
+    assert.equal(isAboutToDecide(asking(NOBODY), 400), false, "not for long");
+    assert.equal(isAboutToDecide(asking(PEER), 200), false);
   });
 
   test("at the token timeout when the address was silent during the suspicion", () => {

@@ -352,6 +352,18 @@ export function isSilentEarly(state: Arbitration, now: Instant): boolean {
   return state.targets.length > 0 && !state.wasAnswered && isSilentEnough(state, now);
 }
 
+/**
+ * True while the questions about a peer that was just lost are still under way, and none has had an
+ * answer. Questions for many addresses outlast a short token timeout.
+ */
+export function isAboutToDecide(state: Arbitration, now: Instant): boolean {
+  const { peer, reason, lostUntilAt, openProbeId, wasAnswered, couldAsk } = state;
+  if (peer !== "lost" || reason !== "tokenLost" || now >= lostUntilAt + SILENCE_COUNTS_MS) {
+    return false;
+  }
+  return openProbeId !== null && !wasAnswered && couldAsk && !isSilentEnough(state, now);
+}
+
 /** Next time at which arbitration acts by itself; null: none. */
 export function arbitrationDeadline(state: Arbitration, now: Instant): Instant | null {
   const waiting = state.peer === "lost" && now < state.lostUntilAt ? state.lostUntilAt : null;

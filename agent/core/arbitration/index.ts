@@ -4,6 +4,7 @@ export {
   decidePresence,
   explainHold,
   initialArbitration,
+  isAboutToDecide,
   isClaiming,
   isForbidden,
   isPeerSilent,

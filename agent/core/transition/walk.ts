@@ -7,6 +7,8 @@
 import type { Instant } from "../base/index.ts";
 import type { Action, Transition } from "../model/index.ts";
 
+const HANDOVER_ENDS: ReadonlySet<string> = new Set(["migrate_from", "stop"]);
+
 /** A transition under way: which of its actions have begun, and which have ended. */
 export interface Walk {
   readonly transitionId: number;
@@ -14,22 +16,45 @@ export interface Walk {
   /** When each of them began. */
   readonly begun: ReadonlyMap<number, Instant>;
   readonly done: ReadonlySet<number>;
+  /** Those of the done ones that have failed. */
+  readonly failed: readonly number[];
   readonly isAborting: boolean;
 }
 
 /** A walk over a new transition; nothing has begun. */
 export function beginWalk(transitionId: number, transition: Transition): Walk {
   const actions = transition.actions;
-  return { transitionId, actions, begun: new Map(), done: new Set(), isAborting: false };
+  const nothing = { begun: new Map(), done: new Set<number>(), failed: [] };
+  return { transitionId, actions, ...nothing, isAborting: false };
 }
 
 /** Actions that may begin: not begun, and all that they wait for is done. In id order. */
 export function readyActions(walk: Walk): readonly Action[] {
-  if (walk.isAborting) return [];
-  return walk.actions
+  return (walk.isAborting ? restOfHandovers(walk) : walk.actions)
     .filter((action) => !walk.begun.has(action.id))
     .filter((action) => action.after.every((id) => walk.done.has(id)))
     .toSorted((a, b) => a.id - b.id);
+}
+
+/**
+ * The actions that end the handovers of addresses that have begun, and have not failed. A new plan
+ * would restart all that follows an address which it finds on both hosts.
+ */
+function restOfHandovers({ actions, begun, failed }: Walk): readonly Action[] {
+  const operations = actions.flatMap((action) =>
+    action.task.kind === "operation" ? [{ action, ...action.task.order }] : [],
+  );
+  const open = new Set<string>();
+  for (const { action, agent, operation, resource } of operations) {
+    const isHandover = agent.type === "IPaddr2" && operation === "migrate_to";
+    if (isHandover && begun.has(action.id)) open.add(resource);
+  }
+  for (const { action, resource } of operations) {
+    if (failed.includes(action.id)) open.delete(resource);
+  }
+  return operations
+    .filter(({ resource, operation }) => open.has(resource) && HANDOVER_ENDS.has(operation))
+    .map(({ action }) => action);
 }
 
 /** Most actions that are handed over behind others at a time. */
@@ -78,10 +103,11 @@ export function markBegun(walk: Walk, actions: readonly Action[], now: Instant):
 export function markEnded(walk: Walk, actionId: number, isOk: boolean): Walk {
   if (!walk.begun.has(actionId)) return walk;
   const done = new Set([...walk.done, actionId]);
-  return { ...walk, done, isAborting: walk.isAborting || !isOk };
+  if (isOk) return { ...walk, done };
+  return { ...walk, done, failed: [...walk.failed, actionId], isAborting: true };
 }
 
-/** Nothing new begins; what is under way is waited for. */
+/** Nothing new begins but the rest of handovers; what is under way is waited for. */
 export function abortWalk(walk: Walk): Walk {
   return { ...walk, isAborting: true };
 }
@@ -91,7 +117,7 @@ export function abortWalk(walk: Walk): Walk {
  * on by itself: a new plan does not wait for it.
  */
 export function isWalkOver(walk: Walk): boolean {
-  if (walk.isAborting) return !isWalkBusy(walk);
+  if (walk.isAborting) return !isWalkBusy(walk) && readyActions(walk).length === 0;
   return walk.done.size === walk.actions.length;
 }
 

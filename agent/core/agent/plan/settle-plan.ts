@@ -1,5 +1,5 @@
 /** The DC plans and walks transitions. */
-import { decidePresence } from "../../arbitration/index.ts";
+import { decidePresence, isAboutToDecide } from "../../arbitration/index.ts";
 import { earliest, type Instant } from "../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import type { Action } from "../../model/index.ts";
@@ -13,6 +13,7 @@ import {
 } from "../../transition/index.ts";
 import { mayKeep } from "../../witness/index.ts";
 import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { isServing } from "../fencing/fencing-due.ts";
 import { resetThisHost } from "../fencing/self-fencing.ts";
 import { noteActionEnd } from "../operations/end-action.ts";
 import { endLockOf } from "../operations/peer-history.ts";
@@ -24,6 +25,7 @@ import { avoidedUntil, settleSteadiness } from "../ring/unsteady-peer.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { endProspect } from "../takeover/claim.ts";
 import { witnessInForce } from "../takeover/witness-in-force.ts";
+import { addressesAtOnce } from "./addresses-at-once.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
@@ -62,6 +64,9 @@ export function planDeadline(state: AgentState, now: Instant): Instant | null {
 function mayPlan(state: AgentState, now: Instant): boolean {
   const isReady = state.survey === "done" && !state.isDropping && isMeetingOver(state);
   if (now < state.planRate.restsUntilAt) return false;
+  // A plan of a standby made now would be out of date at once, and hold up the takeover.
+  const isEarly = isAboutToDecide(state.arbitration, now);
+  if (isEarly && !isServing(state, state.localHistory)) return false;
   return isReady && state.ring !== null && !isStartDoubtful(state, now);
 }
 
@@ -85,7 +90,7 @@ export function isStartDoubtful(state: AgentState, now: Instant): boolean {
 
 function beginTransition(state: AgentState, now: Instant): AgentStep {
   const scheduled = scheduleTransition(schedulerInput(state, now));
-  const plan = { ...scheduled, actions: promoteAfterProbes(scheduled.actions) };
+  const plan = { ...scheduled, actions: addressesAtOnce(promoteAfterProbes(scheduled.actions)) };
   const { id: transitionId, taken } = takeId(endProspect(state));
   const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };
   // A node that leaves decides by itself when it has nothing left: a walk would only lead to the

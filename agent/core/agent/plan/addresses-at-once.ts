@@ -1,0 +1,107 @@
+/**
+ * Addresses that are stopped or handed over do not wait for one another: one after the other, the
+ * members of a large group would be silent, or on both hosts, for seconds (docs/decisions/0029).
+ */
+import {
+  type Action,
+  type OperationOrder,
+  type ResourceId,
+  renderAgentName,
+} from "../../model/index.ts";
+
+/** Handovers under way at once: each has to end in time, and more slow each other down. */
+export const HANDOVERS_AT_ONCE_MAX = 12;
+
+/** An action that is an operation of an address. */
+interface OfAddress extends Pick<OperationOrder, "resource" | "operation"> {
+  readonly id: number;
+}
+
+/**
+ * The same actions, without the orders between stops and handovers of different addresses. All else
+ * waits for what it waited for before, directly or through others.
+ */
+export function addressesAtOnce(actions: readonly Action[]): readonly Action[] {
+  const leaving = listLeaving(actions);
+  const addressOf = new Map(leaving.map(({ id, resource }) => [id, resource]));
+  if (new Set(addressOf.values()).size < 2) return actions;
+  return limitHandovers(withoutOrders(actions, addressOf), leaving);
+}
+
+/** The stops of addresses, and all operations of those that are handed over. */
+function listLeaving(actions: readonly Action[]): readonly OfAddress[] {
+  const all = actions.flatMap(({ id, task }): readonly OfAddress[] => {
+    if (task.kind !== "operation") return [];
+    const { agent, resource, operation } = task.order;
+    return renderAgentName(agent) === "ocf:heartbeat:IPaddr2" ? [{ id, resource, operation }] : [];
+  });
+  const handedOver = new Set(all.filter(beginsHandover).map(({ resource }) => resource));
+  return all.filter(({ resource, operation }) => operation === "stop" || handedOver.has(resource));
+}
+
+function beginsHandover({ operation }: OfAddress): boolean {
+  return operation === "migrate_to";
+}
+
+function withoutOrders(
+  actions: readonly Action[],
+  addressOf: ReadonlyMap<number, ResourceId>,
+): readonly Action[] {
+  const points = new Set(actions.filter(({ task }) => task.kind === "point").map(({ id }) => id));
+  const isOther = (id: number): boolean => !addressOf.has(id) && !points.has(id);
+  // By action, all that it waits for, as far back as the nearest other actions.
+  const reach = new Map<number, ReadonlySet<number>>();
+  const reachOf = (id: number): Iterable<number> => reach.get(id) ?? [];
+  // An action waits for earlier ones only.
+  return actions.map((action) => {
+    const { id, after } = action;
+    const found = new Set(after.filter((first) => !points.has(first)));
+    for (const first of after.filter((each) => !isOther(each))) {
+      for (const earlier of reachOf(first)) found.add(earlier);
+    }
+    reach.set(id, found);
+    if (points.has(id)) return action;
+    const all = [...found];
+    const own = addressOf.get(id);
+    if (own !== undefined) {
+      return { ...action, after: all.filter((one) => isOther(one) || addressOf.get(one) === own) };
+    }
+    const covered = new Set(all.filter(isOther).flatMap((other) => [...reachOf(other)]));
+    const open = all.filter((one) => addressOf.has(one) && !covered.has(one));
+    return { ...action, after: [...new Set([...after, ...open])] };
+  });
+}
+
+/** Lets each handover beyond the limit wait for the end of an earlier one. */
+function limitHandovers(
+  actions: readonly Action[],
+  leaving: readonly OfAddress[],
+): readonly Action[] {
+  const begins = leaving.filter(beginsHandover);
+  const ends = leaving.filter(({ operation }) => operation === "stop");
+  const endOf = new Map(ends.map(({ id, resource }) => [resource, id]));
+  const last = findLastHandovers(actions, begins);
+  const waits = new Map(
+    begins.slice(HANDOVERS_AT_ONCE_MAX).flatMap(({ id }, index) => {
+      const end = endOf.get(begins[index]?.resource ?? "");
+      // An end that waits for a later handover, by way of another resource, would make a circle.
+      return end !== undefined && last.get(end) === index ? [[id, end] as const] : [];
+    }),
+  );
+  return actions.map((action) => {
+    const end = waits.get(action.id);
+    return end === undefined ? action : { ...action, after: [...action.after, end] };
+  });
+}
+
+/** By action, the place in the list of the last handover whose beginning it waits for; -1: none. */
+function findLastHandovers(
+  actions: readonly Action[],
+  begins: readonly OfAddress[],
+): ReadonlyMap<number, number> {
+  const last = new Map(begins.map(({ id }, index) => [id, index]));
+  for (const { id, after } of actions) {
+    last.set(id, Math.max(...[id, ...after].map((each) => last.get(each) ?? -1)));
+  }
+  return last;
+}

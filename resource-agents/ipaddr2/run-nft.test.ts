@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import type { AgentContext } from "../contract.ts";
+import { runNft } from "./run-nft.ts";
+
+/** An nft that is a mock: it refuses all of an input that has the word "bad". */
+function mockNft(inputs: string[]): Pick<AgentContext, "run"> {
+  return {
+    run: async (_program, _args, { input = "" } = {}) => {
+      inputs.push(input);
+      const isBad = input.includes("bad");
+      return { kind: "exited", status: isBad ? 1 : 0, stdout: "", stderr: isBad ? "no\n^^" : "" };
+    },
+  };
+}
+
+suite("IPaddr2: changes of the packet filter", () => {
+  test("those that come together are one command, and a later one is another", async () => {
+    const inputs: string[] = [];
+    const nft = mockNft(inputs);
+    const problems = await Promise.all([runNft(nft, ["a", "b"]), runNft(nft, ["c"])]);
+    assert.deepEqual([...problems, await runNft(nft, ["d"])], [null, null, null]);
+    assert.deepEqual(inputs, ["a\nb\nc\n", "d\n"]);
+  });
+
+  test("one that is refused fails no other", async () => {
+    const inputs: string[] = [];
+    const nft = mockNft(inputs);
+    const problems = await Promise.all([runNft(nft, ["bad"]), runNft(nft, ["good"])]);
+    assert.deepEqual(problems, ["no", null]);
+    assert.equal(inputs.at(-1), "good\n");
+  });
+});

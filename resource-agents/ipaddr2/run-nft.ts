@@ -1,0 +1,33 @@
+/** Changes of the packet filter; those that come together are one command. */
+import type { AgentContext } from "../contract.ts";
+import { inRounds } from "./in-rounds.ts";
+
+type Runner = Pick<AgentContext, "run">;
+
+interface Change {
+  readonly context: Runner;
+  readonly input: string;
+}
+
+const runTogether = inRounds(async (changes: readonly Change[]) => {
+  const [first] = changes;
+  const input = changes.map((change) => change.input).join("");
+  const problem = first === undefined ? null : await run(first.context, input);
+  return { problem, isShared: changes.length > 1 };
+});
+
+/** Carries out lines of nft, all or none. Null, or why it is none. */
+export async function runNft(context: Runner, lines: readonly string[]): Promise<string | null> {
+  const input = `${lines.join("\n")}\n`;
+  const { problem, isShared } = await runTogether({ context, input });
+  // The lines of another address may have been the reason.
+  return problem !== null && isShared ? run(context, input) : problem;
+}
+
+async function run(context: Runner, input: string): Promise<string | null> {
+  const result = await context.run("nft", ["-f", "-"], { input });
+  if (result.kind === "notSpawned") return result.reason;
+  if (result.kind === "exited" && result.status === 0) return null;
+  const said = result.stderr.trim().split("\n")[0] ?? "";
+  return said === "" ? "nft did not end in time" : said;
+}
