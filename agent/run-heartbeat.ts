@@ -3,7 +3,7 @@
  * and their sockets, pipes and timer are here.
  */
 import { randomBytes } from "node:crypto";
-import { SHORT_LEASES_MAX } from "./core/guard/index.ts";
+import { ADDRESSES_OF_SECOND } from "./core/guard/index.ts";
 import { isPeerMissed } from "./core/membership/index.ts";
 import type { ClusterNode, HeartbeatCommand, HeartbeatReport } from "./core/model/index.ts";
 import { HeartbeatDriver, type HeartbeatPorts } from "./driver/index.ts";
@@ -87,7 +87,7 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
     facts: configure.facts,
     isSupervised: configure.isSupervised,
     hasWitness: config.witness !== undefined,
-    shortLeasesMax: SHORT_LEASES_MAX,
+    addressesOfSecond: ADDRESSES_OF_SECOND,
   };
   const driver = new HeartbeatDriver(settings, openPorts(running));
   return driver;

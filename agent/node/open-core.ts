@@ -190,10 +190,8 @@ function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>):
     },
     watch: (resource, watches) => {
       parts.hints?.watch(resource, watches);
-      for (const { nic } of watches.filter((each) => each.kind === "address")) {
-        // Each monitor says it again.
-        const isKnown = parts.driver?.state().addressNics.get(resource) === nic;
-        if (!isKnown) post(parts, { kind: "addressPlaced", resource, nic });
+      for (const { kind, ...watch } of watches.filter((each) => each.kind === "address")) {
+        post(parts, { kind: "addressPlaced", resource, nic: watch.nic });
       }
     },
   });

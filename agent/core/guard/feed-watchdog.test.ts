@@ -8,7 +8,7 @@ const STEP_MS = 100;
 class World {
   now = 0;
   guard = initialGuard(
-    { tokenTimeoutMs: 1000, isSupervised: true, hasWitness: false, shortLeasesMax: 32 },
+    { tokenTimeoutMs: 1000, isSupervised: true, hasWitness: false, addressesOfSecond: 50 },
     0,
   );
   answers = true;

@@ -17,8 +17,8 @@ export interface GuardSettings {
   /** True when a supervisor (systemd) starts a dead agent again at once. */
   readonly isSupervised: boolean;
   readonly hasWitness: boolean;
-  /** Leases of more addresses than this are longer while all is well. */
-  readonly shortLeasesMax: number;
+  /** So many addresses make all leases one second longer while all is well. */
+  readonly addressesOfSecond: number;
 }
 
 /** Everything that the guard reacts to. */

@@ -15,5 +15,5 @@ export {
   NO_LEASE_RINGS,
   noteLeaseRing,
 } from "./lease-rings.ts";
-export { SHORT_LEASES_MAX } from "./long-leases.ts";
+export { ADDRESSES_OF_SECOND } from "./long-leases.ts";
 export { guardDeadline, refuseTask, stepGuard } from "./step-guard.ts";

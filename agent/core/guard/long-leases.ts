@@ -1,24 +1,21 @@
 /**
- * Leases of a host with many addresses last a second longer while all is well: each renewal costs
- * the kernel time that grows with their number (docs/decisions/0015).
+ * Leases of a host with many addresses last longer while all is well: each renewal costs the kernel
+ * time that grows with their number (docs/decisions/0015).
  *
- * Such a lease counts as renewed one second in the future, so every other rule holds unchanged.
+ * Such a lease counts as renewed that much later than it was, so every other rule holds unchanged.
  */
 import type { Instant } from "../base/index.ts";
 import type { Guard, Holding } from "./guard.ts";
 import { RENEW_AFTER_MS } from "./take-turns.ts";
 
-/** Most addresses of a host whose leases all have the usual length. */
-export const SHORT_LEASES_MAX = 32;
-
-/** Time by which the lease of one of more addresses is longer; whole seconds. */
-const LONGER_BY_MS = 1000;
+/** Number of addresses on a host that make their leases one second longer. */
+export const ADDRESSES_OF_SECOND = 50;
 
 /** Time by which a lease that is renewed now lasts longer than usual. */
 export function extraLifetimeMs({ settings, holdings, isPeerHeard }: Guard): number {
   // A witness, and a peer that is not heard, count on the usual end of a lease.
   const isCountedOn = settings.hasWitness || !isPeerHeard;
-  return isCountedOn || holdings.length <= settings.shortLeasesMax ? 0 : LONGER_BY_MS;
+  return isCountedOn ? 0 : 1000 * Math.floor(holdings.length / settings.addressesOfSecond);
 }
 
 /** Takes the extra time back when it is no longer allowed, or this process has stood still. */

@@ -33,7 +33,7 @@ class World {
   #written: Written[] = [];
 
   constructor(isSupervised = false, hasWitness = false) {
-    const settings = { tokenTimeoutMs: 1000, isSupervised, hasWitness, shortLeasesMax: 2 };
+    const settings = { tokenTimeoutMs: 1000, isSupervised, hasWitness, addressesOfSecond: 3 };
     this.guard = initialGuard(settings, 0);
     this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
   }
@@ -174,6 +174,7 @@ suite("guard: leases of many addresses", () => {
     // Addresses, a witness, lifetime in seconds.
     [2, false, 1],
     [3, false, 2],
+    [6, false, 3],
     [3, true, 1],
   ] as const;
   for (const [count, hasWitness, lifetimeSec] of rows) {

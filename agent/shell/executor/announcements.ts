@@ -49,6 +49,11 @@ export class Announcements {
     else this.#watched.delete(resource);
   }
 
+  /** True for a resource that watches an address. */
+  isWatched(resource: ResourceId): boolean {
+    return this.#watched.has(resource);
+  }
+
   /** Forgets a resource that is being started or stopped. */
   forget(resource: ResourceId): void {
     this.#announced.delete(resource);

@@ -220,7 +220,9 @@ class Runner {
     // The repaired state is looked at once more right away.
     if (wasRepaired && recurring !== null) lane.triggerOne(recurring);
     const isActive = isSuccess(outcome) && ACTIVATING.test(order.operation);
-    if (isActive && end.agent !== null) await this.#renewWatches(job, end.agent);
+    // The processes of a server may change unnoticed; an address that is still there has not.
+    const isWatched = !isNews && this.#announcements.isWatched(order.resource);
+    if (isActive && !isWatched && end.agent !== null) await this.#renewWatches(job, end.agent);
   }
 
   async #runJob(job: Job): Promise<JobEnd> {

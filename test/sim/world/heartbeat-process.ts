@@ -1,6 +1,6 @@
 // The heartbeat process of one node: the production driver and its two machines on simulated ports.
 
-import { SHORT_LEASES_MAX } from "../../../agent/core/guard/index.ts";
+import { ADDRESSES_OF_SECOND } from "../../../agent/core/guard/index.ts";
 import type { Membership } from "../../../agent/core/membership/index.ts";
 import type {
   ClusterConfig,
@@ -58,7 +58,7 @@ export class HeartbeatProcess {
       facts,
       isSupervised,
       hasWitness: config.witness !== undefined,
-      shortLeasesMax: host.hasLongLeases ? 0 : SHORT_LEASES_MAX,
+      addressesOfSecond: host.hasLongLeases ? 1 : ADDRESSES_OF_SECOND,
     };
     this.#driver = new HeartbeatDriver(settings, this.#openPorts());
   }
