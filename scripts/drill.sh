@@ -14,4 +14,9 @@ for option in "$@"; do
 done
 if [ "$purpose" = none ] && [ ! -d node_modules ]; then purpose=sim; fi
 if [ "$purpose" != none ]; then bash scripts/setup.sh "$purpose" "$server" >&2; fi
+for option in "${@#--with=}"; do
+  case $purpose/$option in
+    drill/fencing | drill/witness) bash scripts/setup.sh drill "$option" >&2 ;;
+  esac
+done
 exec node --import=tsx test/drill/main.ts "$@"

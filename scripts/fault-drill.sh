@@ -4,4 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 bash scripts/setup.sh drill >&2
+for option in "${@#--with=}"; do
+  case $option in fencing | witness) bash scripts/setup.sh drill "$option" >&2 ;; esac
+done
 exec node --import=tsx test/faults/main.ts "$@"

@@ -2,7 +2,8 @@
 # Puts in place what a purpose needs: system packages, npm packages, the built programs. Does only
 # what is missing, so calling it again costs nothing.
 #   test      everything that `npm test` runs
-#   drill     two hosts made of namespaces, with httpd; SERVER: also nginx, haproxy or keepalived
+#   drill     two hosts made of namespaces, with httpd; SERVER: also nginx, haproxy,
+#             keepalived, fencing (IPMI) or witness (etcd)
 #   sim       Node.js alone
 #   planner   crm_simulate, which the scheduler is compared with
 #   export    pcs and Pacemaker's tools, which read exported configurations
@@ -29,8 +30,11 @@ case $purpose in
     ;;
 esac
 case $server in
-  "" | apache | nginx | haproxy | keepalived) ;;
-  *) fail "unknown server \"$server\": expected apache, nginx, haproxy or keepalived" ;;
+  "" | apache | nginx | haproxy | keepalived | fencing | witness) ;;
+  *)
+    fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing or" \
+      "witness"
+    ;;
 esac
 # Making network namespaces needs root; so does installing what is missing, for any purpose.
 case $purpose in
@@ -90,9 +94,9 @@ test,drill,import                 arping              iputils-arping         ipu
 test,drill,import                 ping                iputils-ping           iputils
 test,drill,import                 ndptool             libndp-tools           libndp
 test,drill,import                 nft                 nftables               nftables
-test                              fence_ipmilan       fence-agents           fence-agents-ipmilan
-test                              ipmi_sim            openipmi               OpenIPMI-lanserv
-test                              ipmitool            ipmitool               ipmitool
+test,fencing                      fence_ipmilan       fence-agents           fence-agents-ipmilan
+test,fencing,systemd              ipmi_sim            openipmi               OpenIPMI-lanserv
+test,fencing                      ipmitool            ipmitool               ipmitool
 test,drill,import                 ps                  procps                 procps-ng
 test,drill,import                 nsenter             util-linux             util-linux
 test,drill,import                 mount               mount                  util-linux
@@ -104,8 +108,9 @@ test,drill,import                 httpd               -                      htt
 test,nginx                        nginx               nginx-light            nginx
 test,haproxy                      haproxy             haproxy                haproxy
 keepalived                        keepalived          keepalived             keepalived
-test                              openssl             openssl                openssl
-test                              etcd                etcd-server            -
+test,witness,systemd              openssl             openssl                openssl
+test,witness,systemd              etcd                etcd-server            -
+test,witness,systemd              curl                curl                   curl
 test                              ha_cluster_exporter prometheus-hacluster-exporter -
 test                              modprobe            kmod                   kmod
 test,planner,export,import        crm_simulate        pacemaker-cli-utils    -

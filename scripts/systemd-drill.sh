@@ -22,7 +22,7 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 release=13
 older=
-packages=systemd,systemd-sysv,dbus,iproute2,iputils-arping,apache2,procps,nftables
+packages=systemd,systemd-sysv,dbus,iproute2,iputils-arping,iputils-ping,apache2,procps,nftables
 
 fail() { printf 'systemd-drill: %s\n' "$*" >&2; exit 2; }
 say() { printf 'systemd-drill: %s\n' "$*"; }
@@ -87,11 +87,16 @@ suite_of() {
 # Trees and hosts are thrown away, so that dpkg need not wait for the disk.
 options=(--dpkgopt=force-unsafe-io)
 suite=$(suite_of "$release")
+case $suite in
+  bullseye | bookworm) fence_agent=fence-agents,ipmitool ;;
+  *) fence_agent=fence-agents-ipmilan,ipmitool ;;
+esac
+packages+=,$fence_agent
 if [ "$installed" = yes ]; then
   packages=systemd,systemd-sysv,dbus,iproute2,procps,apache2,nginx,haproxy
-  # One release is enough for the playbook, and an older Ansible may not know a newer Python.
+  # One release is enough for what needs Python, and an older Ansible may not know a newer one.
   if [ "$suite" = trixie ]; then
-    packages+=,openssh-server,python3-apt
+    packages+=,openssh-server,python3-apt,$fence_agent
     arguments+=(--playbook)
   fi
   # Of what the package needs nothing is in the base but in the cache of apt: hosts have no network.

@@ -20,13 +20,19 @@ export const LOSE_ETCD =
 /** The host reaches it again. */
 export const FIND_ETCD = "nft delete table inet witness";
 
+/** A folder for its files, and the network in which it runs. */
+interface EtcdRoom {
+  readonly folder: string;
+  readonly client: Pick<Lab["client"], "run" | "spawn">;
+}
+
 /** A real etcd, whose process and data a test may take away. */
 export class Etcd {
-  readonly #lab: Lab;
+  readonly #lab: EtcdRoom;
   readonly #folder: string;
   #process: ReturnType<Lab["client"]["spawn"]> | null = null;
 
-  constructor(lab: Lab) {
+  constructor(lab: EtcdRoom) {
     this.#lab = lab;
     this.#folder = join(lab.folder, "etcd");
   }
@@ -51,8 +57,12 @@ export class Etcd {
 
   /** Gives a host the authority's certificate. */
   async introduce(host: Host): Promise<void> {
-    const text = readFileSync(join(this.#folder, "ca.pem"), "utf8");
-    await must(host, `mkdir -p /etc/lb-cluster && cat >${CA_FILE}`, text);
+    await must(host, `mkdir -p /etc/lb-cluster && cat >${CA_FILE}`, this.readAuthority());
+  }
+
+  /** The certificate of the authority. */
+  readAuthority(): string {
+    return readFileSync(join(this.#folder, "ca.pem"), "utf8");
   }
 
   /** Starts it with the data that it has, and waits until it answers. */

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { monotonicMs, pause } from "../lab/clock.ts";
-import { CASES, complainOfJoin } from "./cases.ts";
+import { CASES, complainOfJoin } from "./cases/all-cases.ts";
 import { AFTERWARDS_MS, complain, isOnly } from "./judge.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";
@@ -50,9 +50,10 @@ const VERSIONS =
 /**
  * All steps for the packages of a folder, which the machines see as /packages: this release, the
  * next minor one, and one of another protocol. An older package in the folder `released` is
- * upgraded to the next one, and comes back. `playbook`: also sets them up by Ansible.
+ * upgraded to the next one, and comes back. `hasPython`: they can be set up by Ansible, and have a
+ * fence agent.
  */
-export function stepsWith(folder: string, playbook: boolean): readonly Step[] {
+export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
   const [present, next, foreign] = packagesIn(folder, "/packages");
   if (present === undefined || next === undefined || foreign === undefined) {
     throw new Error(`${folder}: three packages expected`);
@@ -81,6 +82,8 @@ export function stepsWith(folder: string, playbook: boolean): readonly Step[] {
       run: killHttpd,
     },
     ...["power-off", "abort-agent", "restart-active", "stop-unit"].map(fromCases),
+    ...(hasPython ? ["cut-fencing"] : []).map(fromCases),
+    fromCases("cut-witness"),
     {
       name: "servers",
       promise: "nginx, HAProxy and httpd as built here: moved, and killed",
@@ -95,7 +98,7 @@ export function stepsWith(folder: string, playbook: boolean): readonly Step[] {
     { name: "remove", promise: "a removal is a planned leave; files stay", run: remove },
     { name: "purge", promise: "nothing is left of the package", run: purge },
     ...released.flatMap((file) => fromReleased(file, next)),
-    ...(playbook ? byAnsible(folder) : []),
+    ...(hasPython ? byAnsible(folder) : []),
     {
       name: "provision",
       promise: "the script of Vagrant's hosts makes these, and may be run again",

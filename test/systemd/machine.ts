@@ -68,6 +68,11 @@ export class Machine {
     return this.#initPid;
   }
 
+  /** The end of its link at the bridge. */
+  get port(): string {
+    return `h-${this.name}`;
+  }
+
   /** Mounts the disk and boots; resolves when PID 1 has answered. */
   async boot(): Promise<void> {
     const root = join(this.#folder, "root");
@@ -173,7 +178,7 @@ export class Machine {
 
   async #spawn(root: string): Promise<void> {
     const { bridge, groupPrefix } = this.#room;
-    const port = `h-${this.name}`;
+    const { port } = this;
     const group = `${groupPrefix}-${this.name}`;
     const nspawn = [
       ...["systemd-nspawn", "--quiet", "-D", root, "--machine", this.name, "--boot"],

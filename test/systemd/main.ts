@@ -4,7 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { killAllStarted } from "../lab/run-command.ts";
-import { CASES, type Case } from "./cases.ts";
+import { CASES, type Case } from "./cases/all-cases.ts";
 import { stepsWith } from "./installed.ts";
 import { LINK } from "./machine.ts";
 import { HEAD, type Outcome, renderOutcome } from "./outcome.ts";

@@ -1,7 +1,7 @@
 /** One package in the place of another on a running pair: upgrades, the way back, two at once. */
 import { dirname } from "node:path";
 import { monotonicMs, pause } from "../lab/clock.ts";
-import { complainOfJoin } from "./cases.ts";
+import { complainOfJoin } from "./cases/all-cases.ts";
 import { AFTERWARDS_MS, complain, complainOfFailures, moved, stayed } from "./judge.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";

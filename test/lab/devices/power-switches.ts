@@ -4,7 +4,6 @@
 import type { ChildProcess } from "node:child_process";
 import { type FSWatcher, mkdirSync, readFileSync, watch, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Host } from "../host.ts";
 import type { Lab } from "../lab.ts";
 import { killGroup } from "../run-command.ts";
 
@@ -43,8 +42,23 @@ case $verb in
 esac
 `;
 
+/** What a controller does with its host. */
+export interface SwitchedHost {
+  readonly name: string;
+  readonly isUp: boolean;
+  crash(): Promise<unknown>;
+  boot(): Promise<void>;
+}
+
+/** The hosts, a folder for the controllers' files, and the network in which they run. */
+interface SwitchedLab<Host> {
+  readonly hosts: readonly Host[];
+  readonly folder: string;
+  readonly client: Pick<Lab["client"], "spawn">;
+}
+
 /** Both controllers. */
-export interface PowerSwitches {
+export interface PowerSwitches<Host extends SwitchedHost = Lab["hosts"][0]> {
   /** The parameters of a fence device for this host, as words of a command. */
   parametersFor(host: Host): string;
   /** What is done after a host was switched on again; nothing by default. */
@@ -53,12 +67,15 @@ export interface PowerSwitches {
 }
 
 /** Starts the controllers; the lab must have been opened. */
-export function openPowerSwitches(lab: Lab, clientAddress: string): PowerSwitches {
+export function openPowerSwitches<Host extends SwitchedHost>(
+  lab: SwitchedLab<Host>,
+  clientAddress: string,
+): PowerSwitches<Host> {
   const opened = lab.hosts.map((host, index) => {
     const port = FIRST_PORT + index;
     return { ...openSwitch(lab, host, { port, clientAddress }), host, port };
   });
-  const switches: PowerSwitches = {
+  const switches: PowerSwitches<Host> = {
     onBoot: async () => {},
     parametersFor: (host) => {
       const port = opened.find((each) => each.host === host)?.port ?? 0;
@@ -79,7 +96,7 @@ export function openPowerSwitches(lab: Lab, clientAddress: string): PowerSwitche
   return switches;
 }
 
-interface OpenSwitch {
+interface OpenSwitch<Host> {
   readonly watcher: FSWatcher;
   readonly simulator: ChildProcess;
   readonly tell: (onBoot: (host: Host) => Promise<void>) => void;
@@ -87,11 +104,11 @@ interface OpenSwitch {
   readonly settle: () => Promise<void>;
 }
 
-function openSwitch(
-  lab: Lab,
+function openSwitch<Host extends SwitchedHost>(
+  lab: SwitchedLab<Host>,
   host: Host,
   { port, clientAddress }: { readonly port: number; readonly clientAddress: string },
-): OpenSwitch {
+): OpenSwitch<Host> {
   const folder = join(lab.folder, `power-${host.name}`);
   mkdirSync(join(folder, "state"), { recursive: true });
   const write = (name: string, text: string, mode = 0o644) =>

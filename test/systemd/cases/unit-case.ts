@@ -1,8 +1,8 @@
 /** A systemd unit as a resource, beside the address: noticed, recovered, reloaded, moved. */
-import { monotonicMs } from "../lab/clock.ts";
-import type { Machine } from "./machine.ts";
-import type { Outcome } from "./outcome.ts";
-import { LIMIT_MS, type Pair, type Parts, show, until, untilReady } from "./pair.ts";
+import { monotonicMs } from "../../lab/clock.ts";
+import type { Machine } from "../machine.ts";
+import type { Outcome } from "../outcome.ts";
+import { LIMIT_MS, type Pair, type Parts, show, until, untilReady } from "../pair.ts";
 
 /** From a unit that ends to one that runs again: the watch, a monitor, a stop and a start. */
 const RECOVERY_MAX_MS = 3000;

@@ -2,11 +2,11 @@
  * The unit that resets a host which feeds it no more. Here it must not: what it would do is read,
  * and switched off before anything fails.
  */
-import { monotonicMs } from "../lab/clock.ts";
-import { complain } from "./judge.ts";
-import type { Machine } from "./machine.ts";
-import type { Outcome } from "./outcome.ts";
-import { LIMIT_MS, type Pair, type Parts, until } from "./pair.ts";
+import { monotonicMs } from "../../lab/clock.ts";
+import { complain } from "../judge.ts";
+import type { Machine } from "../machine.ts";
+import type { Outcome } from "../outcome.ts";
+import { LIMIT_MS, type Pair, type Parts, until } from "../pair.ts";
 
 const UNIT = "lb-watchdog.service";
 const FOLDER = `/run/systemd/system/${UNIT}.d`;

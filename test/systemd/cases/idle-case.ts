@@ -1,9 +1,9 @@
 /** What the cluster manager costs on each host while nothing happens. */
-import { costOf, sampleCost } from "../drill/scenarios/process-cost.ts";
-import { monotonicMs, pause } from "../lab/clock.ts";
-import { complain, complainOfFailures } from "./judge.ts";
-import type { Outcome } from "./outcome.ts";
-import type { Pair, Parts } from "./pair.ts";
+import { costOf, sampleCost } from "../../drill/scenarios/process-cost.ts";
+import { monotonicMs, pause } from "../../lab/clock.ts";
+import { complain, complainOfFailures } from "../judge.ts";
+import type { Outcome } from "../outcome.ts";
+import type { Pair, Parts } from "../pair.ts";
 
 /** The code of an agent is compiled, and what its start needed collected. */
 const WARM_UP_MS = 30_000;

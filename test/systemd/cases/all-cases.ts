@@ -1,5 +1,4 @@
-import { monotonicMs, pause } from "../lab/clock.ts";
-import { idleCost } from "./idle-case.ts";
+import { monotonicMs, pause } from "../../lab/clock.ts";
 import {
   AFTERWARDS_MS,
   complain,
@@ -8,10 +7,12 @@ import {
   isOnly,
   moved,
   stayed,
-} from "./judge.ts";
-import type { Machine } from "./machine.ts";
-import type { Outcome } from "./outcome.ts";
-import { LIMIT_MS, type Pair, type Parts, show, statusOn, until, untilReady } from "./pair.ts";
+} from "../judge.ts";
+import type { Machine } from "../machine.ts";
+import type { Outcome } from "../outcome.ts";
+import { LIMIT_MS, type Pair, type Parts, show, statusOn, until, untilReady } from "../pair.ts";
+import { cutWithFencing, cutWithWitness } from "./cut-cases.ts";
+import { idleCost } from "./idle-case.ts";
 import { systemdUnit } from "./unit-case.ts";
 import { watchdogUnit } from "./watchdog-case.ts";
 
@@ -125,6 +126,18 @@ export const CASES: readonly Case[] = [
     promise: "lb-watchdog fails when it is fed no more, and neither when it is stopped nor killed",
     runsDefault: 1,
     run: watchdogUnit,
+  },
+  {
+    name: "cut-fencing",
+    promise: "a full cut with IPMI: the standby is switched off and on, no request fails",
+    runsDefault: 1,
+    run: cutWithFencing,
+  },
+  {
+    name: "cut-witness",
+    promise: "a witness is added, decides a full cut, and is removed: no request fails",
+    runsDefault: 1,
+    run: cutWithWitness,
   },
   {
     name: "reboot",
