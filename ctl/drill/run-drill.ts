@@ -141,13 +141,16 @@ async function untilOver(agent: DrillAgent, { run, page, goOn }: Watched): Promi
   const leastMs = leastTimes(tokenTimeoutMs)[plan.scenario];
   const limitMs = plan.scenario === "host-crash" ? BOOT_MAX_MS : LIMIT_MS;
   const beganAt = performance.now();
+  let calmAt = Number.POSITIVE_INFINITY;
   for (;;) {
     if (stop.aborted) return "it was ended by the operator";
     const lastedMs = performance.now() - beganAt;
-    const isServed = page.counted().open === null;
     const status = await agent.getStatus();
+    calmAt = isCalm(status, plan) ? Math.min(calmAt, performance.now()) : Number.POSITIVE_INFINITY;
     await goOn();
-    if (lastedMs >= leastMs && isServed && isCalm(status, plan)) return "";
+    // A request that hangs is not counted yet, nor are those after it.
+    const { open, servedAt } = page.counted();
+    if (lastedMs >= leastMs && open === null && (servedAt ?? 0) > calmAt) return "";
     if (lastedMs > limitMs) return `the cluster was not calm again within ${limitMs / 1000} s`;
     await pause(LOOK_EVERY_MS);
   }
