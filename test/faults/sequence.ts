@@ -12,6 +12,9 @@ import { type Effect, findBroken } from "./rules.ts";
 const READY_LIMIT_MS = 90_000;
 const CHANGE_EVERY_MS = 5_000;
 const REVIVE_LIMIT_MS = 60_000;
+/** After this time a device has switched on again what it has switched off. */
+const FENCING_OVER_MS = 10_000;
+const ENDS_AGENT = /^(power-off|agent-killed|heartbeat-killed)$/;
 
 /** Where a sequence runs. */
 export interface Stage {
@@ -36,6 +39,7 @@ export async function runSequence(
   const strikes = plan.map((strike) => perform({ strike, stage, effects, fromAt }));
   await printer.during("faults strike", Promise.all(strikes));
   const acknowledged = await changes.stop();
+  await switchOnLeftOff(stage, effects);
   const settling = settle(stage);
   const unsettled = await printer.during("waiting until the pair is well by itself", settling);
   const seen = {
@@ -121,6 +125,19 @@ function keepChanging(lab: Lab) {
   };
 }
 
+/** A node that dies between the off and the on of a fencing leaves the other one to a person. */
+async function switchOnLeftOff(stage: Stage, effects: readonly Effect[]): Promise<void> {
+  const { lab, protection, printer } = stage;
+  const hasDied = ({ name }: Host): boolean =>
+    effects.some(({ fault, host }) => host === name && ENDS_AGENT.test(fault));
+  if (protection !== "fencing" || !lab.hosts.some(hasDied)) return;
+  await pause(FENCING_OVER_MS);
+  for (const host of lab.hosts.filter((each) => !each.isUp && hasDied(lab.peerOf(each)))) {
+    printer.say(`  ${host.name} was left off by a node that died: a person switches it on`);
+    await stage.revive(host);
+  }
+}
+
 async function settle({ lab, watch }: Stage): Promise<readonly string[]> {
   try {
     await untilReady(lab, READY_LIMIT_MS);
@@ -133,8 +150,9 @@ async function settle({ lab, watch }: Stage): Promise<readonly string[]> {
 
 /** Acknowledged changes that a node lacks, unless either status says that they were set aside. */
 async function findLost(lab: Lab, acknowledged: readonly string[]): Promise<readonly string[]> {
+  const up = lab.hosts.filter(({ isUp }) => isUp);
   const ask = (words: readonly string[]) =>
-    Promise.all(lab.hosts.map(async (host) => (await host.run("lbctl", words)).stdout));
+    Promise.all(up.map(async (host) => (await host.run("lbctl", words)).stdout));
   const configs = await ask(["config", "--output-format", "json"]);
   const lost = acknowledged.filter((name) => configs.some((text) => !text.includes(`"${name}"`)));
   if (lost.length === 0) return [];
