@@ -9,8 +9,8 @@ export const DOCUMENT_LENGTH_MAX = 64 * 1024 * 1024;
 export const DEPTH_MAX = 100;
 
 /**
- * Most elements of a document that is read. A cluster of 1000 resources, five times as many as one
- * may have here, has 9000 with its state.
+ * Most elements of a document that is read, by default. A cluster of 1000 resources, five times as
+ * many as one may have here, has 9000 with its state.
  */
 export const ELEMENTS_MAX = 20_000;
 
@@ -51,13 +51,13 @@ const TEXT_SHOWN_MAX = 40;
  * Reads a whole document. A CIB has no text between elements; such text is kept to be pointed out.
  * A document type is refused, whatever is in it: entities of its own could make a small file huge.
  */
-export function parseXml(text: string): ParsedXml {
+export function parseXml(text: string, elementsMax = ELEMENTS_MAX): ParsedXml {
   if (text.length > DOCUMENT_LENGTH_MAX) {
     return refuse(`document of ${text.length} characters`, `at most ${DOCUMENT_LENGTH_MAX}`);
   }
   const elements = countElements(text);
-  if (elements > ELEMENTS_MAX) {
-    return refuse(`document of ${elements} elements`, `at most ${ELEMENTS_MAX}`);
+  if (elements > elementsMax) {
+    return refuse(`document of ${elements} elements`, `at most ${elementsMax}`);
   }
   const parser = new SaxesParser({ xmlns: false, position: true });
   const open: OpenElement[] = [];

@@ -10,6 +10,8 @@ import { beginReading, type Note, note, type Reading } from "./reading.ts";
 
 /** Facts that the document alone does not give. */
 export interface CibReadOptions {
+  /** Most elements that the document may have; absent: the usual limit. */
+  readonly elementsMax?: number | undefined;
   /**
    * The present: seconds since 1970, or ISO 8601 as a text. Absent: `execution-date` of the
    * document, else `clockMs`, else the latest time that the document mentions.
@@ -39,7 +41,7 @@ const TIMES = ["last-rc-change", "last-run", "in_ccm", "crmd", "shutdown-lock"] 
  * since 1970, and so are all times of the histories.
  */
 export function readCibDocument(text: string, options: CibReadOptions = {}): CibDocument {
-  const parsed = parseXml(text);
+  const parsed = parseXml(text, options.elementsMax);
   if (parsed.kind === "refused") return parsed;
   const { root, comments } = parsed;
   if (root.name !== "cib") return refuse(`element ${root.name}`, "the document must be a cib");

@@ -6,6 +6,26 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Problem } from "../../../agent/core/model/index.ts";
 
+/** Most things that a file may have; `elements` absent: as many as any document. */
+export interface FileLimits {
+  readonly resources: number;
+  readonly constraints: number;
+  readonly elements?: number;
+}
+
+/** For a file that is to be the configuration of a cluster. */
+export const CLUSTER_LIMITS: FileLimits = {
+  resources: PRIMITIVES_MAX,
+  constraints: CONSTRAINTS_MAX,
+};
+
+/** For a file that is only asked about, and may come from a larger cluster of Pacemaker. */
+export const QUESTION_LIMITS: FileLimits = {
+  resources: 10_000,
+  constraints: 25_000,
+  elements: 200_000,
+};
+
 // The contents of a comment, which may have no end, do not count.
 const IN_XML =
   /<!--(?:[\s\S]*?-->|[\s\S]*)|<(primitive|rsc_location|rsc_colocation|rsc_order)[\s/>]/g;
@@ -15,10 +35,10 @@ const IN_JSON =
   /"kind"\s*:\s*"(primitive|location|locationRules|colocation|colocationSets|order|orderSets)"/g;
 
 /**
- * A problem for each kind of thing of which a CIB file, or an export in JSON, has more than a
- * cluster may have. Looks at the text alone, so that even very many are counted in milliseconds.
+ * A problem for each kind of thing of which a CIB file, or an export in JSON, has more than the
+ * limits allow. Looks at the text alone, so that even very many are counted in milliseconds.
  */
-export function checkCounts(text: string): readonly Problem[] {
+export function checkCounts(text: string, limits = CLUSTER_LIMITS): readonly Problem[] {
   const counts = { resources: 0, constraints: 0 };
   const pattern = /^\s*[{[]/.test(text) ? IN_JSON : IN_XML;
   for (const [, kind] of text.matchAll(pattern)) {
@@ -26,7 +46,7 @@ export function checkCounts(text: string): readonly Problem[] {
     else if (kind !== undefined) counts.constraints++;
   }
   return [
-    ...checkCount("resources", counts.resources, PRIMITIVES_MAX),
-    ...checkCount("constraints", counts.constraints, CONSTRAINTS_MAX),
+    ...checkCount("resources", counts.resources, limits.resources),
+    ...checkCount("constraints", counts.constraints, limits.constraints),
   ];
 }

@@ -5,6 +5,7 @@ import type { CibDocument, Note } from "../../cib-xml/index.ts";
 import { refused, unreachable } from "../../ctl-error.ts";
 import type { Session } from "../../session.ts";
 import { unknownNode } from "../../unknown-name.ts";
+import { type FileLimits, QUESTION_LIMITS } from "./count-contents.ts";
 import { readCibText, refusedIn } from "./read-text-file.ts";
 
 type ReadDocument = Extract<CibDocument, { readonly kind: "cib" }>;
@@ -23,8 +24,12 @@ export interface Facts {
 }
 
 /** The facts of a file, or of the live cluster when there is none. */
-export async function readFacts(session: Session, file: string | undefined): Promise<Facts> {
-  if (file !== undefined) return readFileFacts(file);
+export async function readFacts(
+  session: Session,
+  file: string | undefined,
+  limits = QUESTION_LIMITS,
+): Promise<Facts> {
+  if (file !== undefined) return readFileFacts(file, limits);
   return session.withAgent(async (agent) => {
     const [input, status] = await Promise.all([readLiveInput(agent), agent.getStatus()]);
     return { input, file: null, notes: [], document: null, status };
@@ -40,10 +45,10 @@ export async function readLiveInput(agent: AgentClient): Promise<SchedulerInput>
   return input;
 }
 
-async function readFileFacts(file: string): Promise<Facts> {
-  const text = readCibText(file);
+async function readFileFacts(file: string, limits: FileLimits): Promise<Facts> {
+  const text = readCibText(file, limits);
   const { readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(text, { clockMs: Date.now() });
+  const read = readCibDocument(text, { clockMs: Date.now(), elementsMax: limits.elements });
   if (read.kind === "refused") throw refusedIn(file, read.problems);
   return { input: read.input, file, notes: read.notes, document: read, status: null };
 }

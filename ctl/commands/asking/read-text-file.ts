@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readSync, statSync } from "node:fs";
 import type { Problem } from "../../../agent/core/model/index.ts";
 import { type CtlError, refused, refusedBy, systemCode } from "../../ctl-error.ts";
-import { checkCounts } from "./count-contents.ts";
+import { CLUSTER_LIMITS, checkCounts } from "./count-contents.ts";
 
 /** Longest file that is read, in bytes. */
 const FILE_BYTES_MAX = 64 * 1024 * 1024;
@@ -26,12 +26,12 @@ const UTF_16_MARKS: readonly (readonly [number, number, string])[] = [
 
 /**
  * The text of a file that was named on the command line; `-` is standard input. Throws when it does
- * not exist, is no file, is too long, has more resources or constraints than a cluster may have, or
+ * not exist, is no file, is too long, has more resources or constraints than the limits allow, or
  * is in another code than UTF-8, or UTF-16 with its mark: its letters would be read wrong.
  */
-export function readTextFile(file: string): string {
+export function readTextFile(file: string, limits = CLUSTER_LIMITS): string {
   const text = decode(file, readBytes(file));
-  const problems = checkCounts(text);
+  const problems = checkCounts(text, limits);
   if (problems.length > 0) throw refusedIn(file, problems);
   return text;
 }
@@ -111,8 +111,8 @@ const CRMSH_LINE =
  * The text of a CIB file. Throws for the JSON of an export, which has to be made one first, and for
  * a configuration in the words of crmsh.
  */
-export function readCibText(file: string): string {
-  const text = readTextFile(file);
+export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
+  const text = readTextFile(file, limits);
   if (!/^\s*</.test(text) && CRMSH_LINE.test(text)) {
     throw refused(
       `${nameOf(file)}: is a text of crmsh, not XML; "crm configure show xml > cib.xml" on the ` +

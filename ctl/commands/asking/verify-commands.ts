@@ -12,6 +12,7 @@ import { findingsOf } from "../../render/status/findings-of.ts";
 import type { Session } from "../../session.ts";
 import type { Finding } from "../../what-if/index.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
+import { CLUSTER_LIMITS } from "./count-contents.ts";
 import { type Facts, parseFile, readFacts } from "./read-facts.ts";
 
 /** Adds `verify`. */
@@ -28,7 +29,7 @@ export function addVerifyCommand(program: Command, session: Session): void {
 }
 
 async function verify(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const facts = await readFacts(session, parseFile(words, "verify [FILE]"));
+  const facts = await readFacts(session, parseFile(words, "verify [FILE]"), CLUSTER_LIMITS);
   const findings = await findAll(facts);
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
