@@ -27,6 +27,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { takeNodeDown } from "./change-input.ts";
 import { type Fault, isMeant } from "./fault.ts";
+import { HistoryBooks } from "./history-books.ts";
 import { usualTimeMs } from "./usual-time.ts";
 
 /** The outcome of one action. `skipped`: its turn never came. */
@@ -75,7 +76,7 @@ export function followTransition(
   const done = new Set<number>();
   const happenings: Happening[] = [];
   const faults = new Set<Fault>();
-  let world = input;
+  let books = new HistoryBooks(input);
   let waiting = transition.actions;
   for (let isGoingOn = true; isGoingOn; ) {
     const ready = waiting.filter((action) => isReady(action, done));
@@ -84,8 +85,8 @@ export function followTransition(
     isGoingOn = ready.length > 0;
     // All ready actions begin at once, so a failure stops only those that come after it.
     for (const action of ready) {
-      const after = perform(world, action, course);
-      world = after.world;
+      const after = performIn(books, action, course);
+      books = after.books;
       happenings.push(after.happening);
       if (after.fault !== undefined) faults.add(after.fault);
       if (after.isAsPlanned) done.add(action.id);
@@ -100,7 +101,7 @@ export function followTransition(
     if (waits) hindered.add(action.id);
     return { action, outcome: "skipped", skippedFor: waits ? "waits" : "planEnded" };
   });
-  return { input: world, happenings: [...happenings, ...skipped], faults };
+  return { input: books.whole(), happenings: [...happenings, ...skipped], faults };
 }
 
 function isReady({ after }: Action, done: ReadonlySet<number>): boolean {
@@ -116,7 +117,26 @@ interface Performed {
   readonly isAsPlanned: boolean;
 }
 
-function perform(world: SchedulerInput, action: Action, course: Course): Performed {
+/** The course, and the number that an operation gets. */
+interface Turn extends Course {
+  readonly callId: number;
+}
+
+function performIn(books: HistoryBooks, action: Action, course: Course) {
+  const { node, task } = action;
+  const turn = { ...course, callId: books.nextCallId(node) };
+  if (task.kind === "fence" || task.kind === "shutdown") {
+    const after = perform(books.whole(), action, turn);
+    return { ...after, books: new HistoryBooks(after.world) };
+  }
+  const resource =
+    task.kind === "operation" ? task.order.resource : "resource" in task ? task.resource : "";
+  const after = perform(books.about(resource), action, turn);
+  books.keep(resource, after.world);
+  return { ...after, books };
+}
+
+function perform(world: SchedulerInput, action: Action, turn: Turn): Performed {
   const { node, task } = action;
   const happening: Happening = { action, outcome: "done" };
   const changed = (
@@ -129,7 +149,7 @@ function perform(world: SchedulerInput, action: Action, course: Course): Perform
   };
   switch (task.kind) {
     case "operation":
-      return performOperation(world, { action, order: task.order }, course);
+      return performOperation(world, { action, order: task.order }, turn);
     case "cancel":
       return changed(task.resource, (history, id) => forgetOperation(history, id, task));
     case "clearFailcount":
@@ -167,7 +187,7 @@ function noteUnfenced(world: SchedulerInput, node: NodeName): SchedulerInput {
 function performOperation(
   world: SchedulerInput,
   { action, order }: { readonly action: Action; readonly order: OperationOrder },
-  { faults = [], found }: Course,
+  { faults = [], found, callId }: Turn,
 ): Performed {
   const { node } = action;
   const fault = faults.find((each) => isMeant(each, { ...order, node }));
@@ -179,7 +199,7 @@ function performOperation(
   // A state that a probe finds is news for the plan, but no failure of the action.
   const isNews = isProbe && (status === 0 || status === OCF_STATUS.notRunning);
   return {
-    world: record(world, { node, order, status }),
+    world: record(world, { node, order, status, callId }),
     happening: { action, outcome: isAsPlanned || isNews ? "done" : "failed", status },
     ...(fault === undefined ? {} : { fault }),
     isAsPlanned,
@@ -190,9 +210,10 @@ interface Result {
   readonly node: NodeName;
   readonly order: OperationOrder;
   readonly status: number;
+  readonly callId: number;
 }
 
-function record(input: SchedulerInput, { node, order, status }: Result): SchedulerInput {
+function record(input: SchedulerInput, { node, order, status, callId }: Result): SchedulerInput {
   // No history keeps the result of a notification.
   if (order.operation === "notify") return input;
   // Each result is newer than the one before it, on whichever node.
@@ -206,7 +227,7 @@ function record(input: SchedulerInput, { node, order, status }: Result): Schedul
       const result: OperationRecord = {
         operation,
         intervalMs,
-        callId: nextCallId(history),
+        callId,
         outcome: { kind: "exited", status },
         expectedStatus,
         digest,
@@ -296,12 +317,4 @@ export function changeHistory(
   const all = isKnown ? input.histories : [...input.histories, emptyHistory(node)];
   const histories = all.map((history) => (history.node === node ? change(history) : history));
   return { ...input, histories };
-}
-
-function nextCallId(history: NodeHistory): number {
-  let last = 0;
-  for (const { records } of history.resources) {
-    for (const { callId } of records) last = Math.max(last, callId);
-  }
-  return last + 1;
 }

@@ -6,6 +6,7 @@ import {
   primitivesOf,
   type Resource,
   renderAgentName,
+  withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import type { Picture, PicturedResource } from "../../what-if/index.ts";
 
@@ -35,8 +36,13 @@ function renderNodes({ nodes }: Picture): readonly string[] {
 
 function renderResources(cib: Cib, picture: Picture): readonly string[] {
   const shown = new Set<PicturedResource>();
+  const byId = new Map<string, readonly PicturedResource[]>();
+  for (const each of picture.resources) {
+    const id = withoutNumber(each.id);
+    byId.set(id, [...(byId.get(id) ?? []), each]);
+  }
   const find = (id: string): readonly PicturedResource[] => {
-    const found = picture.resources.filter((each) => each.id === id || isInstance(each.id, id));
+    const found = byId.get(id) ?? [];
     for (const each of found) shown.add(each);
     return found;
   };
@@ -98,8 +104,4 @@ export function renderRoles({ roles, flags, flaggedOn = {} }: PicturedResource):
   });
   const suffix = words.length === 0 ? "" : ` (${words.join(", ")})`;
   return `${parts.length === 0 ? "Stopped" : parts.join(", ")}${suffix}`;
-}
-
-function isInstance(id: string, base: string): boolean {
-  return id.startsWith(`${base}:`) && /^\d+$/.test(id.slice(base.length + 1));
 }
