@@ -47,7 +47,7 @@ export const fullCut: FaultScenario = {
 /** The active host reaches neither the other one nor what decides; the client reaches both. */
 export const ownerCutOff: FaultScenario = {
   kind: "fault",
-  title: "owner cut off from all but clients",
+  title: "owner reaches clients alone",
   needsProtection: true,
   service: "moves",
   async act(context, { active }) {
