@@ -8,7 +8,8 @@ import { join } from "node:path";
 const SYSTEMCTL = `#!/bin/sh
 echo "$*" >>/var/systemctl-calls
 `;
-const COMMAND_MAX_MS = 60_000;
+/** rpm and dpkg wait for the disk, which others may keep busy. */
+const COMMAND_MAX_MS = 300_000;
 
 /** What a command in the copy said and how it ended. */
 export interface Ended {
