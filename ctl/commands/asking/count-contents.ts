@@ -6,7 +6,7 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Problem } from "../../../agent/core/model/index.ts";
 
-/** Most things that a file may have; `elements` absent: as many as any document. */
+/** Most things that a file may have; without `elements`, the usual limit of documents holds. */
 export interface FileLimits {
   readonly resources: number;
   readonly constraints: number;
