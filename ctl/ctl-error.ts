@@ -1,7 +1,7 @@
 import { visibleLine } from "../agent/core/base/index.ts";
 import { type Problem, renderProblem } from "../agent/core/model/index.ts";
 
-/** Exit codes of `lbctl`, as docs/reference.md lists them. */
+/** Exit codes of `lbctl`, as docs/exit-codes.md lists them. */
 export const EXIT = { done: 0, failed: 1, refused: 2, unreachable: 3, amiss: 4 } as const;
 
 /** The end of a command: lines for standard error, each after `Error: `, and an exit code. */

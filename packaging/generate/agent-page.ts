@@ -50,7 +50,7 @@ function renderPage(
 }
 
 function paragraphsOfUse({ type }: AgentMetadata, isSecond: boolean): readonly string[] {
-  const own = "lb-agent runs this agent by itself.";
+  const own = "This resource agent is built into lb-agent.";
   const other =
     ` The executable /usr/lib/ocf/resource.d/lb/${type} is the same agent for other cluster ` +
     "managers and for tests.";

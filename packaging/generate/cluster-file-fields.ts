@@ -47,23 +47,23 @@ function fileTexts(): Texts<Fields["file"]> {
   return {
     name: "Name of the cluster: letters, digits, '.', '_' and '-'. Required.",
     nodes: "A list of exactly two nodes. Required.",
-    transport: "How tokens travel: udpu, unicast, the default; or udp, multicast.",
-    multicast_group: "Group of the tokens with transport udp; by default one made of the name.",
+    transport: "How tokens are sent: udpu (unicast, the default) or udp (multicast).",
+    multicast_group: "Multicast group for transport udp; by default derived from the name.",
     port: `UDP port of the tokens, ${port} by default; messages use the next one.`,
     profile: `Sets the token timeout: ${profiles.join(", ")}; lan by default.`,
     token_timeout_ms:
-      "A node that was not heard for this many milliseconds is lost: from " +
-      `${tokenMinMs} to ${tokenMaxMs}, by default that of the profile.`,
-    quorum: "How votes are counted; may be left out.",
+      "A node that is silent for this many milliseconds counts as lost: from " +
+      `${tokenMinMs} to ${tokenMaxMs}, by default the value of the profile.`,
+    quorum: "How votes are counted. Optional.",
     watchdog:
-      "What resets a host that cannot stop its resources, where the property " +
-      "stonith-watchdog-timeout is set; may be left out.",
+      "The watchdog that resets a host that cannot stop its resources; used if the property " +
+      "stonith-watchdog-timeout is set. Optional.",
   };
 }
 
 const NODE_TEXTS: Texts<Fields["node"]> = {
   id: "1 or 2.",
-  name: "Name of the node, such as that of its host.",
+  name: "Name of the node, such as its host name.",
   addresses:
     `One address for each link, at most ${CLUSTER_LIMITS.linksMax}, in the same order on both ` +
     "nodes; IPv4 or IPv6, the same on both ends of a link.",
@@ -71,29 +71,29 @@ const NODE_TEXTS: Texts<Fields["node"]> = {
 
 function quorumTexts(): Texts<Fields["quorum"]> {
   return {
-    two_node: "1, the default: one vote is enough, so that the node that is left goes on. Else 0.",
-    expected_votes: "Votes that count as all: 1 with two_node, else 2, unless set.",
-    wait_for_all: "1: a node that starts waits for its peer for ever. 0 by default.",
+    two_node: "1 (the default): one vote is enough, so the surviving node carries on. 0: off.",
+    expected_votes: "Total votes expected; by default 1 with two_node, otherwise 2.",
+    wait_for_all: "1: a node that starts waits for its peer indefinitely. 0 by default.",
     quorum_timeout_ms:
       "With wait_for_all 0: how many milliseconds a node that starts alone waits for its peer, " +
       `up to ${CLUSTER_LIMITS.quorumTimeoutMaxMs}; 0: not at all. By default ` +
       `${exampleConfig().quorum.aloneAfterMs} with a token timeout of ` +
       `${exampleConfig().tokenTimeoutMs}.`,
     device:
-      "The witness, which decides between nodes that do not hear each other; without it the " +
-      "addresses of the service are asked for. Files that it names are read on each host.",
+      "The witness, which decides between nodes that cannot hear each other. Without one, a " +
+      "node only checks whether the service addresses answer. Its files are read on each host.",
   };
 }
 
 const DEVICE_TEXTS: Texts<Fields["device"]> = {
-  model: "etcd; or gateway, the weak form: a node serves while it reaches that. Required.",
+  model: "etcd, or the weaker gateway: a node serves while it reaches the gateway. Required.",
   host:
-    "Addresses of one etcd, such as https://192.0.2.30:2379; when one does not answer the next " +
-    "is asked. Or of gateways, such as 192.0.2.1. Required.",
-  cafile: "Certificates that the store's own has to be signed by; by default those of Node.js.",
-  certfile: "The certificate that a host shows of itself, with keyfile.",
-  keyfile: "The key to it.",
-  user: "Who asks the store, where it wants to know, with passwordfile.",
+    "Addresses of one etcd cluster, such as https://192.0.2.30:2379, tried in turn; or " +
+    "addresses of gateways, such as 192.0.2.1. Required.",
+  cafile: "CA certificates for verifying etcd; by default those of Node.js.",
+  certfile: "The client certificate of the host; needs keyfile.",
+  keyfile: "The private key of that certificate.",
+  user: "The etcd user, if etcd requires one; needs passwordfile.",
   passwordfile: "A file with that user's password and nothing else.",
 };
 
@@ -102,8 +102,8 @@ const WATCHDOG_TEXTS: Texts<Fields["watchdog"]> = {
     "A device of the host, such as /dev/watchdog, or the pipe of lb-watchdog.service, " +
     "/run/lb-watchdog/feed. Required.",
   timeout_s:
-    "Seconds after which it resets a host that has not fed it: it is told so when lb-agent " +
-    "starts. By default it keeps what it has.",
+    "Seconds without feeding after which it resets the host; set when lb-agent starts. By " +
+    "default the device keeps its own timeout.",
 };
 
 /** A whole file with the defaults of all fields that it needs. */

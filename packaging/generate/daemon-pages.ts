@@ -32,13 +32,13 @@ export function renderAgentDaemonPage(about: About): string {
           "them holds the virtual address and the server, supervises both through resource " +
           "agents, and answers lbctl. It starts lb-heartbeat, a process that does nothing but " +
           "send and receive tokens. It must run as root.",
-        "Usually systemd runs it, as lb-agent.service. A stop of the unit is a planned leave: " +
-          "resources move to the other node first. An agent that ends otherwise leaves its " +
-          "servers running; started again, it finds them by probes and goes on.",
+        "Usually systemd runs it, as lb-agent.service. Stopping the unit is a planned stop: " +
+          "resources move to the other node first. If the agent exits otherwise, it leaves its " +
+          "servers running; after a restart it finds them by probes and carries on.",
       ),
     ),
     ...section("OPTIONS", [
-      ...entry("--version", "Print the release and end."),
+      ...entry("--version", "Print the release and exit."),
       ...entry(
         "replay FILE",
         "Repeat all decisions of a recording with this release, and name the first that differs. " +
@@ -49,7 +49,7 @@ export function renderAgentDaemonPage(about: About): string {
       "SIGNALS",
       entry(
         "SIGTERM, SIGINT",
-        "Move the resources, say goodbye, end. In a restart by systemd all stays as it is.",
+        "Move the resources, leave the cluster and exit. If systemd restarts it, nothing moves.",
       ),
     ),
     ...section('"EXIT STATUS"', [
@@ -74,7 +74,7 @@ export function renderAgentDaemonPage(about: About): string {
       ...entry("/run/lb-cluster/", "The socket, the process id, state files of resources."),
       ...entry(
         "/var/log/lb-cluster/agent.log",
-        "One line of JSON an event. The agent rotates it itself, at 8 MiB, and keeps four. Under " +
+        "One line of JSON per event. The agent rotates it at 8 MiB, and keeps four. Under " +
           "systemd the same lines are in the journal.",
       ),
       ...entry(
@@ -96,10 +96,10 @@ export function renderClusterFilePage(about: About): string {
     ...section(
       "DESCRIPTION",
       paragraphs(
-        "What two nodes need before they can talk. lbctl cluster setup and lbctl cluster join " +
-          "write the file; it has to be the same, byte for byte, on both hosts. After an edit " +
-          "copy it to the other host and restart lb-agent on both. Resources and properties are " +
-          "not in it: those are made with lbctl.",
+        "The settings that two nodes need to talk to each other. lbctl cluster setup and lbctl " +
+          "cluster join write the file; it must be identical, byte for byte, on both hosts. " +
+          "After an edit, copy it to the other host and restart lb-agent on both. Resources and " +
+          "properties are not in this file: configure them with lbctl.",
       ),
     ),
     ...listClusterFileFields().flatMap(({ of, fields }) =>

@@ -22,12 +22,12 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
     "a firewall closes a port of the server on the host that serves, and not on the other one",
   "switched-on": "`maintenance-mode` or `stop-all-resources` is on, or every resource is disabled",
   "no-fence-device": "fencing is on, but there is no fence device, or none for one of the nodes",
-  "stopped-device": "a fence device could not be started, so nothing watches it",
+  "stopped-device": "a fence device could not be started, so it is not monitored",
   "failed-fencing": "the last attempt to fence a node failed",
   "witness-silent": "the witness does not answer: if a node is lost now, the service stops",
   "watchdog-trouble": "the watchdog of a host cannot be used, or not as `cluster.yaml` says",
   "peer-away": "the other node is not a member",
-  "agent-unsteady": "the agent of a node ends again and again: resources avoid that node",
+  "agent-unsteady": "the agent of a node keeps exiting: resources avoid that node",
   "no-agreement": "the nodes hear each other but cannot agree",
   "messages-lost": "the nodes hear each other, and their messages do not arrive",
   "other-files": "the two `cluster.yaml` files differ",
@@ -40,7 +40,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "unmanaged-resource": "resources are unmanaged, or in maintenance",
   "no-monitor": "a resource runs without a recurring monitor, or all its monitors are disabled",
   "standby-not-ready": "a node could not start the resources that it may have to take over",
-  "cannot-restart": "a node could not start again what it runs",
+  "cannot-restart": "a node could not restart the resources that it runs",
   "not-checked": "a node has not checked itself for two minutes",
   "readiness-warning": "a node could start everything, but something is wrong there",
   "port-closed":
@@ -57,14 +57,14 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "log-folder": "the agent on a node cannot write its log",
   "refused-packets": "packets arrived that the node did not accept",
   "refused-calls":
-    "a program called the agent's socket and was not understood; shown for an hour after the last",
+    "a program called the agent's socket and was not understood; shown for an hour afterwards",
   "node-paused":
-    "a node, or its agent, stood still for longer than it may hold an address; shown for an hour",
-  "alert-fails": "an alert has not reached a recipient for three times in a row",
+    "a node, or its agent, stalled for longer than it may hold an address; shown for an hour",
+  "alert-fails": "an alert has not reached a recipient three times in a row",
   "unconfirmed-change":
-    "a change is taken back by the cluster unless [somebody confirms it](undo.md) in time",
+    "the cluster will revert a change unless [somebody confirms it](undo.md) in time",
   "lost-change":
-    "a change that was accepted during a split is not in force, and nobody has made it again",
+    "a change that was accepted during a split is not in force, and has not been reapplied",
   "set-aside": "a configuration from an earlier split is waiting for somebody to look at it",
   "left-by-command": "a constraint that `resource move` or `ban` created is still in force",
   "no-realtime": "heartbeats run without realtime priority",

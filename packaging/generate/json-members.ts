@@ -68,11 +68,11 @@ const SIMULATION: Texts<DescribedSimulation> = {
   suppositions: "`{kind, node}` each: `down`, `lost`, `up`, `standby`",
   notes: "things in the file that are not understood: `kind`, `subject`, `text`, `line`",
   at: "the time of the first plan, ISO 8601, or null when a file names none",
-  failuresFirst: "supposed failures that came before the first plan",
-  failuresUnused: "supposed failures whose operation never ran",
+  failuresFirst: "simulated failures that came before the first plan",
+  failuresUnused: "simulated failures whose operation never ran",
   steps: "the plans, one after the other",
   after: "the state at the end, with the members of `steps[].before`",
-  isAtRest: "false: more would be planned from there",
+  isAtRest: "false: the cluster would not be stable yet",
 };
 
 const STEP: Texts<DescribedStep> = {
@@ -102,10 +102,10 @@ const VERIFICATION = {
 const FINDING: Texts<Finding> = {
   severity: "`error` or `warning`",
   code:
-    "stays the same from release to release: one of [refused input](codes.md), of " +
+    "stays the same from release to release: one of the [error codes](codes.md), of " +
     "[findings](findings.md), or of [`verify` itself](ask-first.md#is-the-configuration-right)",
   path: 'name or path of the thing, such as `resource "web"`',
-  found: "the value found, or an empty text",
+  found: "the value found, or an empty string",
   expected: "the value expected there, or a sentence that says what is wrong",
 };
 
@@ -152,8 +152,8 @@ const EVENT: Texts<ClusterEvent & { readonly cause: string | null }> = {
   code: "stays the same from release to release, and is the `event` of the same line in its log",
   atWallMs: "in ms since 1970, by the clock of the node that is asked",
   atMonotonicMs: "the same moment on the monotonic clock of `node`",
-  clockAheadMs: "lead of the clock of `node` over the one of `atWallMs`; 0 or left out: none",
-  fields: "all that is known of it, as texts",
+  clockAheadMs: "how far the clock of `node` is ahead of `atWallMs`; 0 or left out: none",
+  fields: "all its details, as strings",
   cause: "the id of the event behind it, or null",
 };
 
@@ -161,7 +161,7 @@ const KEPT = {
   number: "names the configuration in `config diff` and `config restore`; newest first",
   atWallMs: "when it was made, in ms since 1970, or 0",
   by: "who made it",
-  command: "the command that was typed, or an empty text",
+  command: "the command that was typed, or an empty string",
 };
 
 const PLAN: Texts<PlannedEffects & { readonly notes: readonly string[] }> = {
@@ -173,7 +173,7 @@ const PLAN: Texts<PlannedEffects & { readonly notes: readonly string[] }> = {
   averted: "effects that the change would prevent, with the same members",
   blocked: "decisions that could not be carried out then, with the members of `steps[].decisions`",
   usualTotalMs: "usual time until the last operation has ended, or null when it is not known",
-  comesToRest: "false: the cluster would go on planning",
+  comesToRest: "false: the cluster would never become stable",
 };
 
 const EXAMINATION: Texts<Examination> = {
@@ -191,18 +191,18 @@ const EXAMINATION: Texts<Examination> = {
 
 const DOCTOR_FINDING: Texts<DoctorFinding> = {
   code: "of [the doctor](doctor.md#findings) or of [the running cluster](findings.md)",
-  host: 'the host that has it; "": it lies between them, or the text names it',
+  host: "the host that has it; empty if it lies between the hosts, or the text names it",
   affects: "`service`, `failover` or `nothing`",
   text: "the sentence for people",
   why: "why it matters",
-  fix: 'what to type, on that host; "": no command is known',
+  fix: "the command to run on that host; empty if none is known",
 };
 
 const DRILL: Texts<DrillReport> = {
   scenario: "`switchover`, `server-killed`, `agent-killed`, `heartbeat-cut` or `host-crash`",
-  node: "the node that was struck",
+  node: "the node that the drill targeted",
   from: "the node that measured",
-  promisedMs: "longest time without service that was to be expected",
+  promisedMs: "the longest outage expected",
   movesService: "true: the service had to come back afterwards",
   url: "the page that was asked for",
   outageMs: "longest time without an answer, or null when none came again",
@@ -211,7 +211,7 @@ const DRILL: Texts<DrillReport> = {
   announcements: "announcements of addresses by the node that took over",
   wayBackMs: "longest time without an answer while the service came back, or null",
   isKept: "true: `outageMs` is within the promise, and the drill was carried out",
-  problem: 'reason why the drill was not carried out to its end; "": it was',
+  problem: "why the drill did not finish; empty if it did",
 };
 
 const PROBE: Texts<ProbeSummary> = {
@@ -234,10 +234,10 @@ const INTERRUPTION: Texts<Interruption> = {
 const PAST_FAILOVER: Texts<PastFailover> = {
   kind: "`drill` or `real`",
   what: "the scenario, or the resources that were away",
-  node: "the node that failed or was struck",
-  by: 'who began the drill; "": nobody',
+  node: "the node that failed or was targeted",
+  by: "who started the drill; empty for a real failover",
   fromWallMs: "when it began, in ms since 1970",
   outageMs: "time without service, or null when it is not known",
-  promisedMs: "with a drill: what was to be expected, otherwise null",
-  problem: 'reason why `outageMs` is not known; "": it is',
+  promisedMs: "for a drill, the longest outage expected; otherwise null",
+  problem: "why `outageMs` is unknown; empty if it is known",
 };

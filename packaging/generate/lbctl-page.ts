@@ -18,7 +18,7 @@ const EXIT_TEXTS: Readonly<Record<keyof typeof EXIT, string>> = {
     "Usage, or a configuration that was refused: each line names one problem. Nothing was changed.",
   unreachable: "No agent on this host, no permission, or no connection.",
   amiss:
-    "Asked and answered: the nodes differ (drift), a node is not ready (resource check), " +
+    "A check failed: the nodes differ (drift), a node is not ready (resource check), " +
     "something endangers the service or a failover (doctor), or requests were lost (drill).",
 };
 
@@ -41,9 +41,9 @@ export function renderLbctlPage(
       "DESCRIPTION",
       paragraphs(
         "lbctl shows and changes a cluster of two nodes that lb-agent runs. Its commands and " +
-          "their words are those of pcs. It talks to the agent of this host, whichever node that " +
+          "their syntax are those of pcs. It talks to the local agent, whichever node that " +
           "is; a change is done when it is on both nodes.",
-        "Options may stand anywhere. With --plan a command says what it would stop, start and " +
+        "Options may appear anywhere. With --plan a command says what it would stop, start and " +
           "move, and changes nothing; with --wait it returns when the cluster has done it.",
       ),
     ),
@@ -61,12 +61,9 @@ export function renderLbctlPage(
     ...section("FILES", [
       ...entry(
         "/run/lb-cluster/agent.sock",
-        "Where the agent answers root and members of the group haadmin, who can become root by it.",
+        "The socket for root and the group haadmin. Access to it is equivalent to root.",
       ),
-      ...entry(
-        "/run/lb-cluster/read.sock",
-        "Where it answers members of the group haclient, who can see the cluster.",
-      ),
+      ...entry("/run/lb-cluster/read.sock", "The read-only socket for the group haclient."),
       ...entry("/etc/lb-cluster/cluster.yaml", "The nodes: see lb-cluster.yaml(5)."),
       ...entry("/etc/lb-cluster/authkey", "The secret that both nodes share."),
     ]),

@@ -21,11 +21,12 @@ export function renderPcsPage(): string {
   const commands = lines.map((words) => readCommand(words, tree));
   const families = new Set(commands.map(({ words }) => familyOf(words)));
   return page([
-    "# Commands of pcs",
+    "# pcs commands",
     "",
-    "Every command in the help of `pcs` 0.9 to 0.12, and what it is here. Type `lbctl` in place of",
-    "`pcs`, or install the [tools of Pacemaker](pacemaker-tools.md) and type `pcs`. What has no",
-    "place in a cluster of two nodes is refused, with what there is instead.",
+    "Type `lbctl` in place of `pcs`, or install the [Pacemaker-compatible",
+    "tools](pacemaker-tools.md) and keep typing `pcs`. This page lists every command of `pcs` 0.9",
+    "to 0.12. A command that does not apply to a two-node cluster is refused, with a hint about",
+    "what to use instead.",
     "",
     ...[...families].flatMap((family) =>
       describeFamily(
@@ -47,7 +48,7 @@ function describeFamily(family: string, commands: readonly PcsCommand[]): readon
   return [
     `## pcs ${family}`,
     "",
-    ...(same.length === 0 ? [] : [`With the same words: ${names}.`, ""]),
+    ...(same.length === 0 ? [] : [`Same syntax: ${names}.`, ""]),
     ...(others.length === 0 ? [] : describeOthers(others)),
   ];
 }
@@ -60,7 +61,7 @@ function describeOthers(commands: readonly PcsCommand[]): readonly string[] {
     const words = some.map((each) => `\`${each.words}\``).join(", ");
     return [words, answer.replaceAll(/'([^']+)'/g, "`$1`")];
   });
-  return table(["pcs", "here"], rows);
+  return table(["pcs", "lb-cluster"], rows);
 }
 
 /** Finds out what `lbctl` does with a command; throws where it knows neither it nor a hint. */

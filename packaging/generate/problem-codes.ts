@@ -4,7 +4,7 @@
  */
 export const PROBLEM_CODES: Readonly<Record<string, string>> = {
   "agent-refused":
-    "the resource agent's own check on this node refused the parameters; --force leaves it out",
+    "the resource agent's own check on this node refused the parameters; `--force` skips it",
   "already-exists": "the id or name is taken; the line says by what",
   "bad-agent": "an agent name does not have a form such as ocf:heartbeat:apache",
   "bad-authkey": "authkey is damaged or too short",
@@ -18,12 +18,12 @@ export const PROBLEM_CODES: Readonly<Record<string, string>> = {
   "bad-pattern": "a pattern is not a regular expression",
   "bad-place": "`before` or `after` does not name a member of the group",
   "bad-resource": "this cannot be done with a resource of this kind; the line says what to name",
-  "bad-rule": "a rule without conditions, or with one that means nothing where it stands",
+  "bad-rule": "a rule without conditions, or with one that is meaningless in that place",
   "bad-score": "a score is not an integer within ±1000000 or ±INFINITY",
   "bad-token": "the line given to `cluster join` is damaged or incomplete",
   "bad-value": "a value is not of the type expected there; the line says which",
   "bad-xml": "the file is not well-formed XML, has a document type, or is too long or too deep",
-  "cannot-clone": "a clone can hold one resource or group, which is in nothing else",
+  "cannot-clone": "a clone holds one resource or group, which must not belong to another",
   "cannot-group": "the resource is cloned by itself; unclone it before it goes into a group",
   "damaged-cib": "a stored or received configuration does not have the expected shape",
   "duplicate-constraint": "the same constraint exists already; the line names it",
@@ -36,12 +36,12 @@ export const PROBLEM_CODES: Readonly<Record<string, string>> = {
     "authkey can be read by others (expected mode 0400), or belongs to somebody else",
   "hidden-value":
     "a password or the like is `(hidden)`, which `lbctl` shows in its place; the file lost it",
-  "in-a-clone": "a constraint names what a clone holds: name the clone",
+  "in-a-clone": "a constraint names a resource inside a clone: name the clone",
   "lost-in-script":
     "a value has a character that Pacemaker 2.1 loses, so no pcs script can carry it",
   "missing-parameter": "a parameter that the agent requires is not given",
   "monitor-fails":
-    "a new or changed monitor was tried and does not work; the line says why, `--force` takes it",
+    "a new or changed monitor was tried and does not work; the line says why, `--force` accepts it",
   "named-twice": "one command names the same thing twice",
   "no-address": "the name of a node has no address on this host",
   "no-cluster-file":
@@ -70,7 +70,7 @@ export const PROBLEM_CODES: Readonly<Record<string, string>> = {
   "parameter-in-use": "another resource, or a node itself, has the value that only one may have",
   "self-constraint": "a constraint of a resource with itself",
   "target-not-ready":
-    "what runs would move to a node that could not start it; the line says why, `--yes` moves it",
+    "a resource would move to a node that could not start it; the line says why, `--yes` moves it",
   "too-large": "the whole configuration is too large for one message",
   "too-many": "more resources, operations or constraints than the limits allow",
   "unknown-agent": "this node has no such resource agent",

@@ -11,8 +11,8 @@ export function renderPropertiesPage(about: Pick<PageHead, "day" | "release">): 
     ...section(
       "DESCRIPTION",
       paragraphs(
-        "Properties hold for both nodes and all resources. Their names, types and defaults are " +
-          "those of Pacemaker. An empty value removes one, so that its default holds again.",
+        "Properties apply to both nodes and all resources. Their names, types and defaults are " +
+          "those of Pacemaker. An empty value removes one, so that its default applies again.",
       ),
     ),
     ...section(

@@ -12,6 +12,13 @@ import { FINDING_MEANINGS } from "./finding-meanings.ts";
 import { listPrintedObjects } from "./json-members.ts";
 import { PROBLEM_CODES } from "./problem-codes.ts";
 
+/** Kinds of values that many rows share: a row names the kind, and the page explains it once. */
+const SHORT_TYPES: readonly string[] = ["duration", "score"];
+const SHORT_TYPES_NOTE = [
+  `- *duration*: ${renderValueType({ kind: "duration" })}`,
+  `- *score*: ${renderValueType({ kind: "score" })}`,
+];
+
 /** The fields of cluster.yaml. */
 export function renderClusterFileFields(): string {
   const parts = listClusterFileFields().flatMap(({ of, fields }) => [
@@ -24,9 +31,9 @@ export function renderClusterFileFields(): string {
   return page([
     "# cluster.yaml",
     "",
-    "`/etc/lb-cluster/cluster.yaml` has what two nodes need before they can talk. `lbctl cluster",
-    "setup` and `join` write it. It has to be the same, byte for byte, on both hosts: after an",
-    "edit copy it to the other host and restart `lb-agent` on both.",
+    "`/etc/lb-cluster/cluster.yaml` holds the settings that two nodes need to talk to each other.",
+    "`lbctl cluster setup` and `join` write it. It must be identical, byte for byte, on both",
+    "hosts: after an edit, copy it to the other host and restart `lb-agent` on both.",
     "",
     "```yaml",
     exampleClusterFile().trimEnd(),
@@ -39,11 +46,13 @@ export function renderClusterFileFields(): string {
 /** The properties of the whole cluster. */
 export function renderPropertyList(): string {
   return page([
-    "# Properties of the cluster",
+    "# Cluster properties",
     "",
-    "`lbctl property set NAME=VALUE` sets one; an empty value restores the default. Most pairs",
-    "need only the first lines of [install](install.md#7-the-service). The names are those of",
-    "Pacemaker.",
+    "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default. Most",
+    "pairs need only the two that [install](install.md#7-the-service) sets. The names are the",
+    "same as in Pacemaker.",
+    "",
+    ...SHORT_TYPES_NOTE,
     "",
     ...definitions(PROPERTIES),
   ]);
@@ -54,19 +63,21 @@ export function renderOptionsPage(): string {
   return page([
     "# Options of resources and operations",
     "",
-    "Parameters of a resource are those of its agent: `lbctl resource describe AGENT`. Every",
-    "resource also takes these.",
+    "Every resource takes the options below, in addition to the parameters of its resource agent",
+    "(`lbctl resource describe AGENT`).",
+    "",
+    ...SHORT_TYPES_NOTE,
     "",
     "## Meta attributes",
     "",
-    "`lbctl resource meta ID NAME=VALUE`, or `lbctl resource defaults update NAME=VALUE` for all",
-    "resources that do not set them.",
+    "Set them with `lbctl resource meta ID NAME=VALUE`, or as a default for all resources with",
+    "`lbctl resource defaults update NAME=VALUE`.",
     "",
     ...definitions(META_ATTRIBUTES),
     "## Options of operations",
     "",
-    "`lbctl resource update ID op monitor NAME=VALUE`, or `lbctl resource op defaults update",
-    "NAME=VALUE` for all.",
+    "Set them with `lbctl resource update ID op monitor NAME=VALUE`, or as a default for all",
+    "operations with `lbctl resource op defaults update NAME=VALUE`.",
     "",
     ...definitions(OPERATION_DEFAULTS),
   ]);
@@ -75,7 +86,7 @@ export function renderOptionsPage(): string {
 /** The codes of refused input with their meanings. */
 export function renderCodesPage(): string {
   return page([
-    "# Codes of refused input",
+    "# Error codes of refused commands",
     "",
     "A refused command changes nothing, prints one line for each problem, and exits with 2. In",
     "JSON and through the API each problem has a code, which stays the same from release to",
@@ -92,7 +103,7 @@ export function renderCodesPage(): string {
 export function renderFindingsPage(): string {
   const meanings = new Map(Object.entries(FINDING_MEANINGS));
   return page([
-    "# Findings: what is wrong, for programs",
+    "# Finding codes",
     "",
     "`lbctl status`, `mon -1` and `verify` print everything that is wrong as sentences. The JSON",
     "of `lbctl status` has the same under `findings`, with a code for each kind of problem that",
@@ -106,19 +117,32 @@ export function renderFindingsPage(): string {
   ]);
 }
 
+const STATUS_MEMBERS = [
+  ["`verdict`", "the first line of the text output"],
+  ["`timeZone`", "the time zone of the times in `verdict`"],
+  ["`findings`", "[everything that is wrong](monitoring.md#for-programs)"],
+  ["`coverage`", "[which failures are covered](failures.md)"],
+  ["`nodes[].host`", "[memory, load and disks](monitoring.md#memory-and-disk-space)"],
+  [
+    "`lastInterruption`",
+    "null, or `resources`, `fromWallMs`, `untilWallMs` (0: not over) and `cause`, an event in " +
+      "the format of `lbctl timeline`",
+  ],
+  ["`eventsKept`", "changes whenever `lbctl timeline` has something new"],
+];
+
 /** The members of JSON output. */
 export function renderJsonPage(): string {
   return page([
     "# JSON output",
     "",
-    "With `--output-format json` a command prints the facts behind its text. Members stay the same",
-    "from release to release, and new ones may be added. For `lbctl status`, other pages describe",
-    "`findings` ([monitoring](monitoring.md#for-programs)), `nodes[].host` ([room on the",
-    "hosts](monitoring.md#room-on-the-hosts)) and `coverage` ([failures](failures.md)). Its",
-    "`verdict` is the first line of the text, and `timeZone` that of the times in it.",
-    "`lastInterruption` is null, or has `resources`, `fromWallMs`, `untilWallMs` (0: not over) and",
-    "`cause`, an event as `lbctl timeline` has them. With `lbctl status --follow` each document is",
-    "one line; its `eventsKept` is another number when `lbctl timeline` has something new.",
+    "With `--output-format json` a command prints its result as JSON. Members stay the same from",
+    "release to release, and new ones may be added.",
+    "",
+    "## lbctl status",
+    "",
+    ...table(["member", "meaning"], STATUS_MEMBERS),
+    "With `--follow`, each document is one line.",
     "",
     ...listPrintedObjects().flatMap(({ of, members }) => [
       `## ${of}`,
@@ -141,7 +165,7 @@ function definitions(list: readonly ValueDefinition[]): readonly string[] {
     ["name", "value", "default", "meaning"],
     list.map(({ name, type, default: value, description }) => [
       `\`${name}\``,
-      renderValueType(type),
+      SHORT_TYPES.includes(type.kind) ? type.kind : renderValueType(type),
       value,
       description,
     ]),

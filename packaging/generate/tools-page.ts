@@ -12,48 +12,48 @@ import { page, table } from "./reference-pages.ts";
 const PROGRAMS = [
   [
     "Debian's `prometheus-hacluster-exporter`",
-    "every metric that it gives for Pacemaker and corosync 3. It reads the links of corosync 2 " +
-      "alone; `lbctl metrics` has ours",
+    "all its metrics for Pacemaker and corosync 3. It reads link states only from corosync 2; " +
+      "use `lbctl metrics` for those",
   ],
   [
     "Ansible's `community.general.pacemaker_cluster` and `pacemaker_resource`",
-    "all states, with two limits from release 11 on: to start or stop, `pacemaker_cluster` wants " +
+    "all states, with two limits from release 11 on: to start or stop, `pacemaker_cluster` needs " +
       "ssh between the hosts and takes no `name`. `pacemaker_info` does not work: it reads the " +
-      "JSON of `pcs`, and that of `lbctl` has [other members](json.md)",
+      "JSON of `pcs`, and `lbctl` prints [different members](json.md)",
   ],
-  ["Centreon's plugin for Nagios, `apps::pacemaker::local::plugin`", "the mode `crm`"],
+  ["Centreon's Nagios plugin, `apps::pacemaker::local::plugin`", "the mode `crm`"],
   [
     "Pacemaker's agent `ClusterMon`, and programs for `crm_mon -E`",
-    "all. [Alerts](alerts.md) do it without a process of their own",
+    "everything. [Alerts](alerts.md) do the same without an extra process",
   ],
 ] as const;
 
 /** The tools of Pacemaker and corosync, with each option. */
 export function renderToolsPage(): string {
   return page([
-    "# Tools of Pacemaker by their names",
+    "# Pacemaker-compatible tools",
     "",
     "Exporters, Nagios checks, Ansible roles and scripts that call `crm_mon`, `pcs`, `cibadmin` or",
-    "`corosync-quorumtool` go on working. Install `lb-cluster-pacemaker-tools` beside `lb-cluster`",
+    "`corosync-quorumtool` keep working. Install `lb-cluster-pacemaker-tools` beside `lb-cluster`",
     "on both hosts, from the [same release](packages.md):",
     "",
     `    dnf install ./lb-cluster-pacemaker-tools-${RELEASE}-1.noarch.rpm   # Enterprise Linux`,
     `    apt-get install ./lb-cluster-pacemaker-tools_${RELEASE}-1_all.deb  # Debian`,
     "",
-    "It cannot be installed beside the real tools. Beside them, or to try it first, call",
-    "`/usr/lib/lb-cluster/attribute-tools/crm_mon -1`. The tools need the same rights as `lbctl`:",
-    "the [group `haclient`](access.md) is enough for all that only reads.",
+    "The package conflicts with the real tools. If those are installed, or to try it first, call",
+    "`/usr/lib/lb-cluster/attribute-tools/crm_mon -1`. The tools need the same permissions as",
+    "`lbctl`: the [group `haclient`](access.md) is enough for reading.",
     "",
-    "| tool | answers |",
+    "| tool | what it does |",
     "|---|---|",
-    "| `pcs` | as `lbctl` with the same words |",
+    "| `pcs` | runs `lbctl` with the same arguments |",
     ...TOOLS.map(({ name, summary }) => `| [\`${name}\`](#${name}) | ${summary} |`),
     "",
     "Output and exit statuses are those of Pacemaker 2.1.5: 64 for a mistake in the command line,",
-    "102 without an agent, 105 for something that does not exist. The XML of `crm_mon` is valid by",
+    "102 without an agent, 105 for something that does not exist. The XML of `crm_mon` conforms to",
     "Pacemaker's schemas. `Stack` is `lb-cluster`, and versions are those of `lb-cluster`.",
     "",
-    "`--help` of each tool says what its options do, and `--version` what is answered for.",
+    "Each tool explains its options with `--help`; `--version` names the version that it emulates.",
     "",
     "## Programs that work with them",
     "",
@@ -85,10 +85,10 @@ function describeTool({ name, options }: Tool): readonly string[] {
     `## ${name}`,
     "",
     ...list(
-      "Answered",
+      "Supported",
       own.filter((option) => option.means !== undefined && !isAccepted(option)),
     ),
-    ...list("Accepted, without an effect", own.filter(isAccepted)),
-    ...(rows.length === 0 ? [] : table(["option", "in other words, or not here"], rows)),
+    ...list("Accepted and ignored", own.filter(isAccepted)),
+    ...(rows.length === 0 ? [] : table(["option", "equivalent or alternative"], rows)),
   ];
 }

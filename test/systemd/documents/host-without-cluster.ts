@@ -41,15 +41,12 @@ IncludeOptional conf.d/*.conf
 /** What an old pair of the guide has; RHEL 6 cannot be run here. */
 const OLD_PAIR = ["cluster.conf", "sysconfig-cman", "cib.xml"];
 
-/** Makes a booted machine such a host, with the guide's status page or without one. */
-export async function makeRhelLike(
-  machine: Machine,
-  { hasStatusPage }: { readonly hasStatusPage: boolean },
-): Promise<void> {
+/** Makes a booted machine such a host. */
+export async function makeRhelLike(machine: Machine): Promise<void> {
   const write = (path: string, text: string) =>
     machine.must(["sh", "-c", `mkdir -p "$(dirname ${path})" && cat >${path}`], { input: text });
   await write("/etc/hosts", HOSTS);
-  await write("/etc/httpd/conf/httpd.conf", hasStatusPage ? httpdConf() : newHttpdConf());
+  await write("/etc/httpd/conf/httpd.conf", newHttpdConf());
   await write("/etc/httpd/conf.d/README", "Files that end in .conf are read.\n");
   await write("/usr/lib/systemd/system/httpd.service", HTTPD_UNIT);
   await write("/usr/lib/systemd/system/httpd.socket", HTTPD_SOCKET);

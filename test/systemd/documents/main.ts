@@ -11,7 +11,7 @@ import type { Machine } from "../machine.ts";
 import { makeMachines, makeNetwork, ROOM_OPTIONS } from "../two-machines.ts";
 import { DocumentRun } from "./document-run.ts";
 import { makeRhelLike } from "./host-without-cluster.ts";
-import { DOCUMENTS, INSTALLED_BEFORE, sectionsOf, WITH_STATUS_PAGE } from "./stand-ins.ts";
+import { DOCUMENTS, INSTALLED_BEFORE, sectionsOf } from "./stand-ins.ts";
 
 interface Options {
   readonly base: string;
@@ -64,8 +64,7 @@ async function runDocument(path: string, options: Options): Promise<string> {
   const complaints: string[] = [];
   try {
     await Promise.all(machines.map((machine) => machine.boot()));
-    for (const machine of machines)
-      await makeRhelLike(machine, { hasStatusPage: WITH_STATUS_PAGE.has(path) });
+    for (const machine of machines) await makeRhelLike(machine);
     const before = sectionsOf("docs/install.md").slice(0, INSTALLED_BEFORE.get(path) ?? 0);
     for (const section of [...before, ...sectionsOf(path)]) {
       say(`\n== ${path}: ${section.title}`);

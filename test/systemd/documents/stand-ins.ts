@@ -17,9 +17,9 @@ export const DOCUMENTS: readonly string[] = [
 
 /** How many sections of docs/install.md come before a page, as it says. */
 export const INSTALLED_BEFORE: ReadonlyMap<string, number> = new Map([
-  ["README.md#A two-node cluster in five minutes", 4],
+  ["README.md#A two-node cluster in five minutes", 5],
   ["docs/maintenance.md", 8],
-  ["docs/from-rhel6-cman.md", 4],
+  ["docs/from-rhel6-cman.md", 5],
   ["docs/monitoring.md#Are both hosts the same?", 8],
   ["test/systemd/forgotten-step.md", 8],
 ]);
@@ -29,11 +29,6 @@ export function sectionsOf(name: string): readonly Section[] {
   const [path = "", only] = name.split("#");
   return readDocument(readFileSync(path, "utf8"), only);
 }
-
-/** The documents that begin with the status page of the guide, on the port of the service. */
-export const WITH_STATUS_PAGE: ReadonlySet<string> = new Set([
-  "README.md#A two-node cluster in five minutes",
-]);
 
 /** A command that the hosts here do not have, and what is run in its place. */
 export interface StandIn {
