@@ -92,7 +92,6 @@ const IMPORT_TABLE: readonly Row[] = [
       "library:preact",
     ],
   },
-  { files: "resource-agents/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
   {
     files: "resource-agents/network/",
     mayImport: [...SHARED_BY_AGENTS, "resource-agents/child-process.ts", ...OUTSIDE],
@@ -102,6 +101,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // A program of its own, whose words go to people.
   { files: "resource-agents/ocf.ts", mayImport: [AGENTS, BASE, ...OUTSIDE] },
   { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
+  { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 

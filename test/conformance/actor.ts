@@ -3,8 +3,19 @@
  * standard input, one result a line on standard output. Started by host.ts.
  */
 import { createInterface } from "node:readline";
-import type { AgentContext, AgentResult, ComparedItem, ReadinessFinding } from "../contract.ts";
-import { findAgent, ipCommandTable, loadExternalAgent, runCommand, waitMs } from "../index.ts";
+import type {
+  AgentContext,
+  AgentResult,
+  ComparedItem,
+  ReadinessFinding,
+} from "../../resource-agents/contract.ts";
+import {
+  findAgent,
+  ipCommandTable,
+  loadExternalAgent,
+  runCommand,
+  waitMs,
+} from "../../resource-agents/index.ts";
 import { answerOfOldHaproxy } from "./old-haproxy.ts";
 
 /** One action to run. Every field is given. */

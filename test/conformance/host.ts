@@ -38,7 +38,7 @@ export class TestHost {
     this.hostName = `lbra-${process.pid}-${hostsMade}-h`;
     this.peerName = `lbra-${process.pid}-${hostsMade}-p`;
     this.#makeLink();
-    const actor = bundle("resource-agents/conformance/actor.ts", join(this.folder, "actor.cjs"));
+    const actor = bundle("test/conformance/actor.ts", join(this.folder, "actor.cjs"));
     this.#actor = spawn("ip", ["netns", "exec", this.hostName, process.execPath, actor], {
       stdio: ["pipe", "pipe", "inherit"],
     });

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { AgentContext } from "../contract.ts";
-import { findAgent, runCommand, waitMs } from "../index.ts";
+import type { AgentContext } from "../../resource-agents/contract.ts";
+import { findAgent, runCommand, waitMs } from "../../resource-agents/index.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";
 
 suite("MailTo", function () {

@@ -4,8 +4,14 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { AgentMetadata } from "../contract.ts";
-import { findAgent, loadExternalAgent, renderMetadataXml, runCommand, waitMs } from "../index.ts";
+import type { AgentMetadata } from "../../resource-agents/contract.ts";
+import {
+  findAgent,
+  loadExternalAgent,
+  renderMetadataXml,
+  runCommand,
+  waitMs,
+} from "../../resource-agents/index.ts";
 import type { ActorReply } from "./actor.ts";
 import { AGENTS_UNDER_TEST, type AgentUnderTest, type Deviating } from "./agents-under-test.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentContext, ResourceAgent } from "../contract.ts";
+import type { AgentContext, ResourceAgent } from "../../resource-agents/contract.ts";
 import {
   findAgent,
   ipCommandTable,
@@ -18,7 +18,7 @@ import {
   loadExternalAgent,
   runCommand,
   waitMs,
-} from "../index.ts";
+} from "../../resource-agents/index.ts";
 
 /** A complete OCF agent in a few lines; `state` is its file, `fail` makes its start fail. */
 const AGENT = `#!/bin/sh
