@@ -1,3 +1,4 @@
+export { isAddressAgent, isBuiltInAddressAgent } from "./address-agent.ts";
 export type { AlertCall, AlertMessage, News, NewsLetter } from "./alert-call.ts";
 export {
   ALERT_AGENTS,

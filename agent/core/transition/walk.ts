@@ -5,7 +5,7 @@
  *      └──a failure, or news from outside──▶ aborting ──nothing under way──▶ finished
  */
 import type { Instant } from "../base/index.ts";
-import type { Action, Transition } from "../model/index.ts";
+import { type Action, isAddressAgent, type Transition } from "../model/index.ts";
 
 const HANDOVER_ENDS: ReadonlySet<string> = new Set(["migrate_from", "stop"]);
 
@@ -46,7 +46,7 @@ function restOfHandovers({ actions, begun, failed }: Walk): readonly Action[] {
   );
   const open = new Set<string>();
   for (const { action, agent, operation, resource } of operations) {
-    const isHandover = agent.type === "IPaddr2" && operation === "migrate_to";
+    const isHandover = isAddressAgent(agent) && operation === "migrate_to";
     if (isHandover && begun.has(action.id)) open.add(resource);
   }
   for (const { action, resource } of operations) {

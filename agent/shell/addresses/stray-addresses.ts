@@ -1,6 +1,6 @@
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { messageOf } from "../../core/base/index.ts";
-import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
+import { isAddressAgent, type OperationOrder, type ResourceId } from "../../core/model/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { Place, ShownPlace } from "./address-place.ts";
@@ -74,7 +74,7 @@ export class StrayAddresses {
     this.#isOpen = resources === null;
     for (const { resource, agent, parameters } of resources ?? []) {
       const ip = canonicalIp(parameters["ip"] ?? "");
-      const seen = agent.type === "IPaddr2" ? found.find((one) => one.ip === ip) : undefined;
+      const seen = isAddressAgent(agent) ? found.find((one) => one.ip === ip) : undefined;
       if (seen === undefined || this.#ports.isLeased(seen)) continue;
       this.#isOpen = true;
       this.#ports.onSeen({ resource, ip, prefixLength: seen.prefixLength, nic: seen.nic });

@@ -1,4 +1,4 @@
-import { endsRecurring, type OperationOrder } from "../../core/model/index.ts";
+import { endsRecurring, isAddressAgent, type OperationOrder } from "../../core/model/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 
 /** One run of an order that was given once, or of a recurring one. */
@@ -179,7 +179,7 @@ export class ResourceLane {
 
 /** Monitors of addresses run at the same moment: then they share one reading of the kernel. */
 function untilNextMs({ agent, intervalMs }: OperationOrder): number {
-  if (agent.type !== "IPaddr2") return intervalMs;
+  if (!isAddressAgent(agent)) return intervalMs;
   const untilMs = untilBeatMs(intervalMs);
   // One that joins the others comes early rather than late.
   return untilMs > intervalMs + LATE_MAX_MS ? untilMs - intervalMs : untilMs;

@@ -1,5 +1,5 @@
 /** The order in which resources are looked at, and which of many addresses have their turn. */
-import type { OperationOrder } from "../../core/model/index.ts";
+import { isAddressAgent, type OperationOrder } from "../../core/model/index.ts";
 
 /** Addresses that are looked at together; a routine look takes no more. Each costs a program. */
 export const ADDRESSES_OF_TURN_MAX = 32;
@@ -29,7 +29,7 @@ export function planTurns(
   orders: readonly OperationOrder[],
   { pass, mayRest }: LookHistory,
 ): LookTurns {
-  const isAddress = ({ agent }: OperationOrder): boolean => agent.type === "IPaddr2";
+  const isAddress = ({ agent }: OperationOrder): boolean => isAddressAgent(agent);
   const hasIp = ({ parameters }: OperationOrder): boolean => Boolean(parameters["ip"]);
   const others = orders.filter((order) => !isAddress(order));
   const alone = [...others.filter((order) => !hasIp(order)), ...others.filter(hasIp)];

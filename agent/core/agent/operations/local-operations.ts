@@ -4,6 +4,7 @@ import { forgetOperation, forgetResource, isFailure, recordResult } from "../../
 import {
   type AgentEffect,
   endsRecurring,
+  isAddressAgent,
   type NodeHistory,
   type OperationOrder,
   type OperationRecord,
@@ -277,7 +278,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
  * asked for in a ring that has ended meanwhile, and a monitor finds gone what it has let go of.
  */
 function isNoFault(state: AgentState, { order, purpose }: OpenOrder): boolean {
-  if (order.agent.type !== "IPaddr2") return false;
+  if (!isAddressAgent(order.agent)) return false;
   if (order.operation === "start") return purpose.kind === "former";
   return order.operation === "monitor" && wasLetGo(state, order);
 }

@@ -4,9 +4,9 @@
  */
 import {
   type Action,
+  isBuiltInAddressAgent,
   type OperationOrder,
   type ResourceId,
-  renderAgentName,
 } from "../../model/index.ts";
 
 /** Handovers under way at once: each has to end in time, and more slow each other down. */
@@ -33,7 +33,7 @@ function listLeaving(actions: readonly Action[]): readonly OfAddress[] {
   const all = actions.flatMap(({ id, task }): readonly OfAddress[] => {
     if (task.kind !== "operation") return [];
     const { agent, resource, operation } = task.order;
-    return renderAgentName(agent) === "ocf:heartbeat:IPaddr2" ? [{ id, resource, operation }] : [];
+    return isBuiltInAddressAgent(agent) ? [{ id, resource, operation }] : [];
   });
   const handedOver = new Set(all.filter(beginsHandover).map(({ resource }) => resource));
   return all.filter(({ resource, operation }) => operation === "stop" || handedOver.has(resource));

@@ -3,7 +3,7 @@
  * last of many would be back seconds after the first (docs/decisions/0029).
  */
 import { TEXT_BYTES_MAX } from "../../messaging/index.ts";
-import { type Action, type NodeName, renderAgentName } from "../../model/index.ts";
+import { type Action, isBuiltInAddressAgent, type NodeName } from "../../model/index.ts";
 import { type ActionBehind, actionsBehind, type Walk } from "../../transition/index.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
@@ -32,7 +32,7 @@ export function startsForPeer(state: AgentState, walk: Walk, ready: readonly Act
 function isAddressStart({ node, task }: Action, on: NodeName): boolean {
   if (task.kind !== "operation" || node !== on) return false;
   const { agent, operation } = task.order;
-  return operation === "start" && renderAgentName(agent) === "ocf:heartbeat:IPaddr2";
+  return operation === "start" && isBuiltInAddressAgent(agent);
 }
 
 function startBehind({ action, behind }: ActionBehind): Action {

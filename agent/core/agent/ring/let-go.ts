@@ -3,7 +3,7 @@
  * it gave way to the peer. Their monitors then find them gone. That is no failure of the address,
  * and must not bar this node from it when the peer is lost as well.
  */
-import type { OperationOrder } from "../../model/index.ts";
+import { isAddressAgent, type OperationOrder } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";
 
 type Called = Pick<OperationOrder, "agent" | "parameters">;
@@ -15,7 +15,7 @@ export function noteLetGo(state: AgentState, ip: string): AgentState {
 
 /** True when the address of this resource has gone for that reason. */
 export function wasLetGo({ letGo }: AgentState, { agent, parameters }: Called): boolean {
-  return agent.type === "IPaddr2" && letGo.includes(parameters["ip"] ?? "");
+  return isAddressAgent(agent) && letGo.includes(parameters["ip"] ?? "");
 }
 
 /** The address is here again: whatever befalls it next counts. */

@@ -1,6 +1,7 @@
 import { isFoundActive } from "../../history/index.ts";
 import {
   type Cib,
+  isAddressAgent,
   listPrimitives,
   type NodeHistory,
   type Primitive,
@@ -15,7 +16,7 @@ import type { AgentState } from "../state.ts";
 
 /** The resources that are an address. */
 export function listAddresses(cib: Cib): readonly Primitive[] {
-  return listPrimitives(cib).filter(({ agent }) => agent.type === "IPaddr2");
+  return listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
 }
 
 /**

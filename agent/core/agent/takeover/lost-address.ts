@@ -4,6 +4,7 @@ import type { Instant } from "../../base/index.ts";
 import {
   type Cib,
   INFINITY_SCORE,
+  isAddressAgent,
   type LocationConstraint,
   type OperationOrder,
   ownConstraintId,
@@ -29,7 +30,8 @@ export function doubtAddress(
   now: Instant,
 ): AgentStep {
   const { order } = open ?? {};
-  if (order?.agent.type !== "IPaddr2" || !isTelling(order) || hasPeer(state)) return nothing(state);
+  if (order === undefined || !isAddressAgent(order.agent)) return nothing(state);
+  if (!isTelling(order) || hasPeer(state)) return nothing(state);
   const { resource } = order;
   if (!hasFailedHere(state, resource)) return nothing(state);
   const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;

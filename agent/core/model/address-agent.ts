@@ -1,0 +1,16 @@
+import { type AgentName, renderAgentName } from "./configuration/resource.ts";
+
+const ADDRESS_TYPE = "IPaddr2";
+
+/** True for IPaddr2 of any provider: its resources are addresses, named by the parameter `ip`. */
+export function isAddressAgent({ type }: AgentName): boolean {
+  return type === ADDRESS_TYPE;
+}
+
+/**
+ * True for the built-in IPaddr2 alone. Only its operations are known to be safe when they overlap
+ * (docs/decisions/0029); another provider's script keeps the order of the plan.
+ */
+export function isBuiltInAddressAgent(agent: AgentName): boolean {
+  return renderAgentName(agent) === `ocf:heartbeat:${ADDRESS_TYPE}`;
+}
