@@ -65,7 +65,8 @@ function fileAgent(folder: string, trace: string[], withRepair: boolean): Resour
       existsSync(fileOf(context)) ? (DEEP[context.parameters["deep"] ?? ""] ?? DONE) : ABSENT,
     ),
     validate: act("validate", () => DONE),
-    watches: async () => [{ kind: "address", ip: "10.0.0.1", nic: "eth0" }],
+    watches: async ({ parameters }) =>
+      parameters["watches"] === "nothing" ? [] : [{ kind: "address", ip: "10.0.0.1", nic: "eth0" }],
   };
   const repair = act("repair", (context) => {
     if (context.parameters["canRepair"] === "no") return { status: 1, reason: "no" };
@@ -363,6 +364,18 @@ suite("executor", () => {
       watched.map(([resource, watches]) => `${resource} ${watches.length}`),
       ["a 0", "a 1", "a 1", "a 0"],
     );
+  });
+
+  test("a monitor with no news renews its watches, unless it watches an address", async () => {
+    const parameters = { watches: "nothing" };
+    const runs = (id: string) => trace.filter((line) => line === `${id} monitor ends`).length;
+    const renewals = (id: string) => watched.filter(([resource]) => resource === id).length;
+    for (const id of ["address", "server"]) writeFileSync(join(folder, id), "");
+    executor.run(1, order("address", "monitor", { intervalMs: 5 }));
+    executor.run(2, order("server", "monitor", { intervalMs: 5, parameters }));
+    await until(() => runs("address") >= 4 && runs("server") >= 4);
+    assert.equal(renewals("address"), 1);
+    assert.ok(renewals("server") >= 3);
   });
 
   test("addresses that are here are announced again, those of a stopped resource not", async () => {

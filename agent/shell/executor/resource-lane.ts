@@ -173,14 +173,18 @@ export class ResourceLane {
       this.#enqueue(recurring);
       return;
     }
-    recurring.timer = setTimeout(() => this.#enqueue(recurring), untilNextMs(recurring.order));
+    const waitMs = untilNextMs(recurring.order, performance.now());
+    recurring.timer = setTimeout(() => this.#enqueue(recurring), waitMs);
   }
 }
 
-/** Monitors of addresses run at the same moment: then they share one reading of the kernel. */
-function untilNextMs({ agent, intervalMs }: OperationOrder): number {
+/**
+ * Time until the next run of a recurring monitor. Monitors of addresses run at the same moment, so
+ * that they share one reading of the kernel.
+ */
+export function untilNextMs({ agent, intervalMs }: OperationOrder, nowMs: number): number {
   if (!isAddressAgent(agent)) return intervalMs;
-  const untilMs = untilBeatMs(intervalMs);
+  const untilMs = untilBeatMs(intervalMs, nowMs);
   // One that joins the others comes early rather than late.
   return untilMs > intervalMs + LATE_MAX_MS ? untilMs - intervalMs : untilMs;
 }

@@ -12,6 +12,7 @@ import {
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
+import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
 import type {
   Inspection,
   OperationOrder,
@@ -22,19 +23,6 @@ import { questionContext } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type Inspector, openFileReader, openInspector } from "./index.ts";
 import { inspectResource } from "./inspect-resource.ts";
-
-const ORDER: OperationOrder = {
-  resource: "web",
-  agent: { standard: "ocf", provider: "test", type: "Web" },
-  operation: "monitor",
-  parameters: {},
-  intervalMs: 0,
-  timeoutMs: 1000,
-  checkLevel: 0,
-  expectedStatus: null,
-  onFail: "restart",
-  digest: "",
-};
 
 const AGENT: ResourceAgent = {
   metadata: EXAMPLE_METADATA,
@@ -64,7 +52,7 @@ function portsWith(findAgent: (name: string) => Promise<ResourceAgent | null>) {
 /** The first inspection that an agent like this leads to. */
 function firstInspection(
   agent: ResourceAgent | null,
-  orders: readonly OperationOrder[] = [ORDER],
+  orders: readonly OperationOrder[] = [EXAMPLE_ORDER],
 ): Promise<Inspection> {
   let inspector: Inspector | null = null;
   return new Promise<Inspection>((resolve) => {
@@ -93,7 +81,7 @@ async function twoLooks(
         const { agent = AGENT } = host(looks.length);
         return agent;
       }),
-      resources: () => [host(looks.length).order ?? ORDER],
+      resources: () => [host(looks.length).order ?? EXAMPLE_ORDER],
       isBusy: () => false,
       occasion: () => String(looks.length),
       resourceMaxMs,
@@ -155,7 +143,7 @@ suite("inspection of what resources need", function () {
       const isStoppedHere = () => isStoppedNow;
       const agent = { ...AGENT, monitor, checkReadiness: async () => [] };
       const ports = portsWith(async () => agent);
-      const context = questionContext(ORDER, ports, new AbortController().signal);
+      const context = questionContext(EXAMPLE_ORDER, ports, new AbortController().signal);
       const look = { context, before: undefined, digests: new FileDigests(), pass: 0 };
       const found = await inspectResource(agent, { ...look, isStoppedHere });
       assert.equal(found.isStray, isStray);
@@ -174,7 +162,7 @@ suite("inspection of what resources need", function () {
     const first = next();
     const inspector = openInspector({
       ...portsWith(() => Promise.resolve({ ...AGENT, validate })),
-      resources: () => (isBusy ? null : [ORDER]),
+      resources: () => (isBusy ? null : [EXAMPLE_ORDER]),
       isBusy: () => isBusy,
       occasion: () => "0.1.0",
       onInspected: (_inspection, askId) => {
@@ -193,26 +181,29 @@ suite("inspection of what resources need", function () {
   });
 
   test("a server comes before its address, and is told which one comes with it", async () => {
-    const address = { ...ORDER, resource: "address", parameters: { ip: "192.0.2.1" } };
+    const address = { ...EXAMPLE_ORDER, resource: "address", parameters: { ip: "192.0.2.1" } };
     const asked: string[] = [];
     const checkReadiness: ResourceAgent["checkReadiness"] = async (context) => {
       asked.push(context.resource);
       return [{ ...BLOCKER, problem: String(context.comingAddresses) }];
     };
-    const { resources } = await firstInspection({ ...AGENT, checkReadiness }, [address, ORDER]);
+    const { resources } = await firstInspection({ ...AGENT, checkReadiness }, [
+      address,
+      EXAMPLE_ORDER,
+    ]);
     assert.equal(resources[1]?.findings[0]?.problem, "192.0.2.1");
     assert.deepEqual(asked, ["web", "address"]);
   });
 
   test("an address that only one node has does not come before a copy on each", async () => {
     const [address, copied] = ["address", "copy-address"].map((resource, index) => {
-      return { ...ORDER, resource, parameters: { ip: `192.0.2.${index + 1}` } };
+      return { ...EXAMPLE_ORDER, resource, parameters: { ip: `192.0.2.${index + 1}` } };
     });
     assert.ok(address !== undefined && copied !== undefined);
     const checkReadiness: ResourceAgent["checkReadiness"] = async (context) => {
       return [{ ...BLOCKER, problem: String(context.comingAddresses) }];
     };
-    const orders = [address, copied, ORDER, { ...ORDER, resource: "copy" }];
+    const orders = [address, copied, EXAMPLE_ORDER, { ...EXAMPLE_ORDER, resource: "copy" }];
     const { resources } = await firstInspection({ ...AGENT, checkReadiness }, orders);
     const told = new Map(resources.map((one) => [one.resource, one.findings[0]?.problem]));
     assert.deepEqual([told.get("web"), told.get("copy")], ["192.0.2.1,192.0.2.2", "192.0.2.2"]);
@@ -247,7 +238,7 @@ suite("inspection of what resources need", function () {
       },
     };
     const context = questionContext(
-      ORDER,
+      EXAMPLE_ORDER,
       portsWith(async () => agent),
       new AbortController().signal,
     );
@@ -287,7 +278,7 @@ suite("inspection of what resources need", function () {
         parameters["port"] === "80" ? SUCCEEDED : failed(OCF.ERR_CONFIGURED, "bad port"),
     };
     const looks = await twoLooks((ended) => {
-      return { agent, order: { ...ORDER, parameters: { port: ended === 0 ? "x" : "80" } } };
+      return { agent, order: { ...EXAMPLE_ORDER, parameters: { port: ended === 0 ? "x" : "80" } } };
     });
     const problems = looks.map((look) => look?.findings[0]?.problem);
     assert.deepEqual(problems, ["bad port", undefined]);
@@ -319,7 +310,7 @@ suite("inspection of what resources need", function () {
     await new Promise<void>((resolve) => {
       const inspector = openInspector({
         ...portsWith(async () => AGENT),
-        resources: () => [ORDER],
+        resources: () => [EXAMPLE_ORDER],
         isBusy: () => false,
         occasion: () => version,
         onInspected: () => {
@@ -368,7 +359,7 @@ suite("inspection of what resources need", function () {
         ...portsWith(async () => AGENT),
         resources: () => {
           asked += 1;
-          return asked < 2 ? null : [ORDER];
+          return asked < 2 ? null : [EXAMPLE_ORDER];
         },
         isBusy: () => false,
         occasion: () => "0.1.0",
@@ -391,7 +382,7 @@ suite("inspection of what resources need", function () {
       },
     };
     const orders = ["web4", "web1", "web2", "web3", "web4"].map((resource) => {
-      return { ...ORDER, resource };
+      return { ...EXAMPLE_ORDER, resource };
     });
     let count = 0;
     const { resources } = await new Promise<Inspection>((resolve) => {
@@ -434,7 +425,7 @@ suite("inspection of what resources need", function () {
         ...portsWith(async () => agent),
         resources: () => {
           if (isBusy) setImmediate(() => (isBusy = false));
-          return isBusy ? null : [ORDER, { ...ORDER, resource: "web2" }];
+          return isBusy ? null : [EXAMPLE_ORDER, { ...EXAMPLE_ORDER, resource: "web2" }];
         },
         isBusy: () => isBusy,
         occasion: () => "0.1.0",

@@ -1,21 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
 import type { OperationOrder } from "../../core/model/index.ts";
 import { planTurns } from "./look-turns.ts";
 
 function orderOf(resource: string, type: string): OperationOrder {
-  return {
-    resource,
-    agent: { standard: "ocf", provider: "heartbeat", type },
-    operation: "monitor",
-    parameters: {},
-    intervalMs: 0,
-    timeoutMs: 1000,
-    checkLevel: 0,
-    expectedStatus: null,
-    onFail: "restart",
-    digest: "",
-  };
+  return { ...EXAMPLE_ORDER, resource, agent: { standard: "ocf", provider: "heartbeat", type } };
 }
 
 const ADDRESSES = Array.from({ length: 70 }, (_, index) => orderOf(`ip${index}`, "IPaddr2"));
