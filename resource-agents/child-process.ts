@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { execa } from "execa";
 import type { CommandResult, RunOptions } from "./contract.ts";
+import { messageOf } from "./text.ts";
 
 /** Output kept of each stream; the rest is read and dropped, so that the child never blocks. */
 const OUTPUT_MAX_BYTES = 64 * 1024;
@@ -109,11 +110,6 @@ export function waitMs(ms: number, signal?: AbortSignal): Promise<void> {
     const timer = setTimeout(done, ms);
     signal?.addEventListener("abort", done, { once: true });
   });
-}
-
-/** The message of anything that was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 interface Limits {

@@ -2,6 +2,7 @@
  * The contract of every built-in resource agent: metadata and actions with OCF meaning. An agent
  * module never imports the daemon: all it may use of the outside comes as `AgentContext`.
  */
+import { oneLine } from "./text.ts";
 
 /** Exit statuses of the OCF resource agent API 1.1, section "Exit status codes". */
 export const OCF = {
@@ -126,7 +127,7 @@ export const SUCCEEDED: AgentResult = { status: OCF.SUCCESS, reason: "" };
 
 /** A result other than success. `reason` is made one line of at most 500 characters. */
 export function failed(status: number, reason: string): AgentResult {
-  return { status, reason: reason.replace(/\s+/g, " ").trim().slice(0, 500) };
+  return { status, reason: oneLine(reason, 500) };
 }
 
 /** A parameter's value, or null when it is missing or empty: OCF does not tell the two apart. */

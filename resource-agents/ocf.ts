@@ -9,6 +9,7 @@ import type { AgentContext, AgentResult, ResourceAgent } from "./contract.ts";
 import { failed, OCF, SUCCEEDED } from "./contract.ts";
 import { findAgent, listAgents, renderMetadataXml } from "./index.ts";
 import { ipCommandTable } from "./network/ip-command.ts";
+import { messageOf } from "./text.ts";
 
 const TIMEOUT_DEFAULT_MS = 20_000;
 const PARAMETER_PREFIX = "OCF_RESKEY_";
@@ -130,6 +131,6 @@ function sayReason(reason: string): void {
 }
 
 main().catch((error: unknown) => {
-  sayReason(error instanceof Error ? error.message : String(error));
+  sayReason(messageOf(error));
   process.exitCode = OCF.ERR_GENERIC;
 });

@@ -6,6 +6,7 @@ import { withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { readPidFile } from "../server-process/processes/find-processes.ts";
 import { startUntilServing } from "../server-process/start-until-serving.ts";
+import { messageOf } from "../text.ts";
 import { explainStatus, refusesStatus } from "./check-server.ts";
 import { explainListenFaults, findConfigFaults, problemsOf } from "./readiness/find-faults.ts";
 import { explainRefusal } from "./run-config.ts";
@@ -102,7 +103,7 @@ function makeFolder(path: string, log: (line: string) => void): boolean {
   try {
     return mkdirSync(realFolder(path), { recursive: true, mode: 0o755 }) !== undefined;
   } catch (error) {
-    log(`folder "${path}": ${error instanceof Error ? error.message : error}`);
+    log(`folder "${path}": ${messageOf(error)}`);
     return false;
   }
 }

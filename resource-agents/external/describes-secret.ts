@@ -1,3 +1,5 @@
+import { oneLine } from "../text.ts";
+
 /** Up to this many words may stand before the secret: "MySQL replication user password". */
 const WORDS_BEFORE_MAX = 5;
 
@@ -28,5 +30,5 @@ const NAMES_SECRET = new RegExp(
 
 /** True when one of a parameter's descriptions says that its value is a password or the like. */
 export function describesSecret(descriptions: readonly string[]): boolean {
-  return descriptions.some((text) => NAMES_SECRET.test(text.trim().replace(/\s+/g, " ")));
+  return descriptions.some((text) => NAMES_SECRET.test(oneLine(text)));
 }

@@ -7,6 +7,7 @@
 import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { overridePath } from "../host-checks/index.ts";
+import { messageOf } from "../text.ts";
 import { type SystemctlContext, tellSystemd } from "./systemctl.ts";
 
 /** The cluster's own unit, as its package names it. */
@@ -28,7 +29,7 @@ export async function putOverride(context: SystemctlContext, unit: string): Prom
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text);
   } catch (error) {
-    return `drop-in "${path}": ${error instanceof Error ? error.message : String(error)}`;
+    return `drop-in "${path}": ${messageOf(error)}`;
   }
   return tellSystemd(context, ["daemon-reload"]);
 }
@@ -44,7 +45,7 @@ export async function removeOverride(
     await rm(path);
     await rmdir(dirname(path)).catch(() => {}); // Others may have drop-ins there.
   } catch (error) {
-    return `drop-in "${path}": ${error instanceof Error ? error.message : String(error)}`;
+    return `drop-in "${path}": ${messageOf(error)}`;
   }
   return tellSystemd(context, ["daemon-reload"]);
 }

@@ -1,6 +1,7 @@
 import { type AgentResult, type DeepFinding, failed, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import { askSocket } from "../server-process/ask-socket.ts";
+import { oneLine } from "../text.ts";
 import {
   explainPage,
   type FetchOptions,
@@ -92,7 +93,7 @@ function readChecks(server: HaproxyServer): WebChecksResult | null {
 
 function explainInfo(text: string): string | null {
   if (!/^Name: /m.test(text)) {
-    const start = text.replace(/\s+/g, " ").trim().slice(0, 60);
+    const start = oneLine(text, 60);
     return `stats socket: answered "${start}" to show info, expected Name: HAProxy`;
   }
   return /^Stopping: 1$/m.test(text) ? "stats socket: the worker is stopping" : null;

@@ -3,6 +3,7 @@ import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
+import { messageOf } from "../text.ts";
 import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
 import { explainServing } from "./check-server.ts";
 import { findHaproxyProcesses } from "./processes.ts";
@@ -73,7 +74,7 @@ async function keepState(server: HaproxyServer): Promise<void> {
     renameSync(temporary, stateFile);
   } catch (error) {
     rmSync(temporary, { force: true });
-    const words = error instanceof Error ? error.message : error;
+    const words = messageOf(error);
     server.context.log(`server-state-file "${stateFile}": ${words}`);
   }
 }

@@ -5,6 +5,7 @@ import type { AgentContext, CommandResult } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
+import { messageOf } from "../text.ts";
 import { findHaproxyProcesses, findMaster, masterSocketOf } from "./processes.ts";
 import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
 import type { HaproxySettings } from "./settings.ts";
@@ -72,7 +73,7 @@ export function makeRunFolders({ context, settings, config }: HaproxyServer): vo
     try {
       mkdirSync(folder, { recursive: true, mode: 0o755 });
     } catch (error) {
-      context.log(`folder "${folder}": ${error instanceof Error ? error.message : error}`);
+      context.log(`folder "${folder}": ${messageOf(error)}`);
     }
   }
 }

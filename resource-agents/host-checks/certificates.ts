@@ -1,6 +1,7 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ReadinessFinding } from "../contract.ts";
+import { messageOf } from "../text.ts";
 import { stampFile } from "./file-stamps.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -168,5 +169,5 @@ function sha256(bytes: Buffer): string {
 function explain(error: unknown): string {
   const code = error instanceof Error && "code" in error ? error.code : null;
   if (code === "ENOENT") return "not found";
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

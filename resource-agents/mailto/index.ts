@@ -118,10 +118,10 @@ async function send(context: AgentContext, what: string): Promise<void> {
   const mailer = findMailer();
   if (mailer === null) return context.log(explainNoMailer());
   if (recipients.length === 0) return;
-  const begin = oneLine(textParameter(context, "subject") ?? SUBJECT_DEFAULT);
+  const begin = headerText(textParameter(context, "subject") ?? SUBJECT_DEFAULT);
   const host = context.node ?? hostname();
   const subject = `${begin} ${what} at ${new Date().toUTCString()} on ${host}`;
-  const body = `${subject}\n\nThe resource that sent this is ${oneLine(context.resource)}.\n`;
+  const body = `${subject}\n\nThe resource that sent this is ${headerText(context.resource)}.\n`;
   const isSendmail = mailer.endsWith("/sendmail");
   const head = `To: ${recipients.join(", ")}\nSubject: ${subject}\n\n`;
   const result = await context.run(
@@ -131,7 +131,7 @@ async function send(context: AgentContext, what: string): Promise<void> {
   );
   if (result.kind === "exited" && result.status === 0) return;
   const how = result.kind === "exited" ? `status ${result.status} ${result.stderr}` : result.kind;
-  context.log(oneLine(`mail to ${recipients.join(", ")}: not sent, ${mailer}: ${how}`));
+  context.log(headerText(`mail to ${recipients.join(", ")}: not sent, ${mailer}: ${how}`));
 }
 
 function findMailer(): string | null {
@@ -155,6 +155,6 @@ function fileOf(context: AgentContext): StateFile {
 }
 
 /** Removes the ends of lines, which would begin another header. */
-function oneLine(text: string): string {
+function headerText(text: string): string {
   return text.replace(/[\p{Cc}\s]+/gu, " ").trim();
 }

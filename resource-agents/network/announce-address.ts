@@ -5,9 +5,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { messageOf, runCommand, waitMs } from "../child-process.ts";
+import { runCommand, waitMs } from "../child-process.ts";
 import type { AddressRequest } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
+import { messageOf } from "../text.ts";
 import {
   type Announcer,
   announceDetached,

@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { type AgentContext, type CommandResult, OCF } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
+import { messageOf } from "../text.ts";
 import { knownBuild, readBuild } from "./build.ts";
 import { findMaster, findNginxProcesses } from "./processes.ts";
 import { type NginxConfig, readNginxConfig } from "./read-config.ts";
@@ -63,7 +64,7 @@ export function makePidFolder({ context, config }: NginxServer): void {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o755 });
   } catch (error) {
-    context.log(`folder "${folder}": ${error instanceof Error ? error.message : error}`);
+    context.log(`folder "${folder}": ${messageOf(error)}`);
   }
 }
 

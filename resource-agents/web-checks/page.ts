@@ -2,6 +2,7 @@ import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect, isIP } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
+import { oneLine } from "../text.ts";
 
 /** A page longer than this is looked at as far as this. */
 const BODY_MAX_BYTES = 512 * 1024;
@@ -90,7 +91,7 @@ export function explainPage(url: URL, page: Page, expected: Expectation): string
   // Lines are joined, so that an expression may reach over their ends.
   const { text } = expected;
   if (text === null || text.test(page.body.replace(/[\r\n]/g, " "))) return null;
-  const start = page.body.replace(/\s+/g, " ").trim().slice(0, 60);
+  const start = oneLine(page.body, 60);
   return `${name}: answered ${page.status} with "${start}", expected it to match ${text}`;
 }
 

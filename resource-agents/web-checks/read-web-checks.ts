@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { OCF } from "../contract.ts";
+import { messageOf } from "../text.ts";
 import { parseExtendedRegex } from "./extended-regex.ts";
 import { type Expectation, parseStatuses } from "./page.ts";
 
@@ -105,7 +106,7 @@ function readCheckFile(path: string, { name, base }: WebCheckSource): WebChecksR
   try {
     text = readFileSync(path, "utf8");
   } catch (error) {
-    return wrong(error instanceof Error ? error.message : String(error));
+    return wrong(messageOf(error));
   }
   const all = parseTestConfig(text);
   const names = name === null ? [...all.keys()] : [name];

@@ -32,6 +32,7 @@ const SHARED_BY_AGENTS = [
   "resource-agents/find-program.ts",
   "resource-agents/node-attributes.ts",
   "resource-agents/state-file.ts",
+  "resource-agents/text.ts",
   "resource-agents/server-process/",
   "resource-agents/host-checks/",
   "resource-agents/web-checks/",

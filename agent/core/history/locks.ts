@@ -12,15 +12,13 @@ import { isProbe } from "./judge.ts";
 // they were stopped with it, and shutdown-lock is on. `wasLeftActive`: they were not managed, so
 // they were left as they are. The node notes both, and its peer remembers them while it is away.
 
-const STATUS_OK = 0;
-
 /**
  * True for a result that shows the resource stopped, or may yet show it: with such a one a lock
  * stays. Any other ends it, as with Pacemaker.
  */
 export function staysLocked(record: OperationRecord): boolean {
   const { operation, outcome } = record;
-  if (operation === "stop") return outcome.kind === "exited" && outcome.status === STATUS_OK;
+  if (operation === "stop") return outcome.kind === "exited" && outcome.status === OCF_STATUS.ok;
   if (!isProbe(record)) return false;
   return outcome.kind === "pending" || isNotRunning(outcome);
 }

@@ -1,3 +1,4 @@
+import { OCF_STATUS } from "../base/index.ts";
 import type { NodeHistory, NodeName, ResourceId } from "../model/index.ts";
 
 /**
@@ -16,7 +17,7 @@ export function usualTimeMs(
         operation === asked.operation &&
         intervalMs === 0 &&
         outcome.kind === "exited" &&
-        outcome.status === 0,
+        outcome.status === OCF_STATUS.ok,
     );
     if (record === undefined) continue;
     if (node === asked.node) return record.ranForMs;

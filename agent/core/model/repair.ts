@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import { type Instant, OCF_STATUS } from "../base/index.ts";
 import type { OperationOutcome } from "./history.ts";
 import type { OperationOrder } from "./transition.ts";
 
@@ -10,8 +10,8 @@ import type { OperationOrder } from "./transition.ts";
 const REPAIRS_MAX = 12;
 const REPAIRS_WITHIN_MS = 60_000;
 
-/** OCF exit statuses of what can be put right: not running, and an error without a name. */
-const REPAIRABLE: readonly number[] = [7, 1];
+/** Exit statuses of the failures that a repair can fix. */
+const REPAIRABLE: readonly number[] = [OCF_STATUS.notRunning, OCF_STATUS.error];
 
 /** True when a recurring monitor has found what its resource agent may put right in place. */
 export function isRepairable(order: OperationOrder, found: OperationOutcome): boolean {

@@ -5,7 +5,7 @@ import type { CommandResult } from "../../../resource-agents/contract.ts";
 import { runCommand } from "../../../resource-agents/index.ts";
 import { secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { AlertCall, NewsLetter } from "../../core/model/index.ts";
-import { oneLine } from "../executor/index.ts";
+import { reasonLine } from "../executor/index.ts";
 
 /** The Pacemaker whose interface for alert agents this is. */
 const PACEMAKER_VERSION = "2.1.5";
@@ -46,7 +46,7 @@ export async function runAlert(
     : runOwn({ ...call, options, message: call.message }, ports));
   const said = result.kind === "notSpawned" ? result.reason : `${result.stdout}\n${result.stderr}`;
   const secrets = secretValues({ ...options, "": call.recipient?.value ?? "" });
-  const shown = oneLine(withoutSecrets(said, secrets));
+  const shown = reasonLine(withoutSecrets(said, secrets));
   const isOk = result.kind === "exited" && result.status === 0;
   // Our own agents say what is wrong, and have no statuses.
   const isTold = isOk || result.kind !== "exited" || (call.message.kind === "news" && shown !== "");

@@ -163,7 +163,7 @@ function shorten({ code, path, found, expected }: Problem): Problem {
 
 function version({ release }: ApiServerParts): Answer {
   const { min, max } = API_PROTOCOL;
-  return messageOf({ release, protocolMin: min, protocolMax: max });
+  return answerWith({ release, protocolMin: min, protocolMax: max });
 }
 
 async function getStatus(parts: Served): Promise<Answer> {
@@ -171,12 +171,12 @@ async function getStatus(parts: Served): Promise<Answer> {
   if (reply.kind !== "status") return unexpected(reply);
   // The core knows no wall clock.
   const nowWallMs = reply.status.nowWallMs === 0 ? Date.now() : reply.status.nowWallMs;
-  return messageOf({ status: encodeStatus({ ...parts.refused.addTo(reply.status), nowWallMs }) });
+  return answerWith({ status: encodeStatus({ ...parts.refused.addTo(reply.status), nowWallMs }) });
 }
 
 async function getCib(parts: ApiServerParts): Promise<Answer> {
   const reply = await parts.handle({ kind: "getCib" });
-  return reply.kind === "cib" ? messageOf({ cib: encodeCib(reply.cib) }) : unexpected(reply);
+  return reply.kind === "cib" ? answerWith({ cib: encodeCib(reply.cib) }) : unexpected(reply);
 }
 
 /** Null when the agent cannot say, which it does not while it ends. */
@@ -249,7 +249,7 @@ async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   if (reply.kind !== "applied") return unexpected(reply);
   const { cibVersion, savedOn, decisions, input, forecast } = reply;
   const warnings = checked.tolerated.map((problem) => `Warning: ${renderProblem(problem)}`);
-  return messageOf({
+  return answerWith({
     cibVersion,
     notes: [...warnings, ...reply.notes],
     savedOn,
@@ -265,7 +265,7 @@ async function runCommand(message: ApiMessage, parts: ApiServerParts): Promise<A
   const by = textOf(message["by"]);
   const asked = askedBy(hideSecrets(textOf(message["typed"])), message);
   const reply = await parts.handle({ kind: "command", command, by, atWallMs: Date.now(), asked });
-  return reply.kind === "done" ? messageOf({ notes: reply.notes }) : unexpected(reply);
+  return reply.kind === "done" ? answerWith({ notes: reply.notes }) : unexpected(reply);
 }
 
 async function readFiles(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
@@ -273,19 +273,19 @@ async function readFiles(message: ApiMessage, parts: ApiServerParts): Promise<An
   if (given.length > FILES_MAX) return failedWith(`${given.length} files, at most ${FILES_MAX}`);
   const names = given.map(textOf);
   const reply = await parts.handle({ kind: "readFiles", node: textOf(message["node"]), names });
-  return reply.kind === "files" ? messageOf({ files: reply.files }) : unexpected(reply);
+  return reply.kind === "files" ? answerWith({ files: reply.files }) : unexpected(reply);
 }
 
 async function inspectNow(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
   const reply = await parts.handle({ kind: "inspectNow", node: textOf(message["node"]) });
-  return reply.kind === "done" ? messageOf({}) : unexpected(reply);
+  return reply.kind === "done" ? answerWith({}) : unexpected(reply);
 }
 
 async function drill(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
   const order = parseDrillOrder(textOf(message["orderJson"]));
   if (order === null) return failedWith("an order that this release does not know");
   const reply = await parts.handle({ kind: "drill", node: textOf(message["node"]), order });
-  return reply.kind === "done" ? messageOf({ progress: reply.notes[0] ?? "" }) : unexpected(reply);
+  return reply.kind === "done" ? answerWith({ progress: reply.notes[0] ?? "" }) : unexpected(reply);
 }
 
 async function fence(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
@@ -294,13 +294,13 @@ async function fence(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   const [node, by] = [textOf(message["node"]), textOf(message["by"])];
   const asked = askedBy(hideSecrets(textOf(message["typed"])), message);
   const reply = await parts.handle({ kind: "fencing", what, node, by, asked });
-  return reply.kind === "done" ? messageOf({ notes: reply.notes }) : unexpected(reply);
+  return reply.kind === "done" ? answerWith({ notes: reply.notes }) : unexpected(reply);
 }
 
 async function listAgents(message: ApiMessage, { agents }: ApiServerParts): Promise<Answer> {
   const filter = textOf(message["filter"]).toLowerCase();
   const found = (await agents.list()).filter(({ name }) => name.toLowerCase().includes(filter));
-  return messageOf({ agents: found });
+  return answerWith({ agents: found });
 }
 
 async function describeAgent(message: ApiMessage, { agents }: ApiServerParts): Promise<Answer> {
@@ -321,7 +321,7 @@ async function describeAgent(message: ApiMessage, { agents }: ApiServerParts): P
     ...parameter,
     defaultValue: parameter.defaultValue ?? "",
   }));
-  return messageOf({ ...metadata, name: metadataName(metadata), parameters });
+  return answerWith({ ...metadata, name: metadataName(metadata), parameters });
 }
 
 async function listEvents(message: ApiMessage, { readEvents }: ApiServerParts): Promise<Answer> {
@@ -331,7 +331,7 @@ async function listEvents(message: ApiMessage, { readEvents }: ApiServerParts): 
     sinceMs: Number(message["sinceMs"]) || 0,
     countMax: EVENTS_MAX,
   });
-  return messageOf({ events: page?.events ?? [], hasMore: page?.hasMore === true });
+  return answerWith({ events: page?.events ?? [], hasMore: page?.hasMore === true });
 }
 
 async function testAlerts(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
@@ -341,7 +341,7 @@ async function testAlerts(message: ApiMessage, parts: ApiServerParts): Promise<A
     const problem = { code: "no-such-alert", path: `alert "${id}"`, found: "" };
     return { kind: "refused", problems: [{ ...problem, expected: "does not exist" }] };
   }
-  return messageOf({ tests: (await parts.testAlerts?.(id)) ?? [] });
+  return answerWith({ tests: (await parts.testAlerts?.(id)) ?? [] });
 }
 
 /** The configuration that changes are made to: the present one, unless the first replaces it. */
@@ -363,7 +363,7 @@ function watchStatus(call: ServerWritableStream<ApiMessage, ApiMessage>, parts: 
   else call.emit("error", { code: GRPC.FAILED_PRECONDITION, details: refusal });
 }
 
-function messageOf(message: ApiMessage): Answer {
+function answerWith(message: ApiMessage): Answer {
   return { kind: "message", message };
 }
 

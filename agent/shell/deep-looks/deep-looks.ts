@@ -2,7 +2,7 @@ import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import { InvariantError, messageOf } from "../../core/base/index.ts";
 import { type DeepFinding, type OperationOrder, renderAgentName } from "../../core/model/index.ts";
 import type { DeepLooks } from "../../ports/index.ts";
-import { type ActionPorts, oneLine, questionContext } from "../executor/index.ts";
+import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 
 /** Names of one kind in a finding, and the length of each: it goes to the peer in one message. */
 const NAMES_MAX = 200;
@@ -49,7 +49,7 @@ async function askAgent(
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     const words = messageOf(error);
-    const line = oneLine(`deep checks for the other node: ${words}`);
+    const line = reasonLine(`deep checks for the other node: ${words}`);
     const fields = { resource: order.resource, operation: order.operation, line };
     ports.log({ level: "warning", event: "agentSaid", fields });
     return null;
@@ -58,7 +58,7 @@ async function askAgent(
 
 /** More names than that could not be compared whole: then nothing is known. */
 function withinLimit(names: readonly string[] | null): readonly string[] | null {
-  return names !== null && names.length > NAMES_MAX ? null : (names?.map(oneLine) ?? null);
+  return names !== null && names.length > NAMES_MAX ? null : (names?.map(reasonLine) ?? null);
 }
 
 function untilAborted(signal: AbortSignal): Promise<null> {

@@ -18,9 +18,9 @@ import {
   type ActionEnd,
   type ActionPorts,
   findAction,
-  oneLine,
   questionContext,
   type RunCommand,
+  reasonLine,
   restartParameters,
   runAction,
 } from "./run-action.ts";
@@ -235,7 +235,7 @@ class Runner {
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_GENERIC };
-      return { ...nothing, outcome, reason: oneLine(`agent ${name}: ${messageOf(error)}`) };
+      return { ...nothing, outcome, reason: reasonLine(`agent ${name}: ${messageOf(error)}`) };
     }
     if (agent === null) {
       const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_INSTALLED };
@@ -286,7 +286,7 @@ class Runner {
     const watches = await askWatches(agent.watches, context).catch((error: unknown) => {
       if (error instanceof InvariantError) throw error;
       const reason = `what to watch: ${messageOf(error)}`;
-      const fields = { resource: job.order.resource, reason: oneLine(reason) };
+      const fields = { resource: job.order.resource, reason: reasonLine(reason) };
       this.#ports.log({ level: "warning", event: "watchRefused", fields });
       return null;
     });

@@ -4,4 +4,10 @@ export {
   type OperationOutput,
   openExecutor,
 } from "./executor.ts";
-export { type ActionPorts, findAction, oneLine, questionContext, runAction } from "./run-action.ts";
+export {
+  type ActionPorts,
+  findAction,
+  questionContext,
+  reasonLine,
+  runAction,
+} from "./run-action.ts";

@@ -8,6 +8,7 @@ import type {
   RunOptions,
 } from "../../../resource-agents/contract.ts";
 import { OCF, SUCCEEDED } from "../../../resource-agents/contract.ts";
+import { oneLine } from "../../../resource-agents/text.ts";
 import { InvariantError, messageOf, secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { DeepFinding, OperationOrder, OperationOutcome } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
@@ -125,7 +126,7 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
     if (result === null || hasTimedOut) return timedOut(timeoutMs, output);
     return {
       outcome: { kind: "exited", status: result.status },
-      reason: oneLine(hide(result.reason)),
+      reason: reasonLine(hide(result.reason)),
       output: output.text,
       ...(result.deep === undefined ? {} : { deep: result.deep }),
     };
@@ -257,7 +258,7 @@ function buildContext(call: ActionCall, ports: ActionPorts, parts: ContextParts)
     wait: (ms) => waitOrAbort(ms, signal),
     log: (text) => {
       output.add(text);
-      const line = oneLine(hiderOf(call)(text));
+      const line = reasonLine(hiderOf(call)(text));
       const fields = { resource: order.resource, operation: order.operation, line };
       ports.log({ level: "info", event: "agentSaid", fields });
     },
@@ -288,6 +289,6 @@ export function restartParameters(agent: ResourceAgent): readonly string[] | und
 }
 
 /** One line of at most 512 characters, for reports and logs. */
-export function oneLine(text: string): string {
-  return text.replace(/\s+/g, " ").trim().slice(0, REASON_MAX_CHARACTERS);
+export function reasonLine(text: string): string {
+  return oneLine(text, REASON_MAX_CHARACTERS);
 }

@@ -2,7 +2,7 @@ import { fenceNode, runCommand, waitMs } from "../../../resource-agents/index.ts
 import { secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { FenceOrder, FenceOutcome } from "../../core/model/index.ts";
 import type { FenceDevices } from "../../ports/index.ts";
-import { oneLine } from "../executor/index.ts";
+import { reasonLine } from "../executor/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** The parts of the agent that the devices need. */
@@ -43,5 +43,5 @@ function outcomeOf(result: Awaited<ReturnType<typeof fenceNode>>, order: FenceOr
 }
 
 function hideSecrets(text: string, { parameters }: FenceOrder): string {
-  return oneLine(withoutSecrets(text, secretValues(parameters, [])));
+  return reasonLine(withoutSecrets(text, secretValues(parameters, [])));
 }

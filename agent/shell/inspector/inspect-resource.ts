@@ -2,7 +2,7 @@ import type { AgentContext, ResourceAgent } from "../../../resource-agents/contr
 import { OCF } from "../../../resource-agents/contract.ts";
 import { compareText, secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { ComparedFact, ReadinessFinding, ResourceInspection } from "../../core/model/index.ts";
-import { oneLine } from "../executor/index.ts";
+import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";
 
 /**
@@ -49,8 +49,8 @@ export async function inspectResource(
     resource: look.context.resource,
     findings: findings.slice(0, FINDINGS_MAX).map(({ severity, problem, remedy }) => ({
       severity,
-      problem: oneLine(withoutSecrets(problem, secrets)),
-      remedy: oneLine(withoutSecrets(remedy, secrets)).slice(0, REMEDY_MAX_CHARACTERS),
+      problem: reasonLine(withoutSecrets(problem, secrets)),
+      remedy: reasonLine(withoutSecrets(remedy, secrets)).slice(0, REMEDY_MAX_CHARACTERS),
     })),
     facts,
     ...(isStray ? { isStray } : {}),
@@ -93,7 +93,7 @@ async function listFacts(
   for (const item of items.slice(0, FACTS_MAX)) {
     const { kind, name } = item;
     const value = kind === "file" ? await digests.of(name) : item.value;
-    facts.push({ kind, name, value: oneLine(value) });
+    facts.push({ kind, name, value: reasonLine(value) });
   }
   const key = ({ kind, name }: ComparedFact): string => `${kind} ${name}`;
   return facts.sort((a, b) => compareText(key(a), key(b)));

@@ -18,7 +18,7 @@ import type {
 } from "../../core/model/index.ts";
 import { renderAgentName } from "../../core/model/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
-import { type ActionPorts, oneLine, questionContext } from "../executor/index.ts";
+import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
 import { inspectResource, type Look } from "./inspect-resource.ts";
@@ -273,7 +273,7 @@ class RunningInspector {
       return await Promise.race([this.#look(agent, { context, before, key }), ended.promise]);
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.
-      const reason = oneLine(messageOf(error));
+      const reason = reasonLine(messageOf(error));
       return without(warning(`the check broke: ${reason}`));
     } finally {
       ended.end();

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-
+import { oneLine } from "../../../resource-agents/text.ts";
 import type { WriteLog } from "../log/index.ts";
 
 const NOTIFY_MAX_MS = 10_000;
@@ -73,7 +73,7 @@ class NotifyLine {
   }
 
   ready(status: string): void {
-    this.#told = oneLine(status);
+    this.#told = statusLine(status);
     this.#send(["READY=1", `STATUS=${this.#told}`]);
     const intervalMs = watchdogIntervalMs(this.#ports.environment, process.pid);
     if (intervalMs === null || this.#timer !== null) return;
@@ -84,7 +84,7 @@ class NotifyLine {
   }
 
   status(text: string): void {
-    const line = oneLine(text);
+    const line = statusLine(text);
     if (line === this.#told) return;
     this.#told = line;
     this.#send([`STATUS=${line}`]);
@@ -129,11 +129,11 @@ function notify(words: readonly string[], socket: string): Promise<string | null
   const env = { PATH: process.env["PATH"] ?? "/usr/bin:/bin", NOTIFY_SOCKET: socket };
   return new Promise((resolve) => {
     execFile("systemd-notify", [...words], { env, timeout: NOTIFY_MAX_MS }, (error) =>
-      resolve(error === null ? null : oneLine(error.message)),
+      resolve(error === null ? null : statusLine(error.message)),
     );
   });
 }
 
-function oneLine(text: string): string {
-  return text.replace(/\s+/g, " ").trim().slice(0, STATUS_MAX_CHARACTERS);
+function statusLine(text: string): string {
+  return oneLine(text, STATUS_MAX_CHARACTERS);
 }

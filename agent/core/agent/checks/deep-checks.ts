@@ -215,12 +215,12 @@ function judge(
     const isGateway = failed !== report.outcome.status;
     const stays = isGateway && !canMove(state, order);
     const why = stays ? `passes from ${peer}, but no migration-threshold` : `passes from ${peer}`;
-    const reason = oneLine(`${report.reason}; ${why}`);
+    const reason = cutReason(`${report.reason}; ${why}`);
     return stays ? { ...report, reason } : { ...report, outcome: exited(failed), reason };
   }
   const outcome = exited(degradedStatus(order.expectedStatus));
   const words = verdict === "alike" ? describeAlike(held) : `${peer} could not take over`;
-  return { ...report, outcome, reason: oneLine(`${words}: ${report.reason}`) };
+  return { ...report, outcome, reason: cutReason(`${words}: ${report.reason}`) };
 }
 
 /** Without a threshold a failure restarts the server where it is, again and again. */
@@ -284,7 +284,7 @@ function isKnown(
   );
 }
 
-function oneLine(text: string): string {
+function cutReason(text: string): string {
   return text.slice(0, REASON_MAX_CHARACTERS);
 }
 
