@@ -1,3 +1,5 @@
+import { editDistance } from "../agent/core/model/index.ts";
+
 /**
  * The name that was probably meant: the one fewest letters away, at most a third of the letters.
  * Null when none is near. Case does not count.
@@ -6,23 +8,10 @@ export function nearestName(wanted: string, names: readonly string[]): string | 
   // Names of one letter have nothing in common where that letter differs.
   const limit = Math.min(Math.ceil(wanted.length / 3), wanted.length - 1);
   const ranked = names
-    .map((name) => ({ name, letters: lettersApart(wanted.toLowerCase(), name.toLowerCase()) }))
+    .map((name) => ({ name, letters: editDistance(wanted.toLowerCase(), name.toLowerCase()) }))
     .filter(({ letters }) => letters <= limit)
     .sort((a, b) => a.letters - b.letters);
   return ranked[0]?.name ?? null;
-}
-
-function lettersApart(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (const [line, letter] of [...from].entries()) {
-    const next = [line + 1];
-    for (const [column, other] of [...to].entries()) {
-      const replaced = (row[column] ?? 0) + (letter === other ? 0 : 1);
-      next.push(Math.min(replaced, (next[column] ?? 0) + 1, (row[column + 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }
 
 /** Agents of servers whose program has another name. */

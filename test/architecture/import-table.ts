@@ -101,6 +101,8 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
   // A program of its own, whose words go to people.
   { files: "resource-agents/ocf.ts", mayImport: [AGENTS, BASE, ...OUTSIDE] },
+  // Suggests names to people, by the same measure as the checks of the configuration.
+  { files: "resource-agents/nearest-name.ts", mayImport: [MODEL] },
   { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
   { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },

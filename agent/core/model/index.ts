@@ -147,6 +147,7 @@ export {
   type DrillScenario,
   parseDrillOrder,
 } from "./drill.ts";
+export { editDistance } from "./edit-distance.ts";
 export type {
   AgentEffect,
   AgentEvent,
