@@ -1,6 +1,6 @@
 /**
  * The contract of every built-in resource agent: metadata and actions with OCF meaning. An agent
- * module never imports the daemon: all it may use of the outside comes as `AgentContext`.
+ * module never imports the daemon: all it may use of the outside comes as `ResourceAgentContext`.
  */
 import { oneLine } from "./text.ts";
 
@@ -24,7 +24,7 @@ export const OCF = {
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
  */
-export type AgentActionName =
+export type ResourceAgentActionName =
   | "start"
   | "stop"
   | "monitor"
@@ -39,7 +39,7 @@ export type AgentActionName =
   | "repair";
 
 /** One parameter, as OCF metadata names it. `isUnique`: no two resources may share its value. */
-export interface AgentParameter {
+export interface ResourceAgentParameter {
   readonly name: string;
   readonly type: "string" | "integer" | "boolean";
   readonly isRequired: boolean;
@@ -65,8 +65,8 @@ export interface AgentParameter {
 export function describeParameter(
   name: string,
   shortDescription: string,
-  more: Partial<AgentParameter> & { readonly longDescription: string },
-): AgentParameter {
+  more: Partial<ResourceAgentParameter> & { readonly longDescription: string },
+): ResourceAgentParameter {
   const base = { type: "string", isRequired: false, isUnique: false, defaultValue: null } as const;
   return { name, shortDescription, ...base, ...more };
 }
@@ -74,8 +74,8 @@ export function describeParameter(
 /**
  * One action with the timeouts that the agent recommends. `intervalMs` is 0 for all but monitors.
  */
-export interface AgentActionMetadata {
-  readonly name: AgentActionName | "meta-data";
+export interface ResourceAgentActionMetadata {
+  readonly name: ResourceAgentActionName | "meta-data";
   readonly timeoutMs: number;
   readonly intervalMs: number;
   readonly depth?: number;
@@ -84,27 +84,27 @@ export interface AgentActionMetadata {
 }
 
 /** The kinds of agents that there are: how their programs are called. */
-export type AgentStandard = "ocf" | "systemd" | "lsb" | "service" | "stonith";
+export type ResourceAgentStandard = "ocf" | "systemd" | "lsb" | "service" | "stonith";
 
 /** An agent's description of itself; rendered as OCF metadata. */
-export interface AgentMetadata {
+export interface ResourceAgentMetadata {
   /** The first part of a full name such as `ocf:heartbeat:IPaddr2` or `systemd:haproxy`. */
-  readonly standard: AgentStandard;
+  readonly standard: ResourceAgentStandard;
   /** The second part; "" for a standard without providers. */
   readonly provider: string;
   readonly type: string;
   readonly version: string;
   readonly shortDescription: string;
   readonly longDescription: string;
-  readonly parameters: readonly AgentParameter[];
-  readonly actions: readonly AgentActionMetadata[];
+  readonly parameters: readonly ResourceAgentParameter[];
+  readonly actions: readonly ResourceAgentActionMetadata[];
 }
 
 /**
  * The result of an action. `status` is one of `OCF`; `reason` is one line for people (empty on
  * success, required otherwise), with subject, value and what was expected. Never contains a secret.
  */
-export interface AgentResult {
+export interface ResourceAgentResult {
   readonly status: number;
   readonly reason: string;
   /** For a monitor whose server works and whose deep checks do not pass: the parts that fail. */
@@ -123,16 +123,16 @@ export interface DeepFinding {
 }
 
 /** The result of an action that did what it was asked for. */
-export const SUCCEEDED: AgentResult = { status: OCF.SUCCESS, reason: "" };
+export const SUCCEEDED: ResourceAgentResult = { status: OCF.SUCCESS, reason: "" };
 
 /** A result other than success. `reason` is made one line of at most 500 characters. */
-export function failed(status: number, reason: string): AgentResult {
+export function failed(status: number, reason: string): ResourceAgentResult {
   return { status, reason: oneLine(reason, 500) };
 }
 
 /** A parameter's value, or null when it is missing or empty: OCF does not tell the two apart. */
 export function textParameter(
-  context: Pick<AgentContext, "parameters">,
+  context: Pick<ResourceAgentContext, "parameters">,
   name: string,
 ): string | null {
   const value = context.parameters[name];
@@ -233,7 +233,7 @@ export interface AddressTable {
 }
 
 /** All of the outside that an action may use. */
-export interface AgentContext {
+export interface ResourceAgentContext {
   /** The resource's id, for messages and file names. */
   readonly resource: string;
   /** Parameters as configured: only those that were given; defaults are the agent's to apply. */
@@ -368,52 +368,52 @@ export type ComparedItem =
 
 /** A resource agent: metadata and one function an action. */
 export interface ResourceAgent {
-  readonly metadata: AgentMetadata;
-  readonly start: (context: AgentContext) => Promise<AgentResult>;
+  readonly metadata: ResourceAgentMetadata;
+  readonly start: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /**
    * True where a start takes effect by `addresses.hold` alone. Such starts may run at the same time
    * although one is to follow the other: `hold` keeps their order.
    */
   readonly startsByHold?: true;
-  readonly stop: (context: AgentContext) => Promise<AgentResult>;
-  readonly monitor: (context: AgentContext) => Promise<AgentResult>;
-  readonly validate: (context: AgentContext) => Promise<AgentResult>;
-  readonly reload?: (context: AgentContext) => Promise<AgentResult>;
+  readonly stop: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly monitor: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly validate: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly reload?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /**
    * Makes the running resource read its configuration again, when a person asks for it, where that
    * is another action than `reload` (which takes changed parameters); absent: they are the same.
    */
-  readonly reloadService?: (context: AgentContext) => Promise<AgentResult>;
+  readonly reloadService?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /** Parameters whose new value a running resource takes by `reload`; all others need a restart. */
   readonly reloadableParameters?: readonly string[];
-  readonly promote?: (context: AgentContext) => Promise<AgentResult>;
-  readonly demote?: (context: AgentContext) => Promise<AgentResult>;
-  readonly notify?: (context: AgentContext) => Promise<AgentResult>;
-  readonly migrateTo?: (context: AgentContext) => Promise<AgentResult>;
-  readonly migrateFrom?: (context: AgentContext) => Promise<AgentResult>;
+  readonly promote?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly demote?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly notify?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly migrateTo?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly migrateFrom?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /**
    * Puts back in place, in milliseconds, what somebody else removed (a deleted address). Tried
    * once before a failed recurring monitor counts as a failure; success counts as a repair, not a
    * failure.
    */
-  readonly repair?: (context: AgentContext) => Promise<AgentResult>;
+  readonly repair?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /**
    * The things to watch while started; asked for after each good start and monitor. Cheap, no
    * forks.
    */
-  readonly watches?: (context: AgentContext) => Promise<readonly Watch[]>;
+  readonly watches?: (context: ResourceAgentContext) => Promise<readonly Watch[]>;
   /**
    * Finds out whether the resource could be started here now, without touching what runs here.
    * Asked again and again on the passive node: cheap, and no worse than `validate` to what else
    * runs there.
    */
-  readonly checkReadiness?: (context: AgentContext) => Promise<readonly ReadinessFinding[]>;
+  readonly checkReadiness?: (context: ResourceAgentContext) => Promise<readonly ReadinessFinding[]>;
   /**
    * Finds the deep checks of a monitor with these parameters and this check level that fail on this
    * node, whether the resource runs here or not; asked when they have failed on the other node.
    * Touches nothing, and ends within the timeout.
    */
-  readonly findDeep?: (context: AgentContext) => Promise<DeepFinding>;
+  readonly findDeep?: (context: ResourceAgentContext) => Promise<DeepFinding>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */
-  readonly listCompared?: (context: AgentContext) => Promise<readonly ComparedItem[]>;
+  readonly listCompared?: (context: ResourceAgentContext) => Promise<readonly ComparedItem[]>;
 }

@@ -5,7 +5,7 @@ import { APACHE_AGENT } from "./apache/index.ts";
 import { runCommand } from "./child-process.ts";
 import type { ResourceAgent } from "./contract.ts";
 import { HEARTBEAT_DUMMY_AGENT, PACEMAKER_DUMMY_AGENT } from "./dummy/index.ts";
-import type { AgentFolders, RunAgentCommand } from "./external/index.ts";
+import type { ResourceAgentFolders, RunAgentCommand } from "./external/index.ts";
 import { HAPROXY_AGENT } from "./haproxy/index.ts";
 import { HEALTH_CPU_AGENT } from "./healthcpu/index.ts";
 import { IPADDR2_AGENT } from "./ipaddr2/index.ts";
@@ -17,10 +17,15 @@ import { SYS_INFO_AGENT } from "./sysinfo/index.ts";
 
 export type { CommandOptions } from "./child-process.ts";
 export { runCommand, startDetached, waitMs } from "./child-process.ts";
-export type { AgentFolders, FenceResult, FenceWish, RunAgentCommand } from "./external/index.ts";
+export type {
+  FenceResult,
+  FenceWish,
+  ResourceAgentFolders,
+  RunAgentCommand,
+} from "./external/index.ts";
 export { fenceNode, loadExternalAgent } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/own-macs.ts";
-export type { AgentFilter, KnownAgents, NamedAgent } from "./known-agents.ts";
+export type { KnownAgents, NamedAgent, ResourceAgentFilter } from "./known-agents.ts";
 export { isAgentStandard, metadataName } from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
 export { nearestAgent, nearestName } from "./nearest-name.ts";
@@ -64,7 +69,7 @@ export function listAgents(): readonly ResourceAgent[] {
  * are asked for their metadata.
  */
 export function knownAgents(
-  folders: AgentFolders = {},
+  folders: ResourceAgentFolders = {},
   run: RunAgentCommand = runCommand,
 ): KnownAgents {
   return openKnownAgents({ builtIn: AGENTS, run, folders });

@@ -1,10 +1,10 @@
 /** All agents that this release and this host have, of every standard, by name. */
-import type { AgentMetadata, AgentStandard, ResourceAgent } from "./contract.ts";
+import type { ResourceAgent, ResourceAgentMetadata, ResourceAgentStandard } from "./contract.ts";
 import {
-  type AgentFolders,
   describeExternalAgent,
   listExternalAgents,
   loadExternalAgent,
+  type ResourceAgentFolders,
   type RunAgentCommand,
 } from "./external/index.ts";
 
@@ -15,11 +15,11 @@ const ASKED_AT_ONCE = 4;
  * agent itself: an executable would add an address without a lease.
  */
 const EXECUTABLES = "ocf:lb";
-const STANDARDS: readonly AgentStandard[] = ["lsb", "ocf", "service", "systemd"];
+const STANDARDS: readonly ResourceAgentStandard[] = ["lsb", "ocf", "service", "systemd"];
 
 /** Filter for the agents that are wanted; absent: everything but fence agents. */
-export interface AgentFilter {
-  readonly standard?: AgentStandard;
+export interface ResourceAgentFilter {
+  readonly standard?: ResourceAgentStandard;
   readonly provider?: string;
   /** Part of the full name, whatever its case. */
   readonly text?: string;
@@ -34,15 +34,15 @@ export interface NamedAgent {
 /** The agents of this host. No promise rejects. */
 export interface KnownAgents {
   /** Standards of which there are agents, in name order. */
-  standards(): Promise<readonly AgentStandard[]>;
+  standards(): Promise<readonly ResourceAgentStandard[]>;
   /** Providers of OCF agents, sorted. */
   providers(): Promise<readonly string[]>;
   /** Full names, sorted. Nothing is asked for its metadata. */
-  names(filter?: AgentFilter): Promise<readonly string[]>;
+  names(filter?: ResourceAgentFilter): Promise<readonly string[]>;
   /** The same names with a line of each, sorted; those that have no metadata are left out. */
   describeAll(names: readonly string[]): Promise<readonly NamedAgent[]>;
   /** The metadata of an agent by its full name, or in one line why there is none. */
-  describe(name: string): Promise<AgentMetadata | string>;
+  describe(name: string): Promise<ResourceAgentMetadata | string>;
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; a text says why there is none. */
   find(name: string): Promise<ResourceAgent | string>;
 }
@@ -52,16 +52,16 @@ export interface KnownAgentParts {
   /** They come before those of this host that have the same name. */
   readonly builtIn: readonly ResourceAgent[];
   readonly run: RunAgentCommand;
-  readonly folders: AgentFolders;
+  readonly folders: ResourceAgentFolders;
 }
 
 /** True for the name of a standard. */
-export function isAgentStandard(text: string): text is AgentStandard {
+export function isAgentStandard(text: string): text is ResourceAgentStandard {
   return text === "stonith" || STANDARDS.some((standard) => standard === text);
 }
 
 /** The full name of an agent by its metadata. */
-export function metadataName({ standard, provider, type }: AgentMetadata): string {
+export function metadataName({ standard, provider, type }: ResourceAgentMetadata): string {
   return [standard, provider, type].filter((part) => part !== "").join(":");
 }
 
@@ -71,8 +71,8 @@ export function openKnownAgents(parts: KnownAgentParts): KnownAgents {
   const ownOf = (name: string): ResourceAgent | undefined =>
     builtIn.find(({ metadata }) => metadataName(metadata) === name) ??
     builtIn.find(({ metadata }) => `${EXECUTABLES}:${metadata.type}` === name);
-  const names = (filter: AgentFilter = {}) => listNames(parts, filter);
-  const describe = async (name: string): Promise<AgentMetadata | string> =>
+  const names = (filter: ResourceAgentFilter = {}) => listNames(parts, filter);
+  const describe = async (name: string): Promise<ResourceAgentMetadata | string> =>
     ownOf(name)?.metadata ?? (await describeExternalAgent(name, run, folders));
   return {
     names,
@@ -97,7 +97,7 @@ export function openKnownAgents(parts: KnownAgentParts): KnownAgents {
 
 async function listNames(
   { builtIn, run, folders }: KnownAgentParts,
-  { standard, provider, text = "" }: AgentFilter,
+  { standard, provider, text = "" }: ResourceAgentFilter,
 ): Promise<readonly string[]> {
   const standards = standard === undefined ? STANDARDS : [standard];
   const external = await Promise.all(

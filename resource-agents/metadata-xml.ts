@@ -1,10 +1,14 @@
-import type { AgentActionMetadata, AgentMetadata, AgentParameter } from "./contract.ts";
+import type {
+  ResourceAgentActionMetadata,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
+} from "./contract.ts";
 
 /**
  * Writes metadata as the XML of the OCF resource agent API 1.0 (`ra-api-1.dtd`), with a final
  * newline.
  */
-export function renderMetadataXml(metadata: AgentMetadata): string {
+export function renderMetadataXml(metadata: ResourceAgentMetadata): string {
   const lines = [
     '<?xml version="1.0"?>',
     '<!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">',
@@ -23,7 +27,7 @@ export function renderMetadataXml(metadata: AgentMetadata): string {
   return `${lines.join("\n")}\n`;
 }
 
-function renderParameter(parameter: AgentParameter): string[] {
+function renderParameter(parameter: ResourceAgentParameter): string[] {
   const unique = parameter.isUnique ? 1 : 0;
   const required = parameter.isRequired ? 1 : 0;
   const { defaultValue, type } = parameter;
@@ -37,7 +41,7 @@ function renderParameter(parameter: AgentParameter): string[] {
   ];
 }
 
-function renderAction({ name, timeoutMs, intervalMs, depth }: AgentActionMetadata): string {
+function renderAction({ name, timeoutMs, intervalMs, depth }: ResourceAgentActionMetadata): string {
   const shownDepth = depth === undefined ? "" : ` depth="${depth}"`;
   const interval = intervalMs === 0 ? "" : ` interval="${seconds(intervalMs)}"`;
   return `<action name="${name}"${shownDepth} timeout="${seconds(timeoutMs)}"${interval} />`;

@@ -1,7 +1,7 @@
 /** Attributes of the node that agents keep for rules; they last until the node leaves. */
 import { join } from "node:path";
 import { PATH_DEFAULT } from "./child-process.ts";
-import type { AgentContext, CommandResult } from "./contract.ts";
+import type { CommandResult, ResourceAgentContext } from "./contract.ts";
 
 /** The tool that keeps attributes of a node. */
 const TOOL = "attrd_updater";
@@ -13,7 +13,7 @@ export const TOOL_TIMEOUT_MS = 10_000;
  * starts no program for it; elsewhere the tool is called for each. Null: done; else why not.
  */
 export async function writeAttributes(
-  context: AgentContext,
+  context: ResourceAgentContext,
   values: Readonly<Record<string, string>>,
 ): Promise<string | null> {
   if (context.writeAttributes !== undefined) return await context.writeAttributes(values);
@@ -27,7 +27,7 @@ export async function writeAttributes(
 
 /** Calls `attrd_updater`: that of the agent's own tools, or the one in PATH. */
 export function callAttributeTool(
-  context: AgentContext,
+  context: ResourceAgentContext,
   args: readonly string[],
 ): Promise<CommandResult> {
   const { toolsFolder, node } = context;

@@ -5,7 +5,7 @@
  */
 import { visibleLine, visibleText } from "../agent/core/base/index.ts";
 import { runCommand, waitMs } from "./child-process.ts";
-import type { AgentContext, AgentResult, ResourceAgent } from "./contract.ts";
+import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import { failed, OCF, SUCCEEDED } from "./contract.ts";
 import { findAgent, listAgents, renderMetadataXml } from "./index.ts";
 import { ipCommandTable } from "./network/ip-command.ts";
@@ -47,8 +47,8 @@ function findBuiltIn(name: string): ResourceAgent | null {
 function perform(
   agent: ResourceAgent,
   action: string,
-  context: AgentContext,
-): Promise<AgentResult> | AgentResult {
+  context: ResourceAgentContext,
+): Promise<ResourceAgentResult> | ResourceAgentResult {
   switch (action) {
     case "start":
       return agent.start(context);
@@ -82,7 +82,7 @@ function actionNames(agent: ResourceAgent): string[] {
   return [...new Set(agent.metadata.actions.map((action) => action.name))];
 }
 
-function makeContext(agent: ResourceAgent, environment: NodeJS.ProcessEnv): AgentContext {
+function makeContext(agent: ResourceAgent, environment: NodeJS.ProcessEnv): ResourceAgentContext {
   const timeoutMs = readCount(environment["OCF_RESKEY_CRM_meta_timeout"]) ?? TIMEOUT_DEFAULT_MS;
   const ending = new AbortController();
   setTimeout(() => ending.abort(), timeoutMs).unref();
@@ -121,7 +121,7 @@ function readCount(text: string | undefined): number | null {
   return text !== undefined && /^[0-9]{1,9}$/.test(text) ? Number(text) : null;
 }
 
-function finish({ status, reason }: AgentResult): void {
+function finish({ status, reason }: ResourceAgentResult): void {
   if (reason !== SUCCEEDED.reason) sayReason(reason);
   process.exitCode = status;
 }

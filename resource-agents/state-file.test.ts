@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { AgentContext } from "./contract.ts";
+import type { ResourceAgentContext } from "./contract.ts";
 import { findAgent } from "./index.ts";
 
-const CONTEXT: AgentContext = {
+const CONTEXT: ResourceAgentContext = {
   resource: "one:0",
   parameters: {},
   isProbe: true,

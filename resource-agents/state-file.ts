@@ -1,28 +1,32 @@
 /** The file of an agent that runs no process: it is there while the resource is started. */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
-import type { AgentContext, AgentResult } from "./contract.ts";
+import type { ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import { failed, OCF, SUCCEEDED, textParameter } from "./contract.ts";
 
 /** A state file, and what it holds. */
 export interface StateFile {
   readonly path: string;
   /** Its text, or the result of a monitor: not started, or not to be read. */
-  readonly read: () => Promise<string | AgentResult>;
+  readonly read: () => Promise<string | ResourceAgentResult>;
   /** Makes or replaces it. */
-  readonly write: (text: string) => Promise<AgentResult>;
-  readonly remove: () => Promise<AgentResult>;
+  readonly write: (text: string) => Promise<ResourceAgentResult>;
+  readonly remove: () => Promise<ResourceAgentResult>;
 }
 
 /**
  * The file that the parameter names, or one of the resource's own in the run folder: `ownName` with
  * the resource in the place of `*`.
  */
-export function stateFile(context: AgentContext, parameter: string, ownName: string): StateFile {
+export function stateFile(
+  context: ResourceAgentContext,
+  parameter: string,
+  ownName: string,
+): StateFile {
   const given = textParameter(context, parameter);
   const resource = context.resource.replace(/[^A-Za-z0-9_.-]/g, "_");
   const path = given ?? join(context.runFolder, ownName.replace("*", resource));
-  const attempt = async (act: () => Promise<unknown>): Promise<AgentResult> => {
+  const attempt = async (act: () => Promise<unknown>): Promise<ResourceAgentResult> => {
     try {
       await act();
       return SUCCEEDED;
@@ -55,7 +59,7 @@ export function stateFile(context: AgentContext, parameter: string, ownName: str
 
 /** Explains what is wrong with the parameter that names the file; null: nothing. */
 export function explainStatePath(
-  context: Pick<AgentContext, "parameters">,
+  context: Pick<ResourceAgentContext, "parameters">,
   parameter: string,
 ): string | null {
   const given = textParameter(context, parameter);
@@ -63,7 +67,7 @@ export function explainStatePath(
   return `${parameter} "${given}": expected an absolute path`;
 }
 
-function unusable(path: string, error: unknown): AgentResult {
+function unusable(path: string, error: unknown): ResourceAgentResult {
   if (!(error instanceof Error)) throw error;
   return failed(OCF.ERR_GENERIC, `state file "${path}": ${error.message}`);
 }

@@ -14,7 +14,7 @@ import {
   openAddressTable,
   StrayAddresses,
 } from "../shell/addresses/index.ts";
-import type { AgentCatalogue } from "../shell/api/index.ts";
+import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { openClock } from "../shell/clock/index.ts";
 import { openDeepLooks } from "../shell/deep-looks/index.ts";
 import { openDrillFaults } from "../shell/drill-faults/index.ts";
@@ -53,7 +53,7 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
 
 interface CoreParts {
   readonly addresses: OpenAddressTable;
-  readonly agents: AgentCatalogue;
+  readonly agents: ResourceAgentCatalogue;
   readonly link: LinkQuestions;
 }
 

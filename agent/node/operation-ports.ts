@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { AddressTable } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import type { AgentStart } from "../core/agent/index.ts";
-import type { AgentCatalogue } from "../shell/api/index.ts";
+import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import { type OpenRequests, openAttributeWriter } from "../shell/requests/index.ts";
 
@@ -15,7 +15,7 @@ export interface OperationSurroundings {
     readonly programFolder: string;
   };
   readonly addresses: AddressTable;
-  readonly agents: AgentCatalogue;
+  readonly agents: ResourceAgentCatalogue;
   readonly requests: OpenRequests;
   /** Hardware addresses of the other node; none: it has not told them. */
   readonly peerMacs: () => readonly string[];

@@ -6,7 +6,7 @@ import {
   renderAgentName,
 } from "../core/model/index.ts";
 import { hideReply } from "../recording/index.ts";
-import type { AgentCatalogue } from "../shell/api/index.ts";
+import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 
 /** A client waits 5 s for its answer. After this time, names alone tell the secrets. */
 const METADATA_MAX_MS = 2_000;
@@ -17,7 +17,10 @@ type Handle = (request: ApiRequest) => Promise<ApiReply>;
  * Answers for clients that may read and not change: those of `handle`, without secrets. An agent is
  * asked once which of its parameters are secrets.
  */
-export function openReaderAnswers(handle: Handle, agents: Pick<AgentCatalogue, "find">): Handle {
+export function openReaderAnswers(
+  handle: Handle,
+  agents: Pick<ResourceAgentCatalogue, "find">,
+): Handle {
   const secretsByAgent = new Map<string, Promise<readonly string[]>>();
   const ask = async (name: string): Promise<readonly string[]> => {
     const agent = await agents.find(name);

@@ -2,7 +2,10 @@
  * The resource agents of this host, for work that needs no cluster: lists, descriptions, operations
  * by hand. Imported when it is needed.
  */
-export type { AgentMetadata, AgentParameter } from "../../resource-agents/contract.ts";
+export type {
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
+} from "../../resource-agents/contract.ts";
 export {
   isAgentStandard,
   type KnownAgents,

@@ -5,10 +5,10 @@ import { dirname, join } from "node:path";
 import { messageOf, secretValues, withoutSecrets } from "../../agent/core/base/index.ts";
 import type { OperationOrder } from "../../agent/core/model/index.ts";
 import type {
-  AgentContext,
-  AgentResult,
   CommandResult,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
 import { OCF } from "../../resource-agents/contract.ts";
 import { ipCommandTable, runCommand, waitMs } from "../../resource-agents/index.ts";
@@ -51,7 +51,7 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
   const signal = AbortSignal.timeout(order.timeoutMs);
   const traceFolder = isTraceable(call) ? mkdtempSync(join(tmpdir(), "lb-trace-")) : null;
   const beganAtMs = performance.now();
-  let result: AgentResult;
+  let result: ResourceAgentResult;
   try {
     result = await act(contextOf(call, { signal, lines, traceFolder }));
   } catch (error) {
@@ -100,7 +100,7 @@ interface ContextParts {
 function contextOf(
   { operation, order, node, runFolder, isFull }: HandCall,
   { signal, lines, traceFolder }: ContextParts,
-): AgentContext {
+): ResourceAgentContext {
   const log = (line: string): void => void lines.push(line);
   const tools = join(dirname(realpathSync(process.argv[1] ?? ".")), "attribute-tools");
   const trace = traceFolder === null ? {} : { trace_ra: "1", trace_dir: traceFolder };

@@ -1,6 +1,10 @@
 /** Resource agents as `pcs resource list` and `describe` print them. */
 import { renderDuration } from "../../agent/core/configuration/index.ts";
-import type { AgentMetadata, AgentParameter, NamedAgent } from "../local-agents/index.ts";
+import type {
+  NamedAgent,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
+} from "../local-agents/index.ts";
 
 /** Actions that are no operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
@@ -13,7 +17,7 @@ export function renderAgentLine({ name, shortDescription }: NamedAgent): string 
 /** The description of an agent, its parameters and the operations that it recommends. */
 export function renderAgentDescription(
   name: string,
-  metadata: AgentMetadata,
+  metadata: ResourceAgentMetadata,
   { isFull }: { readonly isFull: boolean },
 ): string {
   const { shortDescription, longDescription, parameters, standard } = metadata;
@@ -31,11 +35,11 @@ export function renderAgentDescription(
     .join("\n\n");
 }
 
-function isHidden({ isAdvanced, isDeprecated }: AgentParameter): boolean {
+function isHidden({ isAdvanced, isDeprecated }: ResourceAgentParameter): boolean {
   return isAdvanced === true || isDeprecated === true;
 }
 
-function renderParameter(parameter: AgentParameter): string {
+function renderParameter(parameter: ResourceAgentParameter): string {
   const { name, isRequired, isUnique, uniqueGroup, isDeprecated, defaultValue } = parameter;
   const unique = uniqueGroup === undefined ? " (unique)" : ` (unique group: ${uniqueGroup})`;
   const marks = [
@@ -49,7 +53,7 @@ function renderParameter(parameter: AgentParameter): string {
   return `  ${name}${marks}: ${text || "No description available"}${fallback}`;
 }
 
-function renderOperation(action: AgentMetadata["actions"][number]): readonly string[] {
+function renderOperation(action: ResourceAgentMetadata["actions"][number]): readonly string[] {
   const { name, intervalMs, timeoutMs, depth = 0, role } = action;
   if (NOT_OPERATIONS.has(name)) return [];
   return [

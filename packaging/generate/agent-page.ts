@@ -1,8 +1,8 @@
 /** One page for each built-in resource agent, from its metadata. */
 import type {
-  AgentActionMetadata,
-  AgentMetadata,
-  AgentParameter,
+  ResourceAgentActionMetadata,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
 } from "../../resource-agents/contract.ts";
 import { metadataName } from "../../resource-agents/index.ts";
 import { entry, type PageHead, pageHead, paragraphs, section, seeAlso, verbatim } from "./roff.ts";
@@ -15,7 +15,7 @@ export interface AgentPage {
 
 /** The pages of all agents; of two with one type the second is named by its provider too. */
 export function renderAgentPages(
-  agents: readonly AgentMetadata[],
+  agents: readonly ResourceAgentMetadata[],
   about: Pick<PageHead, "day" | "release">,
 ): readonly AgentPage[] {
   return agents.map((metadata, index) => {
@@ -27,7 +27,7 @@ export function renderAgentPages(
 
 function renderPage(
   name: string,
-  metadata: AgentMetadata,
+  metadata: ResourceAgentMetadata,
   about: Pick<PageHead, "day" | "release">,
 ): string {
   const full = metadataName(metadata);
@@ -49,7 +49,7 @@ function renderPage(
   ].join("\n");
 }
 
-function paragraphsOfUse({ type }: AgentMetadata, isSecond: boolean): readonly string[] {
+function paragraphsOfUse({ type }: ResourceAgentMetadata, isSecond: boolean): readonly string[] {
   const own = "This resource agent is built into lb-agent.";
   const other =
     ` The executable /usr/lib/ocf/resource.d/lb/${type} is the same agent for other cluster ` +
@@ -57,7 +57,7 @@ function paragraphsOfUse({ type }: AgentMetadata, isSecond: boolean): readonly s
   return [".PP", ...paragraphs(isSecond ? own : `${own}${other}`)];
 }
 
-function renderParameter(parameter: AgentParameter): readonly string[] {
+function renderParameter(parameter: ResourceAgentParameter): readonly string[] {
   const { name, type, isRequired, isUnique, isDeprecated, defaultValue } = parameter;
   const facts = [
     type,
@@ -70,7 +70,7 @@ function renderParameter(parameter: AgentParameter): readonly string[] {
   return entry(name, title, parameter.longDescription);
 }
 
-function renderAction(action: AgentActionMetadata): readonly string[] {
+function renderAction(action: ResourceAgentActionMetadata): readonly string[] {
   const { name, timeoutMs, intervalMs, depth } = action;
   const facts = [
     `timeout ${timeoutMs / 1000} s`,
@@ -80,7 +80,7 @@ function renderAction(action: AgentActionMetadata): readonly string[] {
   return entry(name, `Recommended: ${facts.join(", ")}.`);
 }
 
-function exampleOf(full: string, parameters: readonly AgentParameter[]): string {
+function exampleOf(full: string, parameters: readonly ResourceAgentParameter[]): string {
   const required = parameters.filter(({ isRequired }) => isRequired);
   const values = required.map(({ name }) => `${name}=${EXAMPLE_VALUES.get(name) ?? "VALUE"}`);
   return [`lbctl resource create example ${full}`, ...values].join(" ");

@@ -1,4 +1,4 @@
-import { type AgentResult, type DeepFinding, failed } from "../contract.ts";
+import { type DeepFinding, failed, type ResourceAgentResult } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import {
   explainPage,
@@ -67,7 +67,7 @@ async function explainGivenPage(server: Server, url: URL): Promise<string | null
  * The monitor of check level 10, after the status page was found good. Ends at `endsAt` at the
  * latest.
  */
-export async function checkDeep(server: Server, endsAt: number): Promise<AgentResult> {
+export async function checkDeep(server: Server, endsAt: number): Promise<ResourceAgentResult> {
   const result = readServerChecks(server);
   if (result.kind === "refused") return failed(result.status, result.reason);
   const leftMs = Math.max(Math.floor(endsAt - performance.now()), 1);
@@ -77,7 +77,10 @@ export async function checkDeep(server: Server, endsAt: number): Promise<AgentRe
 }
 
 /** The same, and names the groups of members that are down when the checks do not pass. */
-export async function checkDeepAndMembers(server: Server, endsAt: number): Promise<AgentResult> {
+export async function checkDeepAndMembers(
+  server: Server,
+  endsAt: number,
+): Promise<ResourceAgentResult> {
   const { context, config } = server;
   const groups = config?.facts.memberGroups ?? null;
   return withGroups(await checkDeep(server, endsAt), groups, { context, endsAt });

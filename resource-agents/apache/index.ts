@@ -5,7 +5,12 @@
  * left over (workers whose parent is gone; counts as stopped, and both start and stop end them).
  */
 
-import type { AgentContext, AgentResult, ResourceAgent, Watch } from "../contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
+  Watch,
+} from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { checkInstalled } from "../server-process/installed.ts";
@@ -55,28 +60,40 @@ export const APACHE_AGENT: ResourceAgent = {
 };
 
 /** The body of an action, after its parameters were found good. */
-type Action = (context: AgentContext, settings: ApacheSettings) => Promise<AgentResult>;
+type Action = (
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+) => Promise<ResourceAgentResult>;
 
-async function withSettings(context: AgentContext, action: Action): Promise<AgentResult> {
+async function withSettings(
+  context: ResourceAgentContext,
+  action: Action,
+): Promise<ResourceAgentResult> {
   const result = readApacheSettings(context);
   if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
   return action(context, result.settings);
 }
 
-async function start(context: AgentContext, settings: ApacheSettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<ResourceAgentResult> {
   const server = await describeInstalled(context, settings);
   return "status" in server ? server : startServer(server);
 }
 
-async function stop(context: AgentContext, settings: ApacheSettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<ResourceAgentResult> {
   return stopServer(describeKnownServer(context, settings));
 }
 
 /** The server with its folders, or what is missing of it on this host. */
 async function describeInstalled(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: ApacheSettings,
-): Promise<Server | AgentResult> {
+): Promise<Server | ResourceAgentResult> {
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const server = await describeServer(context, settings);
@@ -92,7 +109,10 @@ async function withRunFolders(server: Server): Promise<Server> {
   return described;
 }
 
-async function monitor(context: AgentContext, settings: ApacheSettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<ResourceAgentResult> {
   const endsAt = performance.now() + context.timeoutMs - RESERVE_MS;
   if (findParent({ settings }) === null) {
     return failed(OCF.NOT_RUNNING, `httpd of "${settings.configFile}": not running`);
@@ -115,7 +135,10 @@ async function monitor(context: AgentContext, settings: ApacheSettings): Promise
   return context.checkLevel >= DEEP_CHECK_LEVEL ? checkDeepAndMembers(server, endsAt) : SUCCEEDED;
 }
 
-async function validate(context: AgentContext, settings: ApacheSettings): Promise<AgentResult> {
+async function validate(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<ResourceAgentResult> {
   const server = await describeInstalled(context, settings);
   if ("status" in server) return server;
   const checks = context.checkLevel < DEEP_CHECK_LEVEL ? null : readServerChecks(server);
@@ -127,7 +150,10 @@ async function validate(context: AgentContext, settings: ApacheSettings): Promis
 }
 
 /** Makes the server reload. A configuration that would not work leaves the old one in use. */
-async function reload(context: AgentContext, settings: ApacheSettings): Promise<AgentResult> {
+async function reload(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<ResourceAgentResult> {
   const parent = findParent({ settings });
   if (parent === null) return failed(OCF.NOT_RUNNING, "httpd: not running, nothing to reload");
   const server = await describeInstalled(context, settings);
@@ -136,13 +162,13 @@ async function reload(context: AgentContext, settings: ApacheSettings): Promise<
   return reloaded.status === OCF.SUCCESS ? monitor(context, settings) : reloaded;
 }
 
-async function watches(context: AgentContext): Promise<readonly Watch[]> {
+async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
   const result = readApacheSettings(context);
   if (result.kind === "refused") return [];
   const parent = findParent(result);
   return parent === null ? [] : [{ kind: "process", pid: parent.pid }];
 }
 
-function checkEnvironment({ isEnvironmentRead, problem }: Server): AgentResult | null {
+function checkEnvironment({ isEnvironmentRead, problem }: Server): ResourceAgentResult | null {
   return isEnvironmentRead ? null : failed(OCF.ERR_INSTALLED, problem ?? "no environment");
 }

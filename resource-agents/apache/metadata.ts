@@ -1,10 +1,10 @@
 import {
-  type AgentMetadata,
-  type AgentParameter,
   describeParameter as parameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
 } from "../contract.ts";
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("configfile", "Main configuration file", {
     isUnique: true,
     longDescription:
@@ -84,7 +84,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:heartbeat:apache; names are those of resource-agents. */
-export const APACHE_METADATA: AgentMetadata = {
+export const APACHE_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",
   type: "apache",

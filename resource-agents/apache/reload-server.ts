@@ -1,4 +1,4 @@
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   findSocketOwners,
   isInTheWay,
@@ -29,7 +29,10 @@ const POLL_MS = 20;
  * cut off. Faults that would end the server are looked for first; with any of them the old
  * configuration stays.
  */
-export async function reloadServer(server: Server, parent: ServerProcess): Promise<AgentResult> {
+export async function reloadServer(
+  server: Server,
+  parent: ServerProcess,
+): Promise<ResourceAgentResult> {
   const refusal = server.problem ?? (await testConfig(server));
   if (refusal !== null) return failed(OCF.ERR_INSTALLED, refusal);
   if (server.config !== null) {
@@ -52,7 +55,10 @@ interface Reload {
 }
 
 /** A new worker is made only after the new configuration was taken. */
-async function untilTaken(server: Server, { parent, before, log }: Reload): Promise<AgentResult> {
+async function untilTaken(
+  server: Server,
+  { parent, before, log }: Reload,
+): Promise<ResourceAgentResult> {
   const { context } = server;
   const endsAt = performance.now() + Math.min(SETTLE_MAX_MS, context.timeoutMs / 2);
   for (;;) {

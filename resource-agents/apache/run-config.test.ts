@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { explainRefusal, parseDump, parseIncludes, readRunConfig } from "./run-config.ts";
 
 const DUMP = `Included configuration files:
@@ -81,7 +81,7 @@ suite("what httpd said of its configuration is kept", () => {
     writeFileSync(configFile, "Listen 80");
     let runs = 0;
     let duringRun = (): void => {};
-    const run: AgentContext["run"] = async () => {
+    const run: ResourceAgentContext["run"] = async () => {
       runs += 1;
       duringRun();
       return { kind: "exited", status: 0, stdout: "", stderr: "" };
@@ -89,7 +89,7 @@ suite("what httpd said of its configuration is kept", () => {
     const ask = async (): Promise<number> => {
       const settings = { binary: "/usr/sbin/httpd", configFile } as const;
       const server = { variables: {}, options: [], isRefusalKept: true };
-      const context: Pick<AgentContext, "run"> = { run };
+      const context: Pick<ResourceAgentContext, "run"> = { run };
       await readRunConfig(context, settings, server);
       return runs;
     };

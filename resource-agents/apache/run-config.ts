@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { AgentContext, CommandResult } from "../contract.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import {
   areUnchanged,
   type FileStamps,
@@ -80,7 +80,7 @@ export function serverKey({ binary, configFile }: ServerFiles): string {
  * for a minute at most.
  */
 export async function readRunConfig(
-  context: Pick<AgentContext, "run">,
+  context: Pick<ResourceAgentContext, "run">,
   settings: ServerFiles,
   { variables, options, isRefusalKept }: ServerVariables & { readonly isRefusalKept: boolean },
 ): Promise<RunConfigResult> {

@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { splitWords } from "../server-process/read-parameters.ts";
 import { readUnitEnvironment, type UnitEnvironment } from "../server-process/unit-environment.ts";
@@ -48,7 +48,7 @@ const cached = new Map<string, Readonly<Record<string, string>>>();
  * change.
  */
 export async function readServerEnvironment(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: Source,
 ): Promise<ServerEnvironment> {
   const files = settings.environmentFiles;
@@ -97,7 +97,7 @@ function withOptions(all: Readonly<Record<string, string>>, settings: Source): S
 }
 
 async function sourceFiles(
-  context: AgentContext,
+  context: ResourceAgentContext,
   files: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<Readonly<Record<string, string>> | string> {

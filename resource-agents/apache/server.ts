@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import type { ServerProcess, ServerProcesses } from "../server-process/processes/find-processes.ts";
 import { findKnownParent } from "../server-process/processes/known-parents.ts";
@@ -9,7 +9,7 @@ import type { ApacheSettings } from "./settings.ts";
 
 /** All that an action knows of the server it acts on. */
 export interface Server {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   readonly settings: ApacheSettings;
   readonly environment: Readonly<Record<string, string>>;
   /** The further words of the command line. */
@@ -26,7 +26,7 @@ export interface Server {
 
 /** Gathers what is known of the server; a broken configuration is no failure here. */
 export async function describeServer(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: ApacheSettings,
   isRefusalKept = false,
 ): Promise<Server> {
@@ -47,7 +47,10 @@ export async function describeServer(
  * The server as far as it is known without a child process: for monitor and stop, which must not
  * wait for a configuration test (it resolves names, and hangs with the name service).
  */
-export function describeKnownServer(context: AgentContext, settings: ApacheSettings): Server {
+export function describeKnownServer(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Server {
   const config = lastRunConfig(settings);
   const { options } = settings;
   const base = { context, settings, environment: {}, options, config };

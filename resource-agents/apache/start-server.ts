@@ -1,6 +1,6 @@
 import { lstatSync, mkdirSync, readlinkSync, rmSync } from "node:fs";
 import { dirname, isAbsolute, resolve } from "node:path";
-import type { AgentResult, CommandResult } from "../contract.ts";
+import type { CommandResult, ResourceAgentResult } from "../contract.ts";
 import { failed, OCF } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
@@ -18,7 +18,7 @@ const PORT_RETRIES_MAX = 2;
 const PORT_RETRY_MS = 50;
 
 /** Starts the server unless it runs, and waits until it answers. */
-export async function startServer(server: Server): Promise<AgentResult> {
+export async function startServer(server: Server): Promise<ResourceAgentResult> {
   return startUntilServing({
     context: server.context,
     name: "httpd",
@@ -58,7 +58,7 @@ export async function makeRunFolders({ context, config, environment }: Server): 
   return true;
 }
 
-async function launch(server: Server): Promise<AgentResult | null> {
+async function launch(server: Server): Promise<ResourceAgentResult | null> {
   const { context, settings, environment, options } = server;
   removeForeignPidFile(server);
   const args = ["-f", settings.configFile, ...options, "-k", "start"];
@@ -85,7 +85,7 @@ async function launch(server: Server): Promise<AgentResult | null> {
  * Tells a configuration that passes its test and cannot work on this node from a failure that may
  * pass, such as a port in use; both with what was found.
  */
-function diagnose({ config, settings }: Server, problem: string): AgentResult {
+function diagnose({ config, settings }: Server, problem: string): ResourceAgentResult {
   if (config === null) return failed(OCF.ERR_GENERIC, problem);
   const faults = problemsOf(findConfigFaults(config, Date.now()));
   if (faults !== null) return failed(OCF.ERR_INSTALLED, `${faults}; ${problem}`);

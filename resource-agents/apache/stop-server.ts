@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import type { AgentResult } from "../contract.ts";
+import type { ResourceAgentResult } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { signalAll, untilGone } from "../server-process/processes/end-processes.ts";
 import { readPidFile, type ServerProcess } from "../server-process/processes/find-processes.ts";
@@ -25,7 +25,7 @@ const ROUNDS_MAX = 5;
 /**
  * Ends the server and whatever it left behind; success only when none of its processes is alive.
  */
-export async function stopServer(server: Server): Promise<AgentResult> {
+export async function stopServer(server: Server): Promise<ResourceAgentResult> {
   const endsAt = performance.now() + Math.max(server.context.timeoutMs - RESERVE_MS, POLL_MS);
   const ended: number[] = [];
   for (let round = 0; round < ROUNDS_MAX; round++) {

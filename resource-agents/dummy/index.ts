@@ -1,18 +1,18 @@
 /** ocf:heartbeat:Dummy and ocf:pacemaker:Dummy, see README.md of this folder. */
 import { hostname } from "node:os";
 import type {
-  AgentContext,
-  AgentMetadata,
-  AgentParameter,
-  AgentResult,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
+  ResourceAgentResult,
 } from "../contract.ts";
 import { failed, OCF, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 
 const OP_SLEEP_MAX_SECONDS = 3600;
 
-const COMMON_PARAMETERS: readonly AgentParameter[] = [
+const COMMON_PARAMETERS: readonly ResourceAgentParameter[] = [
   {
     name: "state",
     type: "string",
@@ -34,7 +34,7 @@ const COMMON_PARAMETERS: readonly AgentParameter[] = [
   },
 ];
 
-const PACEMAKER_PARAMETERS: readonly AgentParameter[] = [
+const PACEMAKER_PARAMETERS: readonly ResourceAgentParameter[] = [
   {
     name: "op_sleep",
     type: "integer",
@@ -83,7 +83,10 @@ export const PACEMAKER_DUMMY_AGENT: ResourceAgent = dummyAgent("pacemaker", [
   ...PACEMAKER_PARAMETERS,
 ]);
 
-function dummyAgent(provider: string, parameters: readonly AgentParameter[]): ResourceAgent {
+function dummyAgent(
+  provider: string,
+  parameters: readonly ResourceAgentParameter[],
+): ResourceAgent {
   return {
     metadata: metadata(provider, parameters),
     start: (context) => afterSleep(context, () => start(context)),
@@ -95,7 +98,10 @@ function dummyAgent(provider: string, parameters: readonly AgentParameter[]): Re
   };
 }
 
-function metadata(provider: string, parameters: readonly AgentParameter[]): AgentMetadata {
+function metadata(
+  provider: string,
+  parameters: readonly ResourceAgentParameter[],
+): ResourceAgentMetadata {
   return {
     standard: "ocf",
     provider,
@@ -116,9 +122,9 @@ function metadata(provider: string, parameters: readonly AgentParameter[]): Agen
 }
 
 async function afterSleep(
-  context: AgentContext,
-  action: () => Promise<AgentResult>,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+  action: () => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult> {
   const problem = checkParameters(context);
   if (problem !== null) return problem;
   const seconds = parseInteger(textParameter(context, "op_sleep") ?? "0") ?? 0;
@@ -127,7 +133,7 @@ async function afterSleep(
   return action();
 }
 
-function checkParameters(context: AgentContext): AgentResult | null {
+function checkParameters(context: ResourceAgentContext): ResourceAgentResult | null {
   const text = textParameter(context, "op_sleep") ?? "0";
   const seconds = parseInteger(text);
   if (seconds !== null && seconds >= 0 && seconds <= OP_SLEEP_MAX_SECONDS) return null;
@@ -135,7 +141,7 @@ function checkParameters(context: AgentContext): AgentResult | null {
   return failed(OCF.ERR_CONFIGURED, `op_sleep "${text}": ${expected}`);
 }
 
-async function start(context: AgentContext): Promise<AgentResult> {
+async function start(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const failsOn = textParameter(context, "fail_start_on");
   if (failsOn !== null && failsOn === hostname()) {
     return failed(OCF.ERR_GENERIC, `fail_start_on "${failsOn}": this is that host`);
@@ -143,15 +149,15 @@ async function start(context: AgentContext): Promise<AgentResult> {
   return fileOf(context).write("");
 }
 
-function stop(context: AgentContext): Promise<AgentResult> {
+function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   return fileOf(context).remove();
 }
 
-async function monitor(context: AgentContext): Promise<AgentResult> {
+async function monitor(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const known = await fileOf(context).read();
   return typeof known === "string" ? SUCCEEDED : known;
 }
 
-function fileOf(context: AgentContext): StateFile {
+function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "state", "Dummy-*.state");
 }

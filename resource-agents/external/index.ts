@@ -3,7 +3,7 @@
  * agents of this host.
  */
 import { access } from "node:fs/promises";
-import type { AgentMetadata } from "../contract.ts";
+import type { ResourceAgentMetadata } from "../contract.ts";
 import {
   describeFenceAgent,
   FENCE_FOLDER_DEFAULT,
@@ -11,9 +11,9 @@ import {
 } from "./fence/describe-agent.ts";
 import { deviceAgent } from "./fence/device-agent.ts";
 import {
-  type AgentFolders,
   type ExternalAgent,
   OCF_ROOT_DEFAULT,
+  type ResourceAgentFolders,
   type RunAgentCommand,
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName, loadLsbScript } from "./lsb-script.ts";
@@ -28,7 +28,7 @@ export {
   fenceNode,
 } from "./fence/fence-node.ts";
 export { listExternalAgents } from "./list-agents.ts";
-export type { AgentFolders, ExternalAgent, RunAgentCommand } from "./load-result.ts";
+export type { ExternalAgent, ResourceAgentFolders, RunAgentCommand } from "./load-result.ts";
 
 /**
  * Loads the agent of a name such as `ocf:heartbeat:Filesystem`, `systemd:haproxy`, `lsb:haproxy` or
@@ -39,7 +39,7 @@ export type { AgentFolders, ExternalAgent, RunAgentCommand } from "./load-result
 export async function loadExternalAgent(
   name: string,
   run: RunAgentCommand,
-  folders: AgentFolders = {},
+  folders: ResourceAgentFolders = {},
 ): Promise<ExternalAgent> {
   const { ocfRoot = OCF_ROOT_DEFAULT, initFolder = INIT_FOLDER_DEFAULT } = folders;
   const [standard = "", ...parts] = name.split(":");
@@ -72,8 +72,8 @@ export async function loadExternalAgent(
 export async function describeExternalAgent(
   name: string,
   run: RunAgentCommand,
-  folders: AgentFolders = {},
-): Promise<AgentMetadata | string> {
+  folders: ResourceAgentFolders = {},
+): Promise<ResourceAgentMetadata | string> {
   if (name.startsWith("stonith:")) {
     const folder = folders.fenceFolder ?? FENCE_FOLDER_DEFAULT;
     return describeFenceAgent(name.slice("stonith:".length), run, folder);

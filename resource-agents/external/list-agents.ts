@@ -1,9 +1,13 @@
 /** The agents of this host, by names of files and units: nothing is run but systemctl. */
 import { type Dirent, existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { AgentStandard } from "../contract.ts";
+import type { ResourceAgentStandard } from "../contract.ts";
 import { FENCE_FOLDER_DEFAULT } from "./fence/describe-agent.ts";
-import { type AgentFolders, OCF_ROOT_DEFAULT, type RunAgentCommand } from "./load-result.ts";
+import {
+  OCF_ROOT_DEFAULT,
+  type ResourceAgentFolders,
+  type RunAgentCommand,
+} from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName } from "./lsb-script.ts";
 import { SYSTEMD_RUNS } from "./systemctl.ts";
 
@@ -32,9 +36,9 @@ const NOT_SCRIPTS: ReadonlySet<string> = new Set([
 
 /** Full names of this host's agents of one standard, sorted. */
 export async function listExternalAgents(
-  standard: AgentStandard,
+  standard: ResourceAgentStandard,
   run: RunAgentCommand,
-  folders: AgentFolders = {},
+  folders: ResourceAgentFolders = {},
 ): Promise<readonly string[]> {
   switch (standard) {
     case "ocf":
@@ -64,14 +68,18 @@ function ocfNames(root: string): readonly string[] {
     );
 }
 
-function scriptNames({ initFolder = INIT_FOLDER_DEFAULT }: AgentFolders): readonly string[] {
+function scriptNames({
+  initFolder = INIT_FOLDER_DEFAULT,
+}: ResourceAgentFolders): readonly string[] {
   return entriesOf(initFolder)
     .filter((entry) => !entry.isDirectory() && isScriptName(entry.name))
     .map(({ name }) => name)
     .filter((name) => !NOT_SCRIPTS.has(name));
 }
 
-function fenceNames({ fenceFolder = FENCE_FOLDER_DEFAULT }: AgentFolders): readonly string[] {
+function fenceNames({
+  fenceFolder = FENCE_FOLDER_DEFAULT,
+}: ResourceAgentFolders): readonly string[] {
   return entriesOf(fenceFolder)
     .filter((entry) => !entry.isDirectory())
     .map(({ name }) => name)

@@ -1,6 +1,6 @@
 import type { CommandResult, ResourceAgent, RunOptions } from "../contract.ts";
 
-/** Runs a command, as `AgentContext.run` does. */
+/** Runs a command, as `ResourceAgentContext.run` does. */
 export type RunAgentCommand = (
   command: string,
   args: readonly string[],
@@ -16,7 +16,7 @@ export type ExternalAgent =
 export const OCF_ROOT_DEFAULT = "/usr/lib/ocf";
 
 /** Folders of a host's agents; absent: the usual ones. */
-export interface AgentFolders {
+export interface ResourceAgentFolders {
   /** `$OCF_ROOT`: the folder of `resource.d`. */
   readonly ocfRoot?: string;
   readonly initFolder?: string;

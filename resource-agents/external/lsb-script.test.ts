@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentContext, CommandResult } from "../contract.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import {
   actionStatusOf,
   isScriptName,
@@ -96,7 +96,7 @@ suite("init scripts", () => {
   }
 });
 
-function contextOf(statuses: readonly number[]): AgentContext {
+function contextOf(statuses: readonly number[]): ResourceAgentContext {
   const left = [...statuses];
   const nothing = async (): Promise<never> => assert.fail("not in this test");
   return {

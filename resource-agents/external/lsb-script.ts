@@ -5,7 +5,12 @@
 import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { AgentContext, AgentMetadata, AgentResult, ResourceAgent } from "../contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentResult,
+} from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import type { ExternalAgent } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
@@ -70,7 +75,7 @@ export function readHeaderField(script: string, field: string): string {
   return (found?.[1] ?? "").replace(/\n#\s+/g, " ").trim();
 }
 
-function scriptAgent(path: string, metadata: AgentMetadata): ResourceAgent {
+function scriptAgent(path: string, metadata: ResourceAgentMetadata): ResourceAgent {
   return {
     metadata,
     start: (context) => start(context, path),
@@ -82,7 +87,7 @@ function scriptAgent(path: string, metadata: AgentMetadata): ResourceAgent {
   };
 }
 
-async function start(context: AgentContext, path: string): Promise<AgentResult> {
+async function start(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
   const result = await act(context, path, "start");
   if (result.status !== OCF.SUCCESS) return result;
   const endsAt = performance.now() + START_SETTLES_MS;
@@ -95,7 +100,7 @@ async function start(context: AgentContext, path: string): Promise<AgentResult> 
   }
 }
 
-async function stop(context: AgentContext, path: string): Promise<AgentResult> {
+async function stop(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
   const result = await act(context, path, "stop");
   const state = await monitor(context, path);
   // The state after it is the proof, not the answer of the script.
@@ -104,7 +109,7 @@ async function stop(context: AgentContext, path: string): Promise<AgentResult> {
   return failed(OCF.ERR_GENERIC, `init script "${path}": ${found} after its stop ${result.reason}`);
 }
 
-async function monitor(context: AgentContext, path: string): Promise<AgentResult> {
+async function monitor(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
   const result = await context.run(path, ["status"]);
   if (result.kind !== "exited") return ended(path, "status", result.kind);
   const status = monitorStatusOf(result.status);
@@ -113,7 +118,11 @@ async function monitor(context: AgentContext, path: string): Promise<AgentResult
   return failed(status, `init script "${path}" status: exit status ${result.status} (${said})`);
 }
 
-async function act(context: AgentContext, path: string, action: string): Promise<AgentResult> {
+async function act(
+  context: ResourceAgentContext,
+  path: string,
+  action: string,
+): Promise<ResourceAgentResult> {
   const result = await context.run(path, [action]);
   if (result.kind !== "exited") return ended(path, action, result.kind);
   const status = actionStatusOf(result.status);
@@ -122,13 +131,17 @@ async function act(context: AgentContext, path: string, action: string): Promise
   return failed(status, `init script "${path}" ${action}: ${said}`);
 }
 
-function ended(path: string, action: string, how: "timedOut" | "notSpawned"): AgentResult {
+function ended(path: string, action: string, how: "timedOut" | "notSpawned"): ResourceAgentResult {
   return how === "timedOut"
     ? failed(OCF.ERR_GENERIC, `init script "${path}" ${action}: no end within its timeout`)
     : failed(OCF.ERR_INSTALLED, `init script "${path}": could not be run`);
 }
 
-function scriptMetadata(name: string, script: string, standard: "lsb" | "service"): AgentMetadata {
+function scriptMetadata(
+  name: string,
+  script: string,
+  standard: "lsb" | "service",
+): ResourceAgentMetadata {
   const short = readHeaderField(script, "Short-Description") || name;
   return {
     standard,

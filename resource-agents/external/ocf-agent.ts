@@ -2,12 +2,12 @@ import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type {
-  AgentContext,
-  AgentMetadata,
-  AgentParameter,
-  AgentResult,
   CommandResult,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
+  ResourceAgentResult,
 } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
@@ -41,7 +41,7 @@ const FEATURE_SET = "3.16.2";
  * Parameters that every shell agent understands beside its own, through the functions that it
  * includes; agents rarely say so themselves.
  */
-const TRACE_PARAMETERS: readonly AgentParameter[] = [
+const TRACE_PARAMETERS: readonly ResourceAgentParameter[] = [
   {
     name: "trace_ra",
     type: "integer",
@@ -135,14 +135,15 @@ export function readReason(stderr: string, status: number): string {
   return said.replace(LOG_HEAD, "") || said;
 }
 
-function withTrace(metadata: AgentMetadata): AgentMetadata {
+function withTrace(metadata: ResourceAgentMetadata): ResourceAgentMetadata {
   const { parameters } = metadata;
   const added = TRACE_PARAMETERS.filter(({ name }) => parameters.every((own) => own.name !== name));
   return { ...metadata, parameters: [...parameters, ...added] };
 }
 
-function ocfAgent(executable: Executable, metadata: AgentMetadata): ResourceAgent {
-  const act = (action: string) => (context: AgentContext) => runAction(executable, action, context);
+function ocfAgent(executable: Executable, metadata: ResourceAgentMetadata): ResourceAgent {
+  const act = (action: string) => (context: ResourceAgentContext) =>
+    runAction(executable, action, context);
   const can = (name: string): boolean => metadata.actions.some((action) => action.name === name);
   const reload = can("reload-agent") ? "reload-agent" : can("reload") ? "reload" : null;
   const hasBoth = reload === "reload-agent" && can("reload");
@@ -169,8 +170,8 @@ function ocfAgent(executable: Executable, metadata: AgentMetadata): ResourceAgen
 async function runAction(
   executable: Executable,
   action: string,
-  context: AgentContext,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+): Promise<ResourceAgentResult> {
   const environment = actionEnvironment(executable, action, context);
   await makeStateFolder();
   const result = await context.run(executable.path, [action], { environment });
@@ -194,7 +195,7 @@ async function runAction(
 function actionEnvironment(
   { root, provider, type }: Executable,
   action: string,
-  context: AgentContext,
+  context: ResourceAgentContext,
 ): Record<string, string> {
   const environment: Record<string, string> = {
     OCF_ROOT: root,
@@ -236,7 +237,7 @@ async function makeStateFolder(): Promise<void> {
 }
 
 /** Agents tell a probe by its interval of 0. */
-function intervalOf(action: string, { isProbe, intervalMs }: AgentContext): number {
+function intervalOf(action: string, { isProbe, intervalMs }: ResourceAgentContext): number {
   if (action !== "monitor" || isProbe) return 0;
   return intervalMs ?? INTERVAL_TOLD_MS;
 }

@@ -1,14 +1,14 @@
 import type {
-  AgentActionMetadata,
-  AgentActionName,
-  AgentMetadata,
-  AgentParameter,
+  ResourceAgentActionMetadata,
+  ResourceAgentActionName,
+  ResourceAgentMetadata,
+  ResourceAgentParameter,
 } from "../contract.ts";
 import { describesSecret } from "./describes-secret.ts";
 import { childrenNamed, parseXml, type XmlElement } from "./parse-xml.ts";
 
 const ACTION_TIMEOUT_DEFAULT_MS = 20_000;
-const ACTION_NAMES: readonly (AgentActionName | "meta-data")[] = [
+const ACTION_NAMES: readonly (ResourceAgentActionName | "meta-data")[] = [
   "start",
   "stop",
   "monitor",
@@ -34,7 +34,7 @@ export function parseMetadata(
   xml: string,
   provider: string,
   standard: "ocf" | "stonith" = "ocf",
-): AgentMetadata | null {
+): ResourceAgentMetadata | null {
   const root = parseXml(xml);
   if (root === null || root.name !== "resource-agent") return null;
   const type = root.attributes["name"];
@@ -65,7 +65,7 @@ export function parseDurationMs(text: string): number | null {
   return Number(match[1]) * seconds * 1000;
 }
 
-function readParameter(element: XmlElement): AgentParameter[] {
+function readParameter(element: XmlElement): ResourceAgentParameter[] {
   const name = element.attributes["name"];
   if (name === undefined) return [];
   const content = childrenNamed(element, "content")[0];
@@ -95,7 +95,7 @@ function readParameter(element: XmlElement): AgentParameter[] {
   ];
 }
 
-function readAction(element: XmlElement): AgentActionMetadata[] {
+function readAction(element: XmlElement): ResourceAgentActionMetadata[] {
   const name = ACTION_NAMES.find((known) => known === element.attributes["name"]);
   if (name === undefined) return [];
   const timeoutMs = parseDurationMs(element.attributes["timeout"] ?? "");

@@ -1,12 +1,12 @@
 /** Questions about units and commands to systemd, through `systemctl`. */
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { OCF } from "../contract.ts";
 
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";
 
-/** The part of an `AgentContext` that a question to systemd needs. */
-export type SystemctlContext = Pick<AgentContext, "run">;
+/** The part of an `ResourceAgentContext` that a question to systemd needs. */
+export type SystemctlContext = Pick<ResourceAgentContext, "run">;
 
 /** The state of a unit as systemd sees it, in its own words. */
 export interface UnitState {

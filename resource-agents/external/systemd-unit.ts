@@ -1,12 +1,12 @@
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
 import type {
-  AgentContext,
-  AgentMetadata,
-  AgentResult,
   ComparedItem,
   ReadinessFinding,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentResult,
   Watch,
 } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
@@ -48,7 +48,7 @@ export function systemdAgent(name: string, standard: "systemd" | "service" = "sy
   } satisfies ResourceAgent;
 }
 
-async function start(context: AgentContext, unit: string): Promise<AgentResult> {
+async function start(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const before = await showUnit(context, unit);
   const problem = judgeLoaded(unit, before);
   if (problem !== null || before.kind !== "unit") return problem ?? SUCCEEDED;
@@ -65,7 +65,7 @@ async function start(context: AgentContext, unit: string): Promise<AgentResult> 
   return failed(OCF.ERR_GENERIC, `${explain(unit, after)}${why}${seeMore}`);
 }
 
-async function stop(context: AgentContext, unit: string): Promise<AgentResult> {
+async function stop(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const before = await showUnit(context, unit);
   // Where systemd does not run, none of its units does.
   if (before.kind === "unknown" && !(await isThere(SYSTEMD_RUNS))) return SUCCEEDED;
@@ -88,13 +88,13 @@ async function stop(context: AgentContext, unit: string): Promise<AgentResult> {
  * The unit is ordered before the cluster's agent, so it would wait for the end of the very agent
  * that waits for this stop.
  */
-async function stopMode(context: AgentContext): Promise<readonly string[]> {
+async function stopMode(context: ResourceAgentContext): Promise<readonly string[]> {
   const agent = await showUnit(context, CLUSTER_UNIT);
   const isLeaving = agent.kind === "unit" && agent.active === "deactivating";
   return isLeaving ? ["--job-mode=ignore-dependencies"] : [];
 }
 
-async function monitor(context: AgentContext, unit: string): Promise<AgentResult> {
+async function monitor(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const state = await settle(context, unit);
   if (state.kind === "unknown") return failed(state.status, state.reason);
   if (state.active === "active" || state.active === "reloading") return SUCCEEDED;
@@ -104,11 +104,11 @@ async function monitor(context: AgentContext, unit: string): Promise<AgentResult
   return failed(status, isAbsent ? notLoaded(unit, state) : explain(unit, state));
 }
 
-async function validate(context: AgentContext, unit: string): Promise<AgentResult> {
+async function validate(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   return judgeLoaded(unit, await showUnit(context, unit)) ?? SUCCEEDED;
 }
 
-async function reload(context: AgentContext, unit: string): Promise<AgentResult> {
+async function reload(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const before = await settle(context, unit);
   if (before.kind === "unknown") return failed(before.status, before.reason);
   if (before.active !== "active") return failed(OCF.NOT_RUNNING, explain(unit, before));
@@ -121,7 +121,7 @@ async function reload(context: AgentContext, unit: string): Promise<AgentResult>
   return monitor(context, unit);
 }
 
-async function watches(context: AgentContext, unit: string): Promise<readonly Watch[]> {
+async function watches(context: ResourceAgentContext, unit: string): Promise<readonly Watch[]> {
   const path = join(ACTIVE_UNITS_FOLDER, `invocation:${unit}`);
   if (await isThere(path)) return [{ kind: "file", path }];
   // The name may be an alias: the link has the unit's own.
@@ -132,7 +132,7 @@ async function watches(context: AgentContext, unit: string): Promise<readonly Wa
 }
 
 async function checkReadiness(
-  context: AgentContext,
+  context: ResourceAgentContext,
   unit: string,
 ): Promise<readonly ReadinessFinding[]> {
   const state = await showUnit(context, unit);
@@ -157,7 +157,10 @@ async function checkReadiness(
   return findings;
 }
 
-async function listCompared(context: AgentContext, unit: string): Promise<readonly ComparedItem[]> {
+async function listCompared(
+  context: ResourceAgentContext,
+  unit: string,
+): Promise<readonly ComparedItem[]> {
   const state = await showUnit(context, unit);
   if (state.kind === "unknown") return [];
   // Files below /run belong to the state of this node, such as the cluster's own drop-in.
@@ -169,7 +172,7 @@ async function listCompared(context: AgentContext, unit: string): Promise<readon
 }
 
 /** Waits until a unit is on its way no more, or the action's time is over. */
-async function settle(context: AgentContext, unit: string): Promise<UnitAnswer> {
+async function settle(context: ResourceAgentContext, unit: string): Promise<UnitAnswer> {
   for (let pauseMs = POLL_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, POLL_MAX_MS)) {
     const state = await showUnit(context, unit);
     const isOnItsWay = state.kind === "unit" && /^(activating|deactivating)$/.test(state.active);
@@ -179,7 +182,7 @@ async function settle(context: AgentContext, unit: string): Promise<UnitAnswer> 
 }
 
 /** Reason why the unit could not be started here; null: it could. */
-function judgeLoaded(unit: string, state: UnitAnswer): AgentResult | null {
+function judgeLoaded(unit: string, state: UnitAnswer): ResourceAgentResult | null {
   if (state.kind === "unknown") return failed(state.status, state.reason);
   return state.load === "loaded" ? null : failed(OCF.ERR_INSTALLED, notLoaded(unit, state));
 }
@@ -208,7 +211,7 @@ async function isThere(path: string): Promise<boolean> {
   );
 }
 
-function unitMetadata(name: string, standard: "systemd" | "service"): AgentMetadata {
+function unitMetadata(name: string, standard: "systemd" | "service"): ResourceAgentMetadata {
   return {
     standard,
     provider: "",

@@ -7,13 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { UNUSED_HOST } from "../../test/agent/example-agent.ts";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { askWorker } from "./ask-haproxy.ts";
 import { describeHaproxy } from "./server.ts";
 import { readHaproxySettings } from "./settings.ts";
 
 const { runCommand, ...host } = UNUSED_HOST;
-const CONTEXT: AgentContext = {
+const CONTEXT: ResourceAgentContext = {
   ...host,
   run: runCommand,
   wait: runCommand,
@@ -59,7 +59,7 @@ suite("a question to haproxy", () => {
       }
       await sleep(ms);
     };
-    const context: AgentContext = { ...CONTEXT, parameters: { stats_socket: path }, wait };
+    const context: ResourceAgentContext = { ...CONTEXT, parameters: { stats_socket: path }, wait };
     const read = readHaproxySettings(context);
     assert.ok(read.kind === "settings");
     const asked = describeHaproxy(context, read.settings);

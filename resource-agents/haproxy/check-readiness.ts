@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { AgentContext, ReadinessFinding } from "../contract.ts";
+import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -15,7 +15,7 @@ import { HAPROXY_UNIT, type HaproxySettings, neededFiles } from "./settings.ts";
 
 /** Finds what would make a start on this node fail. Runs `haproxy -c`, which changes nothing. */
 export async function checkHaproxyReadiness(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: HaproxySettings,
 ): Promise<readonly ReadinessFinding[]> {
   const absence = explainAbsence(neededFiles(settings));

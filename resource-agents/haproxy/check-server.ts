@@ -1,4 +1,4 @@
-import { type AgentResult, type DeepFinding, failed, SUCCEEDED } from "../contract.ts";
+import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import { askSocket } from "../server-process/ask-socket.ts";
 import { oneLine } from "../text.ts";
@@ -48,7 +48,7 @@ export async function explainServing(server: HaproxyServer): Promise<string | nu
 export async function checkDeep(
   server: HaproxyServer,
   endsAt: number,
-): Promise<AgentResult | null> {
+): Promise<ResourceAgentResult | null> {
   const read = readChecks(server);
   if (read === null) return null;
   if (read.kind === "refused") return failed(read.status, read.reason);
@@ -60,7 +60,7 @@ export async function checkDeep(
 export async function checkDeepAndMembers(
   server: HaproxyServer,
   ends: { readonly checksAt: number; readonly allAt: number },
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   const result = (await checkDeep(server, ends.checksAt)) ?? SUCCEEDED;
   const { context, config } = server;
   return withGroups(result, config.memberGroups, { context, endsAt: ends.allAt });

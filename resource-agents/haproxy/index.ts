@@ -5,7 +5,12 @@
  * (master, no answer), left over (workers whose master is gone; counts as stopped, and both start
  * and stop end them).
  */
-import type { AgentContext, AgentResult, ResourceAgent, Watch } from "../contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
+  Watch,
+} from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { checkInstalled } from "../server-process/installed.ts";
 import { MONITOR_PARAMETERS } from "../server-process/monitor-parameters.ts";
@@ -55,23 +60,38 @@ export const HAPROXY_AGENT: ResourceAgent = {
 };
 
 /** The body of an action, after its parameters were found good. */
-type Action = (context: AgentContext, settings: HaproxySettings) => Promise<AgentResult>;
+type Action = (
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+) => Promise<ResourceAgentResult>;
 
-async function withSettings(context: AgentContext, action: Action): Promise<AgentResult> {
+async function withSettings(
+  context: ResourceAgentContext,
+  action: Action,
+): Promise<ResourceAgentResult> {
   const result = readHaproxySettings(context);
   if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
   return action(context, result.settings);
 }
 
-async function start(context: AgentContext, settings: HaproxySettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<ResourceAgentResult> {
   return checkInstalled(neededFiles(settings)) ?? startHaproxy(describeHaproxy(context, settings));
 }
 
-async function stop(context: AgentContext, settings: HaproxySettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<ResourceAgentResult> {
   return stopHaproxy(describeHaproxy(context, settings));
 }
 
-async function monitor(context: AgentContext, settings: HaproxySettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<ResourceAgentResult> {
   const checksAt = performance.now() + context.timeoutMs / 2;
   if (findMaster(settings) === null) {
     const files = settings.configPaths.join(" ");
@@ -94,7 +114,10 @@ async function monitor(context: AgentContext, settings: HaproxySettings): Promis
   });
 }
 
-async function validate(context: AgentContext, settings: HaproxySettings): Promise<AgentResult> {
+async function validate(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<ResourceAgentResult> {
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const refusal = await testHaproxyConfig(describeHaproxy(context, settings));
@@ -102,11 +125,14 @@ async function validate(context: AgentContext, settings: HaproxySettings): Promi
   return refusal === null ? SUCCEEDED : failed(OCF.ERR_INSTALLED, refusal.reason);
 }
 
-async function reload(context: AgentContext, settings: HaproxySettings): Promise<AgentResult> {
+async function reload(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<ResourceAgentResult> {
   return checkInstalled(neededFiles(settings)) ?? reloadHaproxy(describeHaproxy(context, settings));
 }
 
-async function watches(context: AgentContext): Promise<readonly Watch[]> {
+async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
   const result = readHaproxySettings(context);
   if (result.kind === "refused") return [];
   const master = findMaster(result.settings);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { type AgentContext, type ComparedItem, NOT_KNOWN } from "../contract.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
 import { askBinary } from "../server-process/ask-binary.ts";
 import { compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { parseServerVersion } from "../server-process/server-version.ts";
@@ -12,7 +12,7 @@ const LOCAL_PEER = /(^\s*localpeer\s+|(?:^|[\s"'=])-L\s*)([^\s"']+)/gm;
 
 /** Lists what should be the same on both nodes for this server. */
 export async function listHaproxyCompared(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: HaproxySettings,
 ): Promise<readonly ComparedItem[]> {
   const { config } = describeHaproxy(context, settings);

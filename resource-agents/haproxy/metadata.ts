@@ -1,12 +1,12 @@
 import {
-  type AgentMetadata,
-  type AgentParameter,
   describeParameter as parameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
 } from "../contract.ts";
 
 const REGEX = "Extended regular expression, case ignored; by default any page with status 200.";
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("binary", "Server binary", {
     longDescription:
       "Full path of the haproxy binary itself, no script. By default the first that exists of " +
@@ -84,7 +84,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:lb:haproxy; there is no agent of resource-agents for this server. */
-export const HAPROXY_METADATA: AgentMetadata = {
+export const HAPROXY_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "lb",
   type: "haproxy",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type AgentContext, OCF } from "../contract.ts";
+import { OCF, type ResourceAgentContext } from "../contract.ts";
 import { parsePeers, parseProcesses } from "./ask-haproxy.ts";
 import { HAPROXY_AGENT } from "./index.ts";
 import { parseHaproxyConfig } from "./parse-config.ts";
@@ -180,7 +180,7 @@ defaults\n errorfile 503 /e/503.http\n load-server-state-from-file global`,
   }
 });
 
-function contextOf(parameters: Record<string, string>): AgentContext {
+function contextOf(parameters: Record<string, string>): ResourceAgentContext {
   const refuse = (): never => assert.fail("nothing outside is expected to be used");
   return {
     resource: "balancer",

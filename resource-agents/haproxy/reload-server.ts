@@ -1,5 +1,5 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
@@ -24,7 +24,7 @@ const SERVES_WITHIN_MS = 3000;
  * members where the configuration loads it from, tells the master to start itself again, and waits
  * until the new worker serves. The old one finishes its requests, so that none is lost.
  */
-export async function reloadHaproxy(server: HaproxyServer): Promise<AgentResult> {
+export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgentResult> {
   const { context } = server;
   const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
   const master = masterOf(server);

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { AgentContext, CommandResult } from "../contract.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
@@ -21,13 +21,16 @@ const MODES: ReadonlySet<string> = new Set(["-W", "-Ws", "-D", "-db", "-c"]);
 
 /** All that an action knows of the server it acts on. */
 export interface HaproxyServer {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   readonly settings: HaproxySettings;
   readonly config: HaproxyConfig;
 }
 
 /** Gathers what is known of the server, without a child process. */
-export function describeHaproxy(context: AgentContext, settings: HaproxySettings): HaproxyServer {
+export function describeHaproxy(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): HaproxyServer {
   return { context, settings, config: readHaproxyConfig(settings) };
 }
 
@@ -125,7 +128,7 @@ function fileWords({ configPaths }: HaproxySettings): string[] {
 }
 
 /** A socket of this server alone: two of them on one host have different files. */
-function masterSocketPath(context: AgentContext, settings: HaproxySettings): string {
+function masterSocketPath(context: ResourceAgentContext, settings: HaproxySettings): string {
   const key = JSON.stringify([settings.binary, settings.configPaths]);
   const digest = createHash("sha256").update(key).digest("hex").slice(0, 12);
   return join(context.runFolder, `haproxy-${digest}.sock`);

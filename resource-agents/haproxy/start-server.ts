@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   endLeftovers,
   endServer,
@@ -19,7 +19,7 @@ import {
 } from "./server.ts";
 
 /** Starts the server unless it runs, and waits until it answers. */
-export async function startHaproxy(server: HaproxyServer): Promise<AgentResult> {
+export async function startHaproxy(server: HaproxyServer): Promise<ResourceAgentResult> {
   const { context, settings } = server;
   return startUntilServing({
     context,
@@ -33,7 +33,10 @@ export async function startHaproxy(server: HaproxyServer): Promise<AgentResult> 
 }
 
 /** Ends the server; success only when none of its processes is left. */
-export async function stopHaproxy({ context, settings }: HaproxyServer): Promise<AgentResult> {
+export async function stopHaproxy({
+  context,
+  settings,
+}: HaproxyServer): Promise<ResourceAgentResult> {
   const problem = await endServer({
     context,
     find: () => findHaproxyProcesses(settings),
@@ -45,7 +48,7 @@ export async function stopHaproxy({ context, settings }: HaproxyServer): Promise
   return SUCCEEDED;
 }
 
-async function launch(server: HaproxyServer): Promise<AgentResult | null> {
+async function launch(server: HaproxyServer): Promise<ResourceAgentResult | null> {
   const { context, settings } = server;
   makeRunFolders(server);
   if (readPidFile(settings.pidFile) !== null) {

@@ -1,7 +1,7 @@
 /** ocf:pacemaker:HealthCPU, see README.md of this folder. */
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
-import type { AgentContext, AgentResult, ResourceAgent } from "../contract.ts";
+import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, OCF, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import { type Reading, readDuration } from "../server-process/read-parameters.ts";
@@ -31,9 +31,9 @@ export const HEALTH_CPU_AGENT: ResourceAgent = {
 };
 
 async function withLimits(
-  context: AgentContext,
-  action: (limits: LoadLimits) => Promise<AgentResult>,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+  action: (limits: LoadLimits) => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult> {
   const problems: string[] = [];
   const path = explainStatePath(context, "state");
   if (path !== null) problems.push(path);
@@ -60,7 +60,7 @@ function readPercent({ context, problems }: Reading, name: string, byDefault: nu
 }
 
 /** A host that has just booted is busy, and not overloaded: it begins as green. */
-async function start(context: AgentContext): Promise<AgentResult> {
+async function start(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const file = fileOf(context);
   const known = await file.read();
   const before = typeof known === "string" ? parseState(known) : null;
@@ -69,7 +69,10 @@ async function start(context: AgentContext): Promise<AgentResult> {
   return await keep(context, file, before ?? { time, colour: "green", differsSinceSec: null });
 }
 
-async function monitor(context: AgentContext, limits: LoadLimits): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  limits: LoadLimits,
+): Promise<ResourceAgentResult> {
   const file = fileOf(context);
   const known = await file.read();
   if (typeof known !== "string") return known;
@@ -88,7 +91,7 @@ async function monitor(context: AgentContext, limits: LoadLimits): Promise<Agent
  * Removes the colour only when it is green. Where the node's health itself has stopped this
  * resource, the node would otherwise be healthy again, start all, and be overloaded again.
  */
-async function stop(context: AgentContext): Promise<AgentResult> {
+async function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const file = fileOf(context);
   const known = await file.read();
   const colour = typeof known === "string" ? parseState(known)?.colour : undefined;
@@ -102,17 +105,17 @@ async function stop(context: AgentContext): Promise<AgentResult> {
 }
 
 async function keep(
-  context: AgentContext,
+  context: ResourceAgentContext,
   file: StateFile,
   state: LoadState,
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   const written = await file.write(JSON.stringify(state));
   if (written.status !== OCF.SUCCESS) return written;
   const problem = await writeAttributes(context, { [ATTRIBUTE]: state.colour });
   return problem === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, problem);
 }
 
-function fileOf(context: AgentContext): StateFile {
+function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "state", "health-cpu-*");
 }
 

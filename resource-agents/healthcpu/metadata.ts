@@ -1,9 +1,13 @@
-import { type AgentMetadata, type AgentParameter, describeParameter } from "../contract.ts";
+import {
+  describeParameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
+} from "../contract.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const HEALTH_CPU_RELOADABLE: readonly string[] = ["yellow_limit", "red_limit", "dampening"];
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("state", "State file", {
     isUnique: true,
     defaultValue: "",
@@ -28,7 +32,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:pacemaker:HealthCPU; names and defaults are those of Pacemaker. */
-export const HEALTH_CPU_METADATA: AgentMetadata = {
+export const HEALTH_CPU_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "pacemaker",
   type: "HealthCPU",

@@ -1,6 +1,6 @@
 /** Asks by `arping` who has an address, and in the same second who has the others. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { AddressRequest, AgentContext } from "../contract.ts";
+import type { AddressRequest, ResourceAgentContext } from "../contract.ts";
 
 /** arping ends by itself after a second, in which all that have the address answer. */
 const ARPING_MAX_MS = 3000;
@@ -35,7 +35,7 @@ const gathering = new Set<Batch>();
  * is no arping. Addresses that are asked for at the same time share a command.
  */
 export async function askTogether(
-  context: AgentContext,
+  context: ResourceAgentContext,
   place: Asked,
 ): Promise<readonly string[] | null> {
   const open = [...gathering].find(({ places }) => {
@@ -47,7 +47,7 @@ export async function askTogether(
   return written === null ? null : macsIn(written, place.ip);
 }
 
-function beginBatch(context: AgentContext, first: Asked): Batch {
+function beginBatch(context: ResourceAgentContext, first: Asked): Batch {
   const batch: Batch = {
     places: [first],
     written: nextTurn().then(() => {
@@ -60,7 +60,10 @@ function beginBatch(context: AgentContext, first: Asked): Batch {
 }
 
 /** All that the arpings have written; null: there is none. */
-async function arping(context: AgentContext, places: Batch["places"]): Promise<string | null> {
+async function arping(
+  context: ResourceAgentContext,
+  places: Batch["places"],
+): Promise<string | null> {
   const [{ ip, nic, isHeld }] = places;
   // An owner of the address answers no question that comes from the same address.
   const option = isHeld ? ["-D"] : [];

@@ -14,7 +14,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { readFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import type { AddressRequest, AgentContext } from "../contract.ts";
+import type { AddressRequest, ResourceAgentContext } from "../contract.ts";
 import { hasConnections } from "./connections.ts";
 import { runNft } from "./run-nft.ts";
 import { silenceTable } from "./silence.ts";
@@ -31,13 +31,13 @@ const DRAIN_POLL_MS = 20;
 const CONNECTIONS_MAX = 65_535;
 
 /** The source notes that its next stop is the end of a planned move. */
-export function markHandover(context: AgentContext): void {
+export function markHandover(context: ResourceAgentContext): void {
   mkdirSync(context.runFolder, { recursive: true });
   writeFileSync(markOf(context), String(sinceBootMs()));
 }
 
 /** True once for a stop that ends a planned move; it is noted as begun until `noteHandedOver`. */
-export function takeHandoverMark(context: AgentContext): boolean {
+export function takeHandoverMark(context: ResourceAgentContext): boolean {
   const path = markOf(context);
   if (!isValidMark(path)) {
     rmSync(path, { force: true });
@@ -48,12 +48,12 @@ export function takeHandoverMark(context: AgentContext): boolean {
 }
 
 /** True when such a stop was begun and has not come to its end. */
-export function wasStopCutShort(context: AgentContext): boolean {
+export function wasStopCutShort(context: ResourceAgentContext): boolean {
   return isValidMark(begunOf(context));
 }
 
 /** The stop has come to its end. */
-export function noteHandedOver(context: AgentContext): void {
+export function noteHandedOver(context: ResourceAgentContext): void {
   rmSync(begunOf(context), { force: true });
 }
 
@@ -62,7 +62,7 @@ export function noteHandedOver(context: AgentContext): void {
  * connection that began here. Null, or why it does not: then the connections of the source are cut.
  */
 export async function passOnToSource(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { ip, nic }: AddressRequest,
   { sourceMac, forMs }: { readonly sourceMac: string; readonly forMs: number },
 ): Promise<string | null> {
@@ -90,7 +90,7 @@ export async function passOnToSource(
  * at most `forMs`. Where it cannot fall silent it does not wait either: two would answer.
  */
 export async function letConnectionsEnd(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { ip, forMs }: { readonly ip: string; readonly forMs: number },
 ): Promise<void> {
   const problem = await fallSilent(context, { ip, forMs, isWithTarget: false });
@@ -108,7 +108,7 @@ export async function letConnectionsEnd(
 
 /** Removes what a handover has left in the kernel, once it has no effect any more. */
 export async function clearHandover(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { olderThanMs }: { readonly olderThanMs: number },
 ): Promise<void> {
   for (const side of ["from", "silent"] as const) {
@@ -128,14 +128,14 @@ export async function clearHandover(
  * until its stop begins both would answer. Where that does not work, the stop says so.
  */
 export async function fallSilentWithTarget(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { ip, forMs }: { readonly ip: string; readonly forMs: number },
 ): Promise<void> {
   await fallSilent(context, { ip, forMs, isWithTarget: true });
 }
 
 function fallSilent(
-  context: AgentContext,
+  context: ResourceAgentContext,
   {
     ip,
     forMs,
@@ -149,7 +149,7 @@ function fallSilent(
 
 /** Puts a table in place of one of the same name. Null, or what nft said. */
 async function load(
-  context: AgentContext,
+  context: ResourceAgentContext,
   table: string,
   lines: readonly string[],
 ): Promise<string | null> {
@@ -185,11 +185,11 @@ function sinceBootMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-function markOf(context: AgentContext): string {
+function markOf(context: ResourceAgentContext): string {
   return join(context.runFolder, `handover-${tableName(context, "from")}`);
 }
 
-function begunOf(context: AgentContext): string {
+function begunOf(context: ResourceAgentContext): string {
   return `${markOf(context)}-begun`;
 }
 
@@ -199,12 +199,12 @@ function isValidMark(path: string): boolean {
   return ageMs >= 0 && ageMs < MARK_VALID_MS;
 }
 
-function noteOf(context: AgentContext, side: "from" | "silent"): string {
+function noteOf(context: ResourceAgentContext, side: "from" | "silent"): string {
   return join(context.runFolder, `nft-${tableName(context, side)}`);
 }
 
 /** nft takes letters, digits and underscores; ids of resources may hold more. */
-function tableName({ resource }: AgentContext, side: "from" | "silent"): string {
+function tableName({ resource }: ResourceAgentContext, side: "from" | "silent"): string {
   const digest = createHash("sha256").update(resource).digest("hex").slice(0, 12);
   return `lb_handover_${side}_${digest}`;
 }

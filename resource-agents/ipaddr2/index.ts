@@ -1,10 +1,10 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
 import type {
   AddressRequest,
-  AgentContext,
-  AgentResult,
   KernelAddress,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
   Watch,
 } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
@@ -87,9 +87,9 @@ export const IPADDR2_AGENT: ResourceAgent = {
 };
 
 async function withSettings(
-  context: AgentContext,
-  action: (settings: IpSettings) => Promise<AgentResult>,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+  action: (settings: IpSettings) => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult> {
   const result = readIpSettings(context);
   if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
   try {
@@ -101,7 +101,10 @@ async function withSettings(
   }
 }
 
-async function start(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const cloneProblem = findCloneProblem(context);
   if (cloneProblem !== null) return failed(OCF.ERR_CONFIGURED, cloneProblem);
   const hadIt = context.followsStop === true;
@@ -112,7 +115,10 @@ async function start(context: AgentContext, settings: IpSettings): Promise<Agent
 }
 
 /** The source of a planned move: it goes on as it is until the target holds the address. */
-async function migrateTo(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function migrateTo(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const found = await monitor(context, settings);
   if (found.status !== OCF.SUCCESS || settings.handoverMs === 0) return found;
   markHandover(context);
@@ -121,7 +127,10 @@ async function migrateTo(context: AgentContext, settings: IpSettings): Promise<A
 }
 
 /** The target: from now on both hold the address, and only this one is announced. */
-async function migrateFrom(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function migrateFrom(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const { place, held } = await look(context, settings);
   if (place.kind !== "place") return failed(statusOf(place), place.reason);
   const { request } = place;
@@ -141,15 +150,18 @@ async function migrateFrom(context: AgentContext, settings: IpSettings): Promise
   return SUCCEEDED;
 }
 
-async function repair(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function repair(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   return hold(context, settings, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
 }
 
 async function hold(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: IpSettings,
   patience: Patience,
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   const { place, held } = await look(context, settings);
   if (place.kind !== "place") return failed(statusOf(place), place.reason);
   const { request } = place;
@@ -177,7 +189,7 @@ async function hold(
 
 /** Holds the address, and once only: entries of it with another prefix length are removed. */
 async function holdOnly(
-  context: AgentContext,
+  context: ResourceAgentContext,
   request: AddressRequest,
   held: readonly KernelAddress[],
 ): Promise<string | null> {
@@ -190,7 +202,10 @@ async function holdOnly(
   return context.addresses.hold(request, { lease });
 }
 
-async function stop(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   if (takeHandoverMark(context)) {
     // Never so long that the stop itself could run out of time: that would count as a failure.
     const forMs = Math.min(settings.handoverMs, Math.floor(context.timeoutMs / 2));
@@ -202,7 +217,10 @@ async function stop(context: AgentContext, settings: IpSettings): Promise<AgentR
   return result;
 }
 
-async function remove(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function remove(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const held = await heldAddresses(context, settings);
   const known = held.map(({ prefixLength, nic }) => ({ ip: settings.ip, prefixLength, nic }));
   const problems: string[] = [];
@@ -233,7 +251,7 @@ type Released = Pick<KernelAddress, "ip" | "prefixLength" | "nic">;
  * somebody, or its NIC has gone, and may come back.
  */
 async function findRenewed(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: IpSettings,
   known: readonly Released[],
 ): Promise<readonly Released[]> {
@@ -246,7 +264,10 @@ async function findRenewed(
   return [{ ip: settings.ip, prefixLength, nic }];
 }
 
-async function monitor(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const { place, held } = await look(context, settings);
   if (held.length === 0) {
     if (context.isProbe && place.kind === "place") context.addresses.expect?.(place.request);
@@ -279,10 +300,10 @@ async function monitor(context: AgentContext, settings: IpSettings): Promise<Age
  * host may keep it.
  */
 async function endDouble(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: IpSettings,
   { place, held }: Look,
-): Promise<AgentResult | null> {
+): Promise<ResourceAgentResult | null> {
   if (wasStopCutShort(context)) {
     const removed = await remove(context, settings);
     if (removed.status !== OCF.SUCCESS) return null;
@@ -301,7 +322,10 @@ async function endDouble(
   return failed(OCF.NOT_RUNNING, text);
 }
 
-async function validate(context: AgentContext, settings: IpSettings): Promise<AgentResult> {
+async function validate(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
   const cloneProblem = findCloneProblem(context);
   if (cloneProblem !== null) return failed(OCF.ERR_CONFIGURED, cloneProblem);
   const { place, held } = await look(context, settings);
@@ -315,7 +339,7 @@ async function validate(context: AgentContext, settings: IpSettings): Promise<Ag
   return owner === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, explainOwner(request, owner));
 }
 
-async function watches(context: AgentContext): Promise<readonly Watch[]> {
+async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
   const result = readIpSettings(context);
   if (result.kind === "refused") return [];
   const { ip, nic } = result.settings;
@@ -329,7 +353,7 @@ interface Look {
   readonly held: readonly KernelAddress[];
 }
 
-async function look(context: AgentContext, settings: IpSettings): Promise<Look> {
+async function look(context: ResourceAgentContext, settings: IpSettings): Promise<Look> {
   const [addresses, nics] = await Promise.all([context.addresses.list(), context.addresses.nics()]);
   const held = addresses.filter((address) => address.ip === settings.ip);
   const place = findPlace(settings, { nics, addresses });
@@ -340,12 +364,12 @@ async function look(context: AgentContext, settings: IpSettings): Promise<Look> 
   return { place: findPlace(settings, { nics, addresses, routes }), held };
 }
 
-async function heldAddresses(context: AgentContext, { ip }: IpSettings) {
+async function heldAddresses(context: ResourceAgentContext, { ip }: IpSettings) {
   return (await context.addresses.list()).filter((address) => address.ip === ip);
 }
 
 function announce(
-  context: AgentContext,
+  context: ResourceAgentContext,
   request: AddressRequest,
   { count, announceIntervalMs }: { readonly count: number; readonly announceIntervalMs: number },
 ): void {

@@ -1,6 +1,6 @@
 /** The kernel's routes, which tell where an address belongs when its addresses do not. */
 import { isIPv6 } from "node:net";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 
 const ROUTES_TIMEOUT_MS = 2000;
 
@@ -13,7 +13,10 @@ export interface LinkRoute {
 }
 
 /** Asks the kernel by one `ip` command; none when it cannot be asked. */
-export async function readLinkRoutes(context: AgentContext, ip: string): Promise<LinkRoute[]> {
+export async function readLinkRoutes(
+  context: ResourceAgentContext,
+  ip: string,
+): Promise<LinkRoute[]> {
   const family = isIPv6(ip) ? "-6" : "-4";
   const args = ["-json", family, "route", "list", "match", ip];
   const result = await context.run("ip", args, { timeoutMs: ROUTES_TIMEOUT_MS });

@@ -1,4 +1,8 @@
-import { type AgentMetadata, type AgentParameter, describeParameter } from "../contract.ts";
+import {
+  describeParameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
+} from "../contract.ts";
 
 const IGNORED =
   "Accepted and ignored, so that configurations of the shell agent can be taken over.";
@@ -7,12 +11,12 @@ const REFUSED = "Refused when set: the address would be used in another way than
 function parameter(
   name: string,
   shortDescription: string,
-  more: Partial<AgentParameter> & { readonly longDescription: string },
-): AgentParameter {
+  more: Partial<ResourceAgentParameter> & { readonly longDescription: string },
+): ResourceAgentParameter {
   return describeParameter(name, shortDescription, { defaultValue: "", ...more });
 }
 
-const EFFECTIVE: readonly AgentParameter[] = [
+const EFFECTIVE: readonly ResourceAgentParameter[] = [
   parameter("ip", "Virtual IPv4 or IPv6 address", {
     isRequired: true,
     isUnique: true,
@@ -71,7 +75,7 @@ const EFFECTIVE: readonly AgentParameter[] = [
   }),
 ];
 
-const IGNORED_PARAMETERS: readonly AgentParameter[] = [
+const IGNORED_PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("arp_bg", "Ignored", {
     longDescription: `Announcements are always sent in the background. ${IGNORED}`,
   }),
@@ -102,7 +106,7 @@ const IGNORED_PARAMETERS: readonly AgentParameter[] = [
   }),
 ];
 
-const REFUSED_PARAMETERS: readonly AgentParameter[] = [
+const REFUSED_PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("clusterip_hash", "Refused but for its default", {
     longDescription: `One address cannot be shared by a clone. ${REFUSED}`,
   }),
@@ -117,7 +121,7 @@ const REFUSED_PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:heartbeat:IPaddr2; names and defaults are those of resource-agents. */
-export const IPADDR2_METADATA: AgentMetadata = {
+export const IPADDR2_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",
   type: "IPaddr2",

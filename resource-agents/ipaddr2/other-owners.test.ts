@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AddressTable, AgentContext, KernelAddress } from "../contract.ts";
+import type { AddressTable, KernelAddress, ResourceAgentContext } from "../contract.ts";
 import { askTogether } from "./ask-by-arp.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 
@@ -19,7 +19,7 @@ function contextOf(link: {
   readonly peerMacs?: readonly string[];
   readonly isHeld?: boolean;
   readonly followsStop?: boolean;
-}): AgentContext {
+}): ResourceAgentContext {
   let held = link.isHeld === true ? [OWN, VIP] : [OWN];
   const addresses: AddressTable = {
     list: async () => held,
@@ -96,7 +96,7 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
   test("200 addresses that are asked for at once take two commands", async () => {
     const ips = Array.from({ length: 200 }, (_, index) => `198.51.100.${index}`);
     let commands = 0;
-    const context: AgentContext = {
+    const context: ResourceAgentContext = {
       ...contextOf({ answers: [] }),
       run: async (_program, args) => {
         commands += 1;
@@ -116,7 +116,7 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
 
   test("an address that comes and goes at once is asked for again when it has gone", async () => {
     let isHeld = false;
-    const context: AgentContext = {
+    const context: ResourceAgentContext = {
       ...contextOf({ answers: [] }),
       // The kernel sends its question from the address once it has it, and nobody answers that.
       run: async (_program, args) => {

@@ -1,6 +1,6 @@
 /** Finds others that answer for the address: the peer, or a machine outside of the cluster. */
 import { isIPv6 } from "node:net";
-import type { AddressRequest, AgentContext, ReadinessFinding } from "../contract.ts";
+import type { AddressRequest, ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import { listOwnMacs } from "../host-checks/own-macs.ts";
 import { askTogether } from "./ask-by-arp.ts";
 
@@ -12,7 +12,7 @@ const ASK_AGAIN_MS = 50;
 const SILENCES_AFTER_PEER = 10;
 
 /** True when the answer came from a machine that is surely not the peer. */
-export function isStranger({ peerMacs }: AgentContext, mac: string): boolean {
+export function isStranger({ peerMacs }: ResourceAgentContext, mac: string): boolean {
   return peerMacs !== undefined && peerMacs.length > 0 && !peerMacs.includes(mac.toLowerCase());
 }
 
@@ -29,7 +29,7 @@ export interface Patience {
  * would keep this node from serving because of what somebody did on that one.
  */
 export async function findLastOwner(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { ip, nic }: AddressRequest,
   { ownerWaitMs, peerEndsAt }: Patience,
 ): Promise<string | null> {
@@ -59,7 +59,7 @@ export interface OwnPart {
  * answer, and nobody else.
  */
 export async function findOtherOwners(
-  context: AgentContext,
+  context: ResourceAgentContext,
   request: AddressRequest,
   { isHeld, isHeldAfterMove }: OwnPart,
 ): Promise<ReadinessFinding[]> {
@@ -91,7 +91,7 @@ export async function findOtherOwners(
 
 /** Hardware addresses of others that answer, in lower case. `isHeld`: this host has it, too. */
 export async function listAnswering(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { ip, nic }: AddressRequest,
   isHeld: boolean,
 ): Promise<readonly string[]> {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { runNft } from "./run-nft.ts";
 
 /** An nft that is a mock: it refuses all of an input that has the word "bad". */
-function mockNft(inputs: string[]): Pick<AgentContext, "run"> {
+function mockNft(inputs: string[]): Pick<ResourceAgentContext, "run"> {
   return {
     run: async (_program, _args, { input = "" } = {}) => {
       inputs.push(input);

@@ -1,8 +1,8 @@
 /** Changes of the packet filter; those that come together are one command. */
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { inRounds } from "./in-rounds.ts";
 
-type Runner = Pick<AgentContext, "run">;
+type Runner = Pick<ResourceAgentContext, "run">;
 
 interface Change {
   readonly context: Runner;

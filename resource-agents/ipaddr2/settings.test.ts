@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { readIpSettings } from "./settings.ts";
 
 suite("parameters of IPaddr2", () => {
@@ -76,7 +76,7 @@ suite("parameters of IPaddr2", () => {
   }
 });
 
-function context(parameters: Record<string, string>): AgentContext {
+function context(parameters: Record<string, string>): ResourceAgentContext {
   const unused = (): never => assert.fail("parameters are read without looking at the host");
   return {
     resource: "vip",

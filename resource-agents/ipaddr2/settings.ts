@@ -1,5 +1,5 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
 
 /** Longest interface name with its label that the kernel takes, in characters. */
@@ -50,7 +50,7 @@ export type SettingsResult =
   | { readonly kind: "refused"; readonly problems: readonly string[] };
 
 /** Reads the parameters of an address without looking at the host. */
-export function readIpSettings(context: AgentContext): SettingsResult {
+export function readIpSettings(context: ResourceAgentContext): SettingsResult {
   const problems: string[] = [];
   const ip = readIp(textParameter(context, "ip"), problems);
   const isV6 = ip?.includes(":") ?? false;
@@ -94,7 +94,11 @@ function readIp(text: string | null, problems: string[]): string | null {
 }
 
 /** A number, or for IPv4 a mask such as 255.255.255.0. */
-function readPrefixLength(context: AgentContext, problems: string[], isV6: boolean): number | null {
+function readPrefixLength(
+  context: ResourceAgentContext,
+  problems: string[],
+  isV6: boolean,
+): number | null {
   const text = textParameter(context, "cidr_netmask");
   if (text === null || isV6 || !isIPv4(text)) {
     return readInteger(context, problems, { name: "cidr_netmask", min: 1, max: isV6 ? 128 : 32 });
@@ -123,7 +127,7 @@ function readPreferred(text: string | null, problems: string[]): boolean {
 }
 
 function readInteger(
-  context: AgentContext,
+  context: ResourceAgentContext,
   problems: string[],
   { name, min, max }: { readonly name: string; readonly min: number; readonly max: number },
 ): number | null {
@@ -135,7 +139,7 @@ function readInteger(
   return null;
 }
 
-function readBoolean(context: AgentContext, problems: string[], name: string): boolean {
+function readBoolean(context: ResourceAgentContext, problems: string[], name: string): boolean {
   const text = textParameter(context, name);
   const value = text === null ? false : parseBoolean(text);
   if (value === null) problems.push(`${name} "${text}": expected true or false`);
@@ -150,7 +154,7 @@ function labelProblems(nic: string | null, label: string | null): string[] {
   return [`label "${whole}": expected at most ${LABEL_MAX_LENGTH} characters`];
 }
 
-function ignoredWords(context: AgentContext): string[] {
+function ignoredWords(context: ResourceAgentContext): string[] {
   return [...IGNORED_WITH_REASON].flatMap(([name, reason]) => {
     const text = textParameter(context, name);
     const isOff = text !== null && parseBoolean(text) === (name === "arp_bg");
@@ -159,7 +163,7 @@ function ignoredWords(context: AgentContext): string[] {
 }
 
 /** Checks parameters without an effect, too: one may be a slip for another that has an effect. */
-function ignoredProblems(context: AgentContext): string[] {
+function ignoredProblems(context: ResourceAgentContext): string[] {
   const problems: string[] = [];
   for (const name of ["arp_bg", "run_arping", "nodad", "flush_routes"]) {
     readBoolean(context, problems, name);
@@ -172,13 +176,13 @@ function ignoredProblems(context: AgentContext): string[] {
 }
 
 /** Two instances of a clone would hold the same address on two nodes: why not, or null. */
-export function findCloneProblem(context: AgentContext): string | null {
+export function findCloneProblem(context: ResourceAgentContext): string | null {
   const count = parseInteger(context.meta?.["CRM_meta_clone_max"] ?? "1") ?? 1;
   if (count < 2) return null;
   return `clone of ${count} instances: one address cannot be shared, expected no clone`;
 }
 
-function refusedProblems(context: AgentContext): string[] {
+function refusedProblems(context: ResourceAgentContext): string[] {
   const problems: string[] = [];
   for (const name of ["clusterip_hash", "network_namespace"]) {
     const text = textParameter(context, name);

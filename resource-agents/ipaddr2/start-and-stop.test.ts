@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AddressTable, AgentContext, KernelAddress } from "../contract.ts";
+import type { AddressTable, KernelAddress, ResourceAgentContext } from "../contract.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 
 const ON_ETH0 = { ip: "192.0.2.10", prefixLength: 24, nic: "eth0", remainingMs: 900 };
@@ -16,7 +16,7 @@ interface HostInMemory {
   readonly renewalProblem?: string;
 }
 
-const CONTEXT: Omit<AgentContext, "addresses"> = {
+const CONTEXT: Omit<ResourceAgentContext, "addresses"> = {
   resource: "vip",
   parameters: { ip: "192.0.2.10" },
   isProbe: false,
@@ -135,7 +135,7 @@ suite("IPaddr2: a stop that ends a planned move", () => {
 /** A host that has the address; `rules`: what nft was told. */
 function hostWithAddress(runFolder: string) {
   const rules: string[] = [];
-  const run: AgentContext["run"] = async (_command, _args, options) => {
+  const run: ResourceAgentContext["run"] = async (_command, _args, options) => {
     rules.push(options?.input ?? "");
     return { kind: "exited", status: 0, stdout: "", stderr: "" };
   };
@@ -152,14 +152,14 @@ function hostWithAddress(runFolder: string) {
     announce: () => {},
   };
   const parameters = { ip: "192.0.2.10", nic: "eth0" };
-  const context: AgentContext = { ...CONTEXT, parameters, addresses, run, runFolder };
+  const context: ResourceAgentContext = { ...CONTEXT, parameters, addresses, run, runFolder };
   return { context, rules, isHeld: () => held.length > 0 };
 }
 
 /** A start on a host without the address, on a link where these answer for it in turn. */
 async function start(
   owners: readonly (string | null)[],
-  told: Pick<Partial<AgentContext>, "followsStop" | "peerMacs" | "timeoutMs"> = {},
+  told: Pick<Partial<ResourceAgentContext>, "followsStop" | "peerMacs" | "timeoutMs"> = {},
 ) {
   const waits: number[] = [];
   const own = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
@@ -237,7 +237,7 @@ suite("IPaddr2: the first look at an address that was added by hand", () => {
       whoHas: async () => null,
       announce: () => {},
     };
-    const run: AgentContext["run"] = async () => {
+    const run: ResourceAgentContext["run"] = async () => {
       return { kind: "exited", status: 0, stdout: answer, stderr: "" };
     };
     const parameters = { ip: "192.0.2.10", nic: "eth0" };

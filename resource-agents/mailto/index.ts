@@ -1,6 +1,11 @@
 /** ocf:heartbeat:MailTo, see README.md of this folder. */
 import { hostname } from "node:os";
-import type { AgentContext, AgentMetadata, AgentResult, ResourceAgent } from "../contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentResult,
+} from "../contract.ts";
 import { failed, OCF, SUCCEEDED, textParameter } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
@@ -17,7 +22,7 @@ const SUBJECT_DEFAULT = "Resource Group";
 const RECIPIENT = /^[A-Za-z0-9_][A-Za-z0-9_.+=%-]*(@[A-Za-z0-9][A-Za-z0-9.-]*)?$/;
 const MAILERS: readonly string[] = ["mail", "mailx", "sendmail"];
 
-const MAILTO_METADATA: AgentMetadata = {
+const MAILTO_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",
   type: "MailTo",
@@ -87,7 +92,7 @@ export const MAILTO_AGENT: ResourceAgent = {
   },
 };
 
-function checkParameters(context: AgentContext): AgentResult | null {
+function checkParameters(context: ResourceAgentContext): ResourceAgentResult | null {
   const recipients = recipientsOf(context);
   if (recipients.length === 0) {
     return failed(OCF.ERR_CONFIGURED, "email missing: expected users or mail addresses");
@@ -101,19 +106,19 @@ function checkParameters(context: AgentContext): AgentResult | null {
   return failed(OCF.ERR_CONFIGURED, `email "${wrong}": expected a user or a mail address`);
 }
 
-function recipientsOf(context: AgentContext): string[] {
+function recipientsOf(context: ResourceAgentContext): string[] {
   const text = textParameter(context, "email") ?? "";
   return text.split(/[\s,]+/).filter((word) => word !== "");
 }
 
 /** A mailer that hangs must not hold up the next members of the group; it goes on by itself. */
-async function tell(context: AgentContext, what: string): Promise<AgentResult> {
+async function tell(context: ResourceAgentContext, what: string): Promise<ResourceAgentResult> {
   await Promise.race([send(context, what), context.wait(MAIL_WAIT_MAX_MS)]);
   return SUCCEEDED;
 }
 
 /** Sends by the mailer that is there; every failure is a line in the log. Never rejects. */
-async function send(context: AgentContext, what: string): Promise<void> {
+async function send(context: ResourceAgentContext, what: string): Promise<void> {
   const recipients = recipientsOf(context).filter((recipient) => RECIPIENT.test(recipient));
   const mailer = findMailer();
   if (mailer === null) return context.log(explainNoMailer());
@@ -146,11 +151,11 @@ function explainNoMailer(): string {
   return `mailer: none found in PATH, expected one of ${MAILERS.join(", ")}`;
 }
 
-async function isStarted(context: AgentContext): Promise<boolean> {
+async function isStarted(context: ResourceAgentContext): Promise<boolean> {
   return typeof (await fileOf(context).read()) === "string";
 }
 
-function fileOf(context: AgentContext): StateFile {
+function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "", "MailTo-*.state");
 }
 

@@ -1,5 +1,5 @@
 import { dirname, resolve } from "node:path";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { askBinary, knownAnswer } from "../server-process/ask-binary.ts";
 import { parseServerVersion } from "../server-process/server-version.ts";
 
@@ -25,7 +25,10 @@ export const USUAL_BUILD: NginxBuild = {
 };
 
 /** Asks the binary once, and again only when the file is another. */
-export async function readBuild(context: AgentContext, binary: string): Promise<NginxBuild> {
+export async function readBuild(
+  context: ResourceAgentContext,
+  binary: string,
+): Promise<NginxBuild> {
   const answer = await askBinary(context, binary, "-V");
   return answer === null ? USUAL_BUILD : parseBuild(answer);
 }

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { AgentContext, ReadinessFinding } from "../contract.ts";
+import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -16,7 +16,7 @@ import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 
 /** Finds what would make a start on this node fail. Runs `nginx -t`, which changes nothing. */
 export async function checkNginxReadiness(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: NginxSettings,
 ): Promise<readonly ReadinessFinding[]> {
   const absence = explainAbsence(neededFiles(settings));

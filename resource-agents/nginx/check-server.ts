@@ -1,4 +1,4 @@
-import { type AgentResult, type DeepFinding, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { type DeepFinding, failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import { askSocket } from "../server-process/ask-socket.ts";
 import {
@@ -52,7 +52,7 @@ export async function explainServing(server: NginxServer): Promise<string | null
 export async function checkDeeper(
   server: NginxServer,
   ends: { readonly checksAt: number; readonly allAt: number },
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   const { context, settings, config } = server;
   const pages = await checkPages(server, ends.checksAt);
   if (pages.status !== OCF.SUCCESS && pages.status !== OCF.DEGRADED) {
@@ -85,7 +85,7 @@ function sourcesOf(server: NginxServer): readonly WebCheckSource[] {
   ].filter((source) => source !== null);
 }
 
-async function checkPages(server: NginxServer, endsAt: number): Promise<AgentResult> {
+async function checkPages(server: NginxServer, endsAt: number): Promise<ResourceAgentResult> {
   let joined = SUCCEEDED;
   for (const source of sourcesOf(server)) {
     const read = readWebChecks(source);
@@ -98,7 +98,10 @@ async function checkPages(server: NginxServer, endsAt: number): Promise<AgentRes
   return joined;
 }
 
-async function runExternal(server: NginxServer, command: string): Promise<AgentResult | null> {
+async function runExternal(
+  server: NginxServer,
+  command: string,
+): Promise<ResourceAgentResult | null> {
   const result = await server.context.run("/bin/sh", ["-c", command]);
   if (result.kind === "exited" && result.status === 0) return null;
   const found = result.kind === "exited" ? `exit status ${result.status}` : result.kind;

@@ -6,7 +6,12 @@
  * and stop end them).
  */
 
-import type { AgentContext, AgentResult, ResourceAgent, Watch } from "../contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
+  Watch,
+} from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { checkInstalled } from "../server-process/installed.ts";
@@ -66,25 +71,40 @@ export const NGINX_AGENT: ResourceAgent = {
 };
 
 /** The body of an action, after its parameters were found good. */
-type Action = (context: AgentContext, settings: NginxSettings) => Promise<AgentResult>;
+type Action = (
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+) => Promise<ResourceAgentResult>;
 
-async function withSettings(context: AgentContext, action: Action): Promise<AgentResult> {
+async function withSettings(
+  context: ResourceAgentContext,
+  action: Action,
+): Promise<ResourceAgentResult> {
   const result = await readNginxSettings(context);
   if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
   return action(context, result.settings);
 }
 
-async function start(context: AgentContext, settings: NginxSettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<ResourceAgentResult> {
   return (
     checkInstalled(neededFiles(settings)) ?? startNginx(await describeNginx(context, settings))
   );
 }
 
-async function stop(context: AgentContext, settings: NginxSettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<ResourceAgentResult> {
   return stopNginx(await describeNginx(context, settings));
 }
 
-async function monitor(context: AgentContext, settings: NginxSettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<ResourceAgentResult> {
   const checksAt = performance.now() + context.timeoutMs / 2;
   const allAt = checksAt + context.timeoutMs / 2 - RESERVE_MS;
   if (findMaster(settings) === null) {
@@ -103,7 +123,10 @@ async function monitor(context: AgentContext, settings: NginxSettings): Promise<
   return failed(masterOf(server) === null ? OCF.NOT_RUNNING : OCF.ERR_GENERIC, problem);
 }
 
-async function validate(context: AgentContext, settings: NginxSettings): Promise<AgentResult> {
+async function validate(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<ResourceAgentResult> {
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const refusal = await testNginxConfig(await describeNginx(context, settings));
@@ -113,13 +136,16 @@ async function validate(context: AgentContext, settings: NginxSettings): Promise
   return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal.reason));
 }
 
-async function reload(context: AgentContext, settings: NginxSettings): Promise<AgentResult> {
+async function reload(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<ResourceAgentResult> {
   return (
     checkInstalled(neededFiles(settings)) ?? reloadNginx(await describeNginx(context, settings))
   );
 }
 
-async function watches(context: AgentContext): Promise<readonly Watch[]> {
+async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
   const result = readKnownSettings(context);
   if (result.kind === "refused") return [];
   const master = findMaster(result.settings);

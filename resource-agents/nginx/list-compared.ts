@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { type AgentContext, type ComparedItem, NOT_KNOWN } from "../contract.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
 import { compareFiles, compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { readBuild } from "./build.ts";
 import { describeNginx } from "./server.ts";
@@ -7,7 +7,7 @@ import { NGINX_UNIT, type NginxSettings } from "./settings.ts";
 
 /** Lists what should be the same on both nodes for this server. */
 export async function listNginxCompared(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: NginxSettings,
 ): Promise<readonly ComparedItem[]> {
   const build = await readBuild(context, settings.binary);

@@ -1,12 +1,12 @@
 import {
-  type AgentMetadata,
-  type AgentParameter,
   describeParameter as parameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
 } from "../contract.ts";
 
 const REGEX = "Extended regular expression, case ignored; by default any page with status 200.";
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("configfile", "Main configuration file", {
     isUnique: true,
     longDescription: "Full path. By default the one that the binary names with -V.",
@@ -87,7 +87,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:heartbeat:nginx; names are those of resource-agents. */
-export const NGINX_METADATA: AgentMetadata = {
+export const NGINX_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",
   type: "nginx",

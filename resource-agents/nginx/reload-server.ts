@@ -1,4 +1,4 @@
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut, withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
@@ -14,7 +14,7 @@ const RESERVE_MS = 500;
  * Tests the configuration, tells the master to read it, and waits until workers with the new one
  * serve. The old ones finish their requests, so that none is lost.
  */
-export async function reloadNginx(server: NginxServer): Promise<AgentResult> {
+export async function reloadNginx(server: NginxServer): Promise<ResourceAgentResult> {
   const { context, settings } = server;
   const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
   const master = masterOf(server);

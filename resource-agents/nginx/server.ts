@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { type AgentContext, type CommandResult, OCF } from "../contract.ts";
+import { type CommandResult, OCF, type ResourceAgentContext } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import { messageOf } from "../text.ts";
@@ -15,7 +15,7 @@ const PREFIX = /^(?:nginx: |[0-9]{4}\/[0-9/]+ [0-9:]+ )/;
 
 /** All that an action knows of the server it acts on. */
 export interface NginxServer {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   readonly settings: NginxSettings;
   readonly config: NginxConfig;
 }
@@ -31,7 +31,7 @@ export interface Refusal {
 
 /** The server after its binary was asked where it looks for its files. */
 export async function describeNginx(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: NginxSettings,
 ): Promise<NginxServer> {
   const build = await readBuild(context, settings.binary);
@@ -39,7 +39,10 @@ export async function describeNginx(
 }
 
 /** The server as far as it is known without a child process: for what must not wait for one. */
-export function describeKnownNginx(context: AgentContext, settings: NginxSettings): NginxServer {
+export function describeKnownNginx(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): NginxServer {
   return { context, settings, config: readNginxConfig(settings, knownBuild(settings.binary)) };
 }
 

@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { textParameter } from "../contract.ts";
 import type { NeededFiles } from "../server-process/installed.ts";
 import {
@@ -57,14 +57,16 @@ export type NginxSettingsResult =
   | { readonly kind: "refused"; readonly problems: readonly string[] };
 
 /** Reads the parameters. The binary is asked for its own configuration once, if it has to be. */
-export async function readNginxSettings(context: AgentContext): Promise<NginxSettingsResult> {
+export async function readNginxSettings(
+  context: ResourceAgentContext,
+): Promise<NginxSettingsResult> {
   const binary = readPath({ context, problems: [] }, "httpd", BINARIES_DEFAULT);
   if (textParameter(context, "configfile") === null) await readBuild(context, binary);
   return readKnownSettings(context);
 }
 
 /** The same without asking the binary: its last answer counts. */
-export function readKnownSettings(context: AgentContext): NginxSettingsResult {
+export function readKnownSettings(context: ResourceAgentContext): NginxSettingsResult {
   const problems: string[] = [];
   const reading: Reading = { context, problems };
   const text = (name: string): string | null => textParameter(context, name);

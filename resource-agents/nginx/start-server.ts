@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import {
   endLeftovers,
@@ -21,7 +21,7 @@ import {
 } from "./server.ts";
 
 /** Starts the server unless it runs, and waits until it answers. */
-export async function startNginx(server: NginxServer): Promise<AgentResult> {
+export async function startNginx(server: NginxServer): Promise<ResourceAgentResult> {
   const { context, config, settings } = server;
   return startUntilServing({
     context,
@@ -35,7 +35,7 @@ export async function startNginx(server: NginxServer): Promise<AgentResult> {
 }
 
 /** Ends the server; success only when none of its processes is left. */
-export async function stopNginx(server: NginxServer): Promise<AgentResult> {
+export async function stopNginx(server: NginxServer): Promise<ResourceAgentResult> {
   const { context, settings, config } = server;
   const problem = await endServer({
     context,
@@ -48,7 +48,7 @@ export async function stopNginx(server: NginxServer): Promise<AgentResult> {
   return SUCCEEDED;
 }
 
-async function launch(server: NginxServer): Promise<AgentResult | null> {
+async function launch(server: NginxServer): Promise<ResourceAgentResult | null> {
   const { context, settings, config } = server;
   if (!config.isDaemon) {
     const reason = `${settings.configFile}: "daemon off", expected a server in the background`;

@@ -1,5 +1,5 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
-import type { AgentContext, AgentResult, ResourceAgent } from "../contract.ts";
+import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { callAttributeTool, describeResult, isDone, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
@@ -29,20 +29,23 @@ export const PING_AGENT: ResourceAgent = {
 };
 
 async function withSettings(
-  context: AgentContext,
-  action: (settings: PingSettings) => Promise<AgentResult>,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+  action: (settings: PingSettings) => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult> {
   const result = readPingSettings(context);
   if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
   return await action(result.settings);
 }
 
-function checkProgram(): AgentResult {
+function checkProgram(): ResourceAgentResult {
   if (findProgram("ping") !== null) return SUCCEEDED;
   return failed(OCF.ERR_INSTALLED, "ping: not found in PATH, expected that of iputils");
 }
 
-async function start(context: AgentContext, settings: PingSettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: PingSettings,
+): Promise<ResourceAgentResult> {
   const missing = checkProgram();
   if (missing.status !== OCF.SUCCESS) return missing;
   const written = await fileOf(context).write("");
@@ -53,7 +56,10 @@ async function start(context: AgentContext, settings: PingSettings): Promise<Age
   return problem === null ? judge(settings, score) : failed(OCF.ERR_GENERIC, problem);
 }
 
-async function stop(context: AgentContext, { name }: PingSettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  { name }: PingSettings,
+): Promise<ResourceAgentResult> {
   const ended = await fileOf(context).remove();
   if (ended.status !== OCF.SUCCESS) return ended;
   const removed = await callAttributeTool(context, ["-D", "-n", name]);
@@ -62,7 +68,10 @@ async function stop(context: AgentContext, { name }: PingSettings): Promise<Agen
   return SUCCEEDED;
 }
 
-async function monitor(context: AgentContext, settings: PingSettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: PingSettings,
+): Promise<ResourceAgentResult> {
   const known = await fileOf(context).read();
   if (typeof known !== "string") return known;
   const [score, recorded] = await Promise.all([measure(context, settings), ask(context, settings)]);
@@ -75,7 +84,7 @@ async function monitor(context: AgentContext, settings: PingSettings): Promise<A
 
 /** The value after the delay when it is still the same, else null: the next monitor decides. */
 async function settle(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: PingSettings,
   score: number,
 ): Promise<number | null> {
@@ -90,7 +99,7 @@ async function settle(
 }
 
 /** Number of hosts that answer, all asked at once, times the multiplier. */
-async function measure(context: AgentContext, settings: PingSettings): Promise<number> {
+async function measure(context: ResourceAgentContext, settings: PingSettings): Promise<number> {
   const answered = await Promise.all(
     settings.hosts.map((host) => reaches(context, settings, host)),
   );
@@ -98,7 +107,7 @@ async function measure(context: AgentContext, settings: PingSettings): Promise<n
 }
 
 async function reaches(
-  context: AgentContext,
+  context: ResourceAgentContext,
   settings: PingSettings,
   host: string,
 ): Promise<boolean> {
@@ -122,7 +131,7 @@ async function reaches(
 }
 
 /** The value that is recorded now; null: there is none, or it could not be read. */
-async function ask(context: AgentContext, { name }: PingSettings): Promise<number | null> {
+async function ask(context: ResourceAgentContext, { name }: PingSettings): Promise<number | null> {
   const result = await callAttributeTool(context, ["-Q", "-n", name]);
   if (!isDone(result) || result.kind !== "exited") return null;
   const [, value] = /value="([0-9]+)"/.exec(result.stdout) ?? [];
@@ -130,7 +139,7 @@ async function ask(context: AgentContext, { name }: PingSettings): Promise<numbe
 }
 
 async function record(
-  context: AgentContext,
+  context: ResourceAgentContext,
   { name }: PingSettings,
   score: number,
 ): Promise<string | null> {
@@ -140,11 +149,11 @@ async function record(
     : `attribute ${name}: not set to ${score}, ${describeResult(result)}`;
 }
 
-function judge({ name, failureScore }: PingSettings, score: number): AgentResult {
+function judge({ name, failureScore }: PingSettings, score: number): ResourceAgentResult {
   if (failureScore === null || score >= failureScore) return SUCCEEDED;
   return failed(OCF.ERR_GENERIC, `${name} "${score}": expected failure_score ${failureScore}`);
 }
 
-function fileOf(context: AgentContext): StateFile {
+function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "pidfile", "ping-*");
 }

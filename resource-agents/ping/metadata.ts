@@ -1,4 +1,8 @@
-import { type AgentMetadata, type AgentParameter, describeParameter } from "../contract.ts";
+import {
+  describeParameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
+} from "../contract.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const PING_RELOADABLE: readonly string[] = ["dampen", "attempts", "timeout", "debug"];
@@ -6,12 +10,12 @@ export const PING_RELOADABLE: readonly string[] = ["dampen", "attempts", "timeou
 function parameter(
   name: string,
   shortDescription: string,
-  more: Partial<AgentParameter> & { readonly longDescription: string },
-): AgentParameter {
+  more: Partial<ResourceAgentParameter> & { readonly longDescription: string },
+): ResourceAgentParameter {
   return describeParameter(name, shortDescription, { defaultValue: "", ...more });
 }
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("host_list", "Hosts to ping", {
     isRequired: true,
     longDescription: "Names, IPv4 or IPv6 addresses with spaces between them, such as a gateway.",
@@ -63,7 +67,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:pacemaker:ping; names and defaults are those of Pacemaker. */
-export const PING_METADATA: AgentMetadata = {
+export const PING_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "pacemaker",
   type: "ping",

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { readPingSettings } from "./settings.ts";
 
 suite("parameters of ping", () => {
@@ -46,7 +46,7 @@ suite("parameters of ping", () => {
   }
 });
 
-function context(parameters: Record<string, string>): AgentContext {
+function context(parameters: Record<string, string>): ResourceAgentContext {
   const never = () => assert.fail("settings are read without looking at the host");
   return {
     resource: "ping:0",

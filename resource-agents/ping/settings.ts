@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
 import { explainStatePath } from "../state-file.ts";
 
@@ -42,7 +42,7 @@ export type PingSettingsResult =
   | { readonly kind: "refused"; readonly problems: readonly string[] };
 
 /** Reads the parameters without looking at the host. */
-export function readPingSettings(context: AgentContext): PingSettingsResult {
+export function readPingSettings(context: ResourceAgentContext): PingSettingsResult {
   const problems: string[] = [];
   const integer = (name: string, bounds: Bounds) => readInteger(context, problems, [name, bounds]);
   const ms = (name: string, bounds: Bounds) => readMs(context, problems, [name, bounds]);
@@ -67,7 +67,7 @@ interface Bounds {
   readonly max: number;
 }
 
-function readHosts(context: AgentContext, problems: string[]): string[] {
+function readHosts(context: ResourceAgentContext, problems: string[]): string[] {
   const hosts = wordsOf(textParameter(context, "host_list"));
   if (hosts.length === 0) problems.push("host_list missing: expected hosts to ping");
   if (hosts.length > HOSTS_MAX) {
@@ -79,7 +79,7 @@ function readHosts(context: AgentContext, problems: string[]): string[] {
   return hosts;
 }
 
-function readName(context: AgentContext, problems: string[]): string {
+function readName(context: ResourceAgentContext, problems: string[]): string {
   const name = textParameter(context, "name") ?? "pingd";
   if (!ATTRIBUTE_NAME.test(name)) {
     problems.push(`name "${name}": expected letters, digits, _ . - and a letter first`);
@@ -87,7 +87,7 @@ function readName(context: AgentContext, problems: string[]): string {
   return name;
 }
 
-function readVerbosity(context: AgentContext, problems: string[]): 0 | 1 | 2 {
+function readVerbosity(context: ResourceAgentContext, problems: string[]): 0 | 1 | 2 {
   const text = textParameter(context, "debug") ?? "false";
   if (/^(verbose|2)$/i.test(text)) return 2;
   const value = parseBoolean(text);
@@ -96,7 +96,7 @@ function readVerbosity(context: AgentContext, problems: string[]): 0 | 1 | 2 {
 }
 
 function readInteger(
-  context: AgentContext,
+  context: ResourceAgentContext,
   problems: string[],
   [name, { min, max }]: readonly [string, Bounds],
 ): number | null {
@@ -109,7 +109,7 @@ function readInteger(
 }
 
 function readMs(
-  context: AgentContext,
+  context: ResourceAgentContext,
   problems: string[],
   [name, { min, max }]: readonly [string, Bounds],
 ): number | null {

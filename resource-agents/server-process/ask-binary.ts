@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 
 const ANSWER_TIMEOUT_MS = 5000;
@@ -12,7 +12,7 @@ const answers = new Map<string, string>();
  * error. Asked again only when the file is another. Null when it says nothing.
  */
 export async function askBinary(
-  context: AgentContext,
+  context: ResourceAgentContext,
   binary: string,
   option: string,
 ): Promise<string | null> {

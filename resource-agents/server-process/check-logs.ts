@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
-import type { AgentContext, ReadinessFinding } from "../contract.ts";
+import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import type { ServerProcess } from "./processes/find-processes.ts";
 
 /** Flags of an open file in /proc, in octal: written to, and at its end, as logs are. */
@@ -14,7 +14,7 @@ const ROTATED = /(?:\.\d+|-\d{8,})(?=(?:\.[a-z]+)?$)/;
  * files: the new ones stay empty, and a deleted one fills the disk unseen. Null: it is stopped.
  */
 export function checkLogs(
-  { resource }: Pick<AgentContext, "resource">,
+  { resource }: Pick<ResourceAgentContext, "resource">,
   server: ServerProcess | null,
 ): ReadinessFinding[] {
   const rotated = server === null ? [] : findRotated(listLogs(`/proc/${server.pid}`));

@@ -1,4 +1,4 @@
-import type { AgentContext, ReadinessFinding } from "../contract.ts";
+import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import {
   checkListenAddress,
   checkPorts,
@@ -36,7 +36,7 @@ export function explainPlaces(
  * `isPassing` tells processes that hold a port for a moment only.
  */
 export function checkPlaces(
-  context: AgentContext,
+  context: ResourceAgentContext,
   places: readonly WantedPlace[],
   {
     parent,
@@ -58,7 +58,7 @@ export function checkPlaces(
 
 /** Tells the ports at which clients come: not those for this host alone. */
 export function noteClientPorts(
-  { noteClientPort }: Pick<AgentContext, "noteClientPort">,
+  { noteClientPort }: Pick<ResourceAgentContext, "noteClientPort">,
   places: readonly WantedPlace[],
 ): void {
   for (const { host, port } of places) {

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync, type Stats, statSync } from "node:fs";
-import { type AgentResult, failed, OCF } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult } from "../contract.ts";
 
 /** A path by the name of its parameter. */
 export type NamedPath = readonly [name: string, path: string];
@@ -30,7 +30,7 @@ export function explainAbsence({
 }
 
 /** Null when all is there that a server needs; else what is missing. */
-export function checkInstalled(needed: NeededFiles): AgentResult | null {
+export function checkInstalled(needed: NeededFiles): ResourceAgentResult | null {
   const absence = explainAbsence(needed);
   return absence === null ? null : failed(OCF.ERR_INSTALLED, absence);
 }

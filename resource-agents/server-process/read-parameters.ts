@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
 import { parseExtendedRegex } from "../web-checks/index.ts";
 
 /** The part of an action's context that a reader of parameters needs. */
-export type ParameterSource = Pick<AgentContext, "parameters">;
+export type ParameterSource = Pick<ResourceAgentContext, "parameters">;
 
 /** Parameters that are being read, and the list that takes what is wrong with them. */
 export interface Reading {

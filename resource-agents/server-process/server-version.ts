@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { askBinary } from "./ask-binary.ts";
 
 /** The words of each server before its version. HAProxy was HA-Proxy up to 2.3. */
@@ -17,7 +17,7 @@ export interface ServerVersion {
  * not say: then it is not known to have any option that some release lacks.
  */
 export async function readServerVersion(
-  context: AgentContext,
+  context: ResourceAgentContext,
   binary: string,
   option: "-v" | "-vv" | "-V",
 ): Promise<ServerVersion | null> {

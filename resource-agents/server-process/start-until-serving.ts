@@ -1,4 +1,10 @@
-import { type AgentContext, type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import {
+  failed,
+  OCF,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+} from "../contract.ts";
 import { findComplaint, markLog, readSince } from "./log-mark.ts";
 import type { ServerProcess, ServerProcesses } from "./processes/find-processes.ts";
 
@@ -16,13 +22,13 @@ const RESERVE_MS = 500;
 
 /** A server that is to run when an action ends. */
 export interface StartableServer {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   /** For messages, such as `nginx`. */
   readonly name: string;
   /** The parent process, or without one what it has left behind. */
   readonly find: () => ServerProcesses;
   /** Ends the leftovers and runs the server's program; null when that went well. */
-  readonly launch: (leftovers: readonly ServerProcess[]) => Promise<AgentResult | null>;
+  readonly launch: (leftovers: readonly ServerProcess[]) => Promise<ResourceAgentResult | null>;
   /** Null when it serves, else what is missing. */
   readonly explain: () => Promise<string | null>;
   /** True when it works and will go on to give the same answer: waiting longer is in vain. */
@@ -30,7 +36,7 @@ export interface StartableServer {
   /** Null when it logs to no file. */
   readonly errorLog: string | null;
   /** The result for a server that has ended right after its start, with that reason. */
-  readonly diagnose?: (reason: string) => AgentResult;
+  readonly diagnose?: (reason: string) => ResourceAgentResult;
 }
 
 /**
@@ -38,7 +44,7 @@ export interface StartableServer {
  * ends before it serves was not the server, such as a start by hand that failed: then the server is
  * started after all.
  */
-export async function startUntilServing(server: StartableServer): Promise<AgentResult> {
+export async function startUntilServing(server: StartableServer): Promise<ResourceAgentResult> {
   const { context, name, errorLog, diagnose } = server;
   const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
   const found = server.find();
@@ -65,7 +71,10 @@ export function explainEnd(name: string, after: string, words: string): string {
 }
 
 /** Null when the server has ended instead. */
-async function untilServing(server: StartableServer, endsAt: number): Promise<AgentResult | null> {
+async function untilServing(
+  server: StartableServer,
+  endsAt: number,
+): Promise<ResourceAgentResult | null> {
   const { context, name } = server;
   let seenAt = performance.now();
   let looksWithout = 0;

@@ -1,7 +1,7 @@
 /** ocf:pacemaker:SysInfo, see README.md of this folder. */
 import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
-import type { AgentContext, AgentResult, ResourceAgent } from "../contract.ts";
+import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { readMemory } from "../host-checks/index.ts";
 import { describeResult, isDone, writeAttributes } from "../node-attributes.ts";
@@ -26,26 +26,35 @@ export const SYS_INFO_AGENT: ResourceAgent = {
 };
 
 async function withSettings(
-  context: AgentContext,
-  action: (settings: SysInfoSettings) => Promise<AgentResult>,
-): Promise<AgentResult> {
+  context: ResourceAgentContext,
+  action: (settings: SysInfoSettings) => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult> {
   const settings = readSysInfoSettings(context);
   if ("disks" in settings) return await action(settings);
   return failed(OCF.ERR_CONFIGURED, settings.join("; "));
 }
 
-async function start(context: AgentContext, settings: SysInfoSettings): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  settings: SysInfoSettings,
+): Promise<ResourceAgentResult> {
   const written = await fileOf(context).write("");
   return written.status === OCF.SUCCESS ? await record(context, settings) : written;
 }
 
-async function monitor(context: AgentContext, settings: SysInfoSettings): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  settings: SysInfoSettings,
+): Promise<ResourceAgentResult> {
   const known = await fileOf(context).read();
   if (typeof known !== "string") return known;
   return context.isProbe ? SUCCEEDED : await record(context, settings);
 }
 
-async function record(context: AgentContext, settings: SysInfoSettings): Promise<AgentResult> {
+async function record(
+  context: ResourceAgentContext,
+  settings: SysInfoSettings,
+): Promise<ResourceAgentResult> {
   const [facts, disks] = await Promise.all([readFacts(), readDisks(context, settings.disks)]);
   const colour = judgeDisks(disks, settings);
   await fileOf(context).write(colour);
@@ -60,7 +69,10 @@ async function record(context: AgentContext, settings: SysInfoSettings): Promise
 }
 
 /** A red disk stays recorded, as README.md says; everything else goes with the resource. */
-async function stop(context: AgentContext, settings: SysInfoSettings): Promise<AgentResult> {
+async function stop(
+  context: ResourceAgentContext,
+  settings: SysInfoSettings,
+): Promise<ResourceAgentResult> {
   const file = fileOf(context);
   const known = await file.read();
   if (typeof known === "string") {
@@ -79,7 +91,7 @@ async function stop(context: AgentContext, settings: SysInfoSettings): Promise<A
   return await file.remove();
 }
 
-function fileOf(context: AgentContext): StateFile {
+function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "pidfile", "SysInfo-*");
 }
 
@@ -125,7 +137,7 @@ interface FoundDisk extends WantedDisk {
  * this process would hold one of its few threads.
  */
 function readDisks(
-  context: AgentContext,
+  context: ResourceAgentContext,
   disks: readonly WantedDisk[],
 ): Promise<readonly FoundDisk[]> {
   const options = { timeoutMs: DISK_TIMEOUT_MS, environment: { LC_ALL: "C" } };

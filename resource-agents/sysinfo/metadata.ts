@@ -1,9 +1,13 @@
-import { type AgentMetadata, type AgentParameter, describeParameter } from "../contract.ts";
+import {
+  describeParameter,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
+} from "../contract.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const SYS_INFO_RELOADABLE: readonly string[] = ["delay", "disk_unit", "min_disk_free"];
 
-const PARAMETERS: readonly AgentParameter[] = [
+const PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("pidfile", "State file", {
     isUnique: true,
     defaultValue: "",
@@ -32,7 +36,7 @@ const PARAMETERS: readonly AgentParameter[] = [
 ];
 
 /** Metadata of ocf:pacemaker:SysInfo; names and defaults are those of Pacemaker. */
-export const SYS_INFO_METADATA: AgentMetadata = {
+export const SYS_INFO_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "pacemaker",
   type: "SysInfo",

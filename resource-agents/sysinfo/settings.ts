@@ -1,4 +1,4 @@
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { textParameter } from "../contract.ts";
 import { explainStatePath } from "../state-file.ts";
 
@@ -25,7 +25,7 @@ export interface SysInfoSettings {
 
 /** Reads the parameters; a list of problems, one line each, when something is wrong with them. */
 export function readSysInfoSettings(
-  context: Pick<AgentContext, "parameters">,
+  context: Pick<ResourceAgentContext, "parameters">,
 ): SysInfoSettings | readonly string[] {
   const problems: string[] = [];
   const stateProblem = explainStatePath(context, "pidfile");

@@ -1,14 +1,20 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type AgentContext, type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import {
+  failed,
+  OCF,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+} from "../contract.ts";
 import { type DeepServer, findDeepHere, withGroups } from "./find-deep.ts";
 import type { WebCheck } from "./read-web-checks.ts";
 
-const CONTEXT: Pick<AgentContext, "timeoutMs" | "signal"> = {
+const CONTEXT: Pick<ResourceAgentContext, "timeoutMs" | "signal"> = {
   timeoutMs: 2000,
   signal: new AbortController().signal,
 };
-const FAILED: AgentResult = {
+const FAILED: ResourceAgentResult = {
   ...failed(OCF.ERR_GENERIC, "page: answered 500"),
   deep: { checks: ["page"], groups: null },
 };

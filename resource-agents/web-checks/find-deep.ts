@@ -1,7 +1,12 @@
 import { lookup } from "node:dns/promises";
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
-import { type AgentContext, type AgentResult, type DeepFinding, OCF } from "../contract.ts";
+import {
+  type DeepFinding,
+  OCF,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+} from "../contract.ts";
 import { isAddressHere } from "../host-checks/index.ts";
 import { findGroupsDown, type MemberGroup } from "./member-groups.ts";
 import type { WebCheck } from "./read-web-checks.ts";
@@ -15,7 +20,7 @@ const LOOKUP_MAX_MS = 1000;
 const NOT_KNOWN: DeepFinding = { checks: null, groups: null };
 
 /** The part of an action's surroundings that is needed. */
-type DeepContext = Pick<AgentContext, "timeoutMs" | "signal">;
+type DeepContext = Pick<ResourceAgentContext, "timeoutMs" | "signal">;
 
 /** A server as far as its deep checks are concerned. */
 export interface DeepServer {
@@ -24,7 +29,7 @@ export interface DeepServer {
   /** Null: it works, as a monitor of level 0 sees it. */
   readonly explainServing: () => Promise<string | null>;
   /** The deep checks, to be ended at this time of `performance.now()`. */
-  readonly runChecks: (endsAt: number) => Promise<AgentResult>;
+  readonly runChecks: (endsAt: number) => Promise<ResourceAgentResult>;
   /** Finds the members that it passes requests on to; null: not known. */
   readonly findGroups: () => Promise<readonly MemberGroup[] | null>;
 }
@@ -48,10 +53,10 @@ export async function findDeepHere(context: DeepContext, server: DeepServer): Pr
 
 /** Adds the groups of members that are down to a result of deep checks that is no success. */
 export async function withGroups(
-  result: AgentResult,
+  result: ResourceAgentResult,
   groups: readonly MemberGroup[] | null,
   at: { readonly context: DeepContext; readonly endsAt: number },
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   if (result.deep === undefined) return result;
   return { ...result, deep: { ...result.deep, groups: await findDown(groups, at) } };
 }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type AgentResult, failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   explainPage,
   type FetchOptions,
@@ -30,7 +30,7 @@ interface Outcome {
 export async function runWebChecks(
   checks: readonly WebCheck[],
   options: FetchOptions,
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   const signal = AbortSignal.any([options.signal]);
   setMaxListeners(0, signal); // One for each check; Node.js would take that for a leak.
   const bounds = { ...options, signal };
@@ -49,7 +49,10 @@ export async function runWebChecks(
 }
 
 /** Joins two results of deep checks: the worse one, with the failures of both. */
-export function joinResults(first: AgentResult, second: AgentResult): AgentResult {
+export function joinResults(
+  first: ResourceAgentResult,
+  second: ResourceAgentResult,
+): ResourceAgentResult {
   const isFirstWorse = first.status === OCF.ERR_GENERIC || second.status === OCF.SUCCESS;
   const worse = isFirstWorse ? first : second;
   const checks = [...(first.deep?.checks ?? []), ...(second.deep?.checks ?? [])];

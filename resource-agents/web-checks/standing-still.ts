@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
-import type { AgentContext } from "../contract.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { isAddressHere } from "../host-checks/index.ts";
 import type { ServerProcesses } from "../server-process/processes/find-processes.ts";
 import { isStopped, readState } from "../server-process/processes/stopped-processes.ts";
@@ -23,7 +23,7 @@ const THREADS_MAX = 4000;
 
 /** A server that is being asked for something. */
 export interface AskedServer {
-  readonly context: Pick<AgentContext, "wait" | "signal">;
+  readonly context: Pick<ResourceAgentContext, "wait" | "signal">;
   readonly find: () => ServerProcesses;
   /** The address at which it is asked; null: at a socket of this host. */
   readonly url: URL | null;

@@ -1,7 +1,7 @@
-import type { AgentMetadata } from "../../resource-agents/contract.ts";
+import type { ResourceAgentMetadata } from "../../resource-agents/contract.ts";
 
 /** Of an agent that is in no catalogue: the test has its actions. */
-export const EXAMPLE_METADATA: AgentMetadata = {
+export const EXAMPLE_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "test",
   type: "Web",

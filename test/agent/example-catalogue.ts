@@ -1,4 +1,4 @@
-import type { AgentCatalogue } from "../../agent/shell/api/index.ts";
+import type { ResourceAgentCatalogue } from "../../agent/shell/api/index.ts";
 import { type ResourceAgent, SUCCEEDED } from "../../resource-agents/contract.ts";
 
 const AGENT: ResourceAgent = {
@@ -35,7 +35,7 @@ const AGENT: ResourceAgent = {
 };
 
 /** Knows one agent, ocf:test:Web, which refuses port 1. */
-export const EXAMPLE_CATALOGUE: AgentCatalogue = {
+export const EXAMPLE_CATALOGUE: ResourceAgentCatalogue = {
   list: async () => [{ name: "ocf:test:Web", shortDescription: "A web server" }],
   find: async (name) => (name === "ocf:test:Web" ? AGENT : "no agent with this name"),
   findObstacles: async () => [],

@@ -4,10 +4,10 @@
  */
 import { createInterface } from "node:readline";
 import type {
-  AgentContext,
-  AgentResult,
   ComparedItem,
   ReadinessFinding,
+  ResourceAgentContext,
+  ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
 import {
   findAgent,
@@ -38,7 +38,7 @@ export interface ActorRequest {
 /**
  * The result of an action. `watches`: after the pseudo-actions `watches`, `readiness`, `compared`.
  */
-export interface ActorReply extends AgentResult {
+export interface ActorReply extends ResourceAgentResult {
   readonly tookMs: number;
   readonly log: readonly string[];
   readonly watches: readonly unknown[];
@@ -54,7 +54,7 @@ async function act(request: ActorRequest): Promise<ActorReply> {
   const log: string[] = [];
   let commands = 0;
   const signal = AbortSignal.timeout(request.timeoutMs);
-  const context: AgentContext = {
+  const context: ResourceAgentContext = {
     resource: "conformance",
     parameters: request.parameters,
     isProbe: request.isProbe,
@@ -85,15 +85,15 @@ async function act(request: ActorRequest): Promise<ActorReply> {
 }
 
 const NOTHING_FOUND = { watches: [], findings: [], compared: [] } as const;
-const DONE: AgentResult = { status: 0, reason: "" };
+const DONE: ResourceAgentResult = { status: 0, reason: "" };
 
-type Performed = { readonly result: AgentResult } & Partial<
+type Performed = { readonly result: ResourceAgentResult } & Partial<
   Pick<ActorReply, "watches" | "findings" | "compared">
 >;
 
 async function perform(
   { agent: name, action, isExternal }: ActorRequest,
-  context: AgentContext,
+  context: ResourceAgentContext,
 ): Promise<Performed> {
   const loaded = (isExternal ? null : findAgent(name)) ?? (await loadExternal(name));
   if (typeof loaded === "string") return { result: { status: 5, reason: loaded } };

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { AgentMetadata } from "../../resource-agents/contract.ts";
+import type { ResourceAgentMetadata } from "../../resource-agents/contract.ts";
 import {
   findAgent,
   loadExternalAgent,
@@ -226,7 +226,7 @@ function accepts(
   return deviations?.[what]?.statuses ?? statuses;
 }
 
-async function metadataOf({ name, isExternal }: AgentUnderTest): Promise<AgentMetadata> {
+async function metadataOf({ name, isExternal }: AgentUnderTest): Promise<ResourceAgentMetadata> {
   const own = isExternal ? null : findAgent(name);
   if (own !== null) return own.metadata;
   const loaded = await loadExternalAgent(name, runCommand);

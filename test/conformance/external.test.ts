@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentContext, ResourceAgent } from "../../resource-agents/contract.ts";
+import type { ResourceAgent, ResourceAgentContext } from "../../resource-agents/contract.ts";
 import {
   findAgent,
   ipCommandTable,
@@ -135,7 +135,7 @@ suite("agents that are not built in", function () {
   test("promote, demote, notify and migrations reach an agent that advertises them", async () => {
     const role = await load("ocf:test:Role", root);
     const said: string[] = [];
-    const context: AgentContext = {
+    const context: ResourceAgentContext = {
       ...makeContext({}),
       node: "ip1",
       toolsFolder: "/opt/tools",
@@ -264,7 +264,7 @@ async function load(name: string, root: string): Promise<ResourceAgent> {
   return result.agent;
 }
 
-function makeContext(parameters: Record<string, string>): AgentContext {
+function makeContext(parameters: Record<string, string>): ResourceAgentContext {
   const signal = new AbortController().signal;
   return {
     resource: "toy",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { AgentContext } from "../../resource-agents/contract.ts";
+import type { ResourceAgentContext } from "../../resource-agents/contract.ts";
 import { findAgent, runCommand, waitMs } from "../../resource-agents/index.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";
 
@@ -90,7 +90,7 @@ suite("MailTo", function () {
     process.env["PATH"] = join(host.folder, "slow");
     const ending = new AbortController();
     const never = () => assert.fail("a mail needs no addresses");
-    const context: AgentContext = {
+    const context: ResourceAgentContext = {
       resource: "mail",
       parameters: { email: "root" },
       isProbe: false,

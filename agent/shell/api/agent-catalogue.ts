@@ -1,16 +1,16 @@
 import {
   type AddressTable,
-  type AgentContext,
-  type AgentResult,
   OCF,
   type ReadinessFinding,
   type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
 } from "../../../resource-agents/contract.ts";
 import {
-  type AgentFolders,
   agentName,
   knownAgents,
   listAgents,
+  type ResourceAgentFolders,
   runCommand,
   waitMs,
 } from "../../../resource-agents/index.ts";
@@ -42,13 +42,13 @@ export interface ValidateCall {
 }
 
 /** The resource agents of this node. No promise rejects. */
-export interface AgentCatalogue {
+export interface ResourceAgentCatalogue {
   /** Built-in agents first, then those of this host of every standard, in name order. */
   list(): Promise<readonly AgentSummary[]>;
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; a text says why there is none. */
   find(name: string): Promise<ResourceAgent | string>;
   /** Runs the agent's own check of the parameters on this node. */
-  validate(agent: ResourceAgent, call: ValidateCall): Promise<AgentResult>;
+  validate(agent: ResourceAgent, call: ValidateCall): Promise<ResourceAgentResult>;
   /** What would make a start on this node fail now, though the parameters are good. */
   findObstacles(agent: ResourceAgent, call: ValidateCall): Promise<readonly string[]>;
 }
@@ -57,11 +57,11 @@ export interface AgentCatalogue {
 export interface CatalogueParts {
   readonly addresses: AddressTable;
   readonly runFolder: string;
-  readonly folders?: AgentFolders;
+  readonly folders?: ResourceAgentFolders;
 }
 
 /** Opens the catalogue of the agents that this release and this host have. */
-export function openAgentCatalogue(parts: CatalogueParts): AgentCatalogue {
+export function openAgentCatalogue(parts: CatalogueParts): ResourceAgentCatalogue {
   const known = knownAgents(parts.folders);
   return {
     list: async () => {
@@ -93,7 +93,7 @@ function withoutSecretsOf(agent: ResourceAgent, call: ValidateCall, text: string
 }
 
 /** The reason why an agent's own check refuses a resource; null: it accepts it, or has no check. */
-export function refusalOf({ status, reason }: AgentResult): string | null {
+export function refusalOf({ status, reason }: ResourceAgentResult): string | null {
   if (status === OCF.SUCCESS || status === OCF.ERR_UNIMPLEMENTED) return null;
   return reason === "" ? `the agent's check ended with status ${status}` : reason;
 }
@@ -102,7 +102,7 @@ async function validate(
   agent: ResourceAgent,
   call: ValidateCall,
   parts: CatalogueParts,
-): Promise<AgentResult> {
+): Promise<ResourceAgentResult> {
   try {
     return await agent.validate(contextOf(call, parts));
   } catch (error) {
@@ -124,7 +124,10 @@ async function checkReadiness(
   }
 }
 
-function contextOf(call: ValidateCall, { addresses, runFolder }: CatalogueParts): AgentContext {
+function contextOf(
+  call: ValidateCall,
+  { addresses, runFolder }: CatalogueParts,
+): ResourceAgentContext {
   const signal = AbortSignal.timeout(VALIDATE_TIMEOUT_MS);
   return {
     ...call,

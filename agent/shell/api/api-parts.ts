@@ -1,7 +1,7 @@
 import type { ApiReply, ApiRequest, NodeName } from "../../core/model/index.ts";
 import type { EventPage, EventQuery } from "../journal/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import type { AgentCatalogue } from "./agent-catalogue.ts";
+import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 import type { StatusWatch } from "./status-watch.ts";
 
 /** The end of the test of one recipient. */
@@ -26,7 +26,7 @@ export interface ApiServerParts {
   /** The socket for those who may do everything; beside it is the one of those who may read. */
   readonly socketPath: string;
   readonly release: string;
-  readonly agents: AgentCatalogue;
+  readonly agents: ResourceAgentCatalogue;
   /** Passes a request to the core and gives its reply. Never rejects; wall time for people. */
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
   /** Events of one node, as far as they are known here. Never rejects. Absent: none are kept. */

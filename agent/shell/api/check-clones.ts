@@ -3,19 +3,19 @@
  * change is made: some, such as that of an address, can only run once.
  */
 import { type ClonedResource, type Problem, renderAgentName } from "../../core/model/index.ts";
-import { type AgentCatalogue, refusalOf } from "./agent-catalogue.ts";
+import { type ResourceAgentCatalogue, refusalOf } from "./agent-catalogue.ts";
 
 /** One problem for each resource that its agent cannot run as the clone that it would be. */
 export async function checkClones(
   clones: readonly ClonedResource[],
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   return (await Promise.all(clones.map((one) => askAgent(one, agents)))).flat();
 }
 
 async function askAgent(
   { agent: name, ...call }: ClonedResource,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   const agent = await agents.find(renderAgentName(name));
   if (typeof agent === "string") return [];

@@ -13,7 +13,7 @@ import {
   renderProblem,
   type SchedulerInput,
 } from "../../core/model/index.ts";
-import type { AgentCatalogue } from "./agent-catalogue.ts";
+import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 import { checkWithAgents } from "./check-with-agents.ts";
 
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "apache" };
@@ -26,7 +26,7 @@ const CIB: Cib = {
 };
 
 /** Says of a check level what httpd's agent says; everything else is fine. */
-const CATALOGUE: AgentCatalogue = {
+const CATALOGUE: ResourceAgentCatalogue = {
   list: async () => [],
   find: async (name) => findAgent(name) ?? "none",
   findObstacles: async () => [],

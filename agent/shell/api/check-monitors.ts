@@ -18,7 +18,7 @@ import {
   renderAgentName,
 } from "../../core/model/index.ts";
 import { TRIAL_MAX_MS } from "../monitor-trials/index.ts";
-import type { AgentCatalogue } from "./agent-catalogue.ts";
+import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 
 /** More monitors at once are an import: the first ones stand for the others. */
 const TRIALS_MAX = 16;
@@ -28,7 +28,7 @@ const ANSWER_MAX_MS = 3000;
 
 /** Ports that the check asks. */
 export interface MonitorCheckPorts {
-  readonly agents: AgentCatalogue;
+  readonly agents: ResourceAgentCatalogue;
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
   /** Longest time of an answer beyond that of its monitor; absent: 3 s. */
   readonly answerMaxMs?: number;
@@ -73,7 +73,7 @@ function changedPrimitives(before: Cib, after: Cib): readonly Primitive[] {
 async function askForParameters(
   { id, agent: name, parameters, operations }: Primitive,
   { operationDefaults }: Cib,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   const levels = operations
     .filter((operation) => operation.name === "monitor")
@@ -103,7 +103,7 @@ interface PlannedTrial extends MonitorTrial {
 async function addPlain(
   trial: MonitorTrial,
   before: Cib,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly PlannedTrial[]> {
   const { order, isRestarted = false } = trial;
   const plain = { ...order, checkLevel: 0, timeoutMs: TRIAL_MAX_MS };

@@ -3,10 +3,10 @@
  * whether the parameters are the agent's, and what the agent itself says of them here.
  */
 import {
-  type AgentParameter,
   parseBoolean,
   parseInteger,
   type ResourceAgent,
+  type ResourceAgentParameter,
 } from "../../../resource-agents/contract.ts";
 import { nearestAgent, nearestName } from "../../../resource-agents/index.ts";
 import { HIDDEN, secretValues, shownValue } from "../../core/base/index.ts";
@@ -23,8 +23,8 @@ import {
 } from "../../core/model/index.ts";
 import { canonicalAddress } from "../../wire/index.ts";
 import {
-  type AgentCatalogue,
   metadataName,
+  type ResourceAgentCatalogue,
   refusalOf,
   type ValidateCall,
 } from "./agent-catalogue.ts";
@@ -67,7 +67,7 @@ export type CheckedChanges =
 
 /** Parts and options of a check. `readCib` gives the configuration that an update is made to. */
 export interface ResourceCheck {
-  readonly agents: AgentCatalogue;
+  readonly agents: ResourceAgentCatalogue;
   readonly readCib: () => Promise<Cib | null>;
   /** The addresses that the nodes themselves have in the cluster's file. */
   readonly readNodeAddresses: () => Promise<readonly string[]>;
@@ -228,7 +228,7 @@ async function checkNotOfNode(
 /** `IPaddr2` alone is `ocf:heartbeat:IPaddr2`: OCF agents are meant where there is one. */
 async function completeAgentName(
   change: CreateResource,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<CreateResource | Problem> {
   if (change.agent.standard !== "") return change;
   const { type } = change.agent;
@@ -247,7 +247,7 @@ async function completeAgentName(
 async function unknownAgent(
   change: CreateResource,
   reason: string,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<Problem> {
   const name = renderAgentName(change.agent).replace(/^:+/, "");
   const names = (await agents.list()).map((agent) => agent.name);
@@ -359,7 +359,11 @@ function unknownParameter(agent: ResourceAgent, path: string, name: string): Pro
   };
 }
 
-function checkType(path: string, parameter: AgentParameter, value: string): readonly Problem[] {
+function checkType(
+  path: string,
+  parameter: ResourceAgentParameter,
+  value: string,
+): readonly Problem[] {
   if (value === "") return [];
   const isRight =
     parameter.type === "integer"
@@ -373,14 +377,14 @@ function checkType(path: string, parameter: AgentParameter, value: string): read
   return [{ code: "bad-parameter", path, found, expected }];
 }
 
-function shownParameter({ name, isSecret }: AgentParameter, value: string): string {
+function shownParameter({ name, isSecret }: ResourceAgentParameter, value: string): string {
   return isSecret === true ? HIDDEN : shownValue(name, value).slice(0, 80);
 }
 
 async function askAgent(
   agent: ResourceAgent,
   call: ValidateCall,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   const refusal = refusalOf(await agents.validate(agent, call));
   if (refusal === null) return [];
@@ -392,7 +396,7 @@ async function askAgent(
 async function findObstacles(
   agent: ResourceAgent,
   { id: resource, parameters }: WishedParameters,
-  agents: AgentCatalogue,
+  agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   // The check of its parameters has just asked the network for an address.
   if (parameters["ip"] !== undefined) return [];
@@ -404,7 +408,10 @@ async function findObstacles(
 }
 
 /** A unit that is not there may be one whose name was mistyped, because any name makes an agent. */
-async function nearUnit({ metadata }: ResourceAgent, agents: AgentCatalogue): Promise<string> {
+async function nearUnit(
+  { metadata }: ResourceAgent,
+  agents: ResourceAgentCatalogue,
+): Promise<string> {
   if (metadata.standard !== "systemd") return "";
   const name = metadataName(metadata);
   const names = (await agents.list()).map((each) => each.name);

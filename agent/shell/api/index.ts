@@ -1,8 +1,8 @@
 export {
-  type AgentCatalogue,
   type AgentSummary,
   type CatalogueParts,
   openAgentCatalogue,
+  type ResourceAgentCatalogue,
 } from "./agent-catalogue.ts";
 export type { AlertTest, ApiServerParts } from "./api-parts.ts";
 export { type ApiServer, openApiServer } from "./api-server.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
-  type AgentContext,
   type DeepFinding,
+  type ResourceAgentContext,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
@@ -21,7 +21,7 @@ const ORDER: OperationOrder = {
   onFail: "restart",
   digest: "",
 };
-type FindDeep = (context: AgentContext) => Promise<DeepFinding>;
+type FindDeep = (context: ResourceAgentContext) => Promise<DeepFinding>;
 
 /** Looks with an agent that finds this out; each gives what it has found. */
 function openLooks(findDeep: FindDeep | undefined) {

@@ -9,30 +9,30 @@ import { setup, suite, teardown, test } from "mocha";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import {
   type AddressTable,
-  type AgentContext,
-  type AgentResult,
   OCF,
   type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
   type Watch,
 } from "../../../resource-agents/contract.ts";
 import type { OperationOrder } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
 import { type Executor, openExecutor } from "./executor.ts";
 
-const DONE: AgentResult = { status: OCF.SUCCESS, reason: "" };
+const DONE: ResourceAgentResult = { status: OCF.SUCCESS, reason: "" };
 
-const ABSENT: AgentResult = { status: OCF.NOT_RUNNING, reason: "no\n file" };
+const ABSENT: ResourceAgentResult = { status: OCF.NOT_RUNNING, reason: "no\n file" };
 /** What a monitor of what runs answers, by its parameter `deep`. */
-const DEEP: Readonly<Record<string, AgentResult>> = {
+const DEEP: Readonly<Record<string, ResourceAgentResult>> = {
   fails: { status: OCF.ERR_GENERIC, reason: "page", deep: { checks: ["page"], groups: null } },
 };
 
 /** A small real agent: started means that its file exists; `do` says what else each action does. */
 function fileAgent(folder: string, trace: string[], withRepair: boolean): ResourceAgent {
-  const fileOf = (context: AgentContext): string => join(folder, context.resource);
+  const fileOf = (context: ResourceAgentContext): string => join(folder, context.resource);
   const act =
-    (name: string, then: (context: AgentContext) => AgentResult) =>
-    async (context: AgentContext): Promise<AgentResult> => {
+    (name: string, then: (context: ResourceAgentContext) => ResourceAgentResult) =>
+    async (context: ResourceAgentContext): Promise<ResourceAgentResult> => {
       trace.push(`${context.resource} ${name}`);
       const todo = context.parameters[name] ?? "";
       if (todo.startsWith("throw")) throw new Error(todo);

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
   type AddressTable,
-  type AgentContext,
-  type AgentResult,
   describeParameter,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
 } from "../../../resource-agents/contract.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { IPADDR2_AGENT } from "../../../resource-agents/ipaddr2/index.ts";
@@ -33,11 +33,11 @@ const ORDER = {
 } as const;
 
 suite("which function of an agent an operation is", () => {
-  const done = async (): Promise<AgentResult> => ({ status: 0, reason: "" });
+  const done = async (): Promise<ResourceAgentResult> => ({ status: 0, reason: "" });
 
   test("a reload for a person is the service's where the agent has two of them", () => {
     const plain = { ...HEARTBEAT_DUMMY_AGENT, reload: done };
-    const reloadService = async (): Promise<AgentResult> => ({ status: 0, reason: "" });
+    const reloadService = async (): Promise<ResourceAgentResult> => ({ status: 0, reason: "" });
     assert.equal(findAction(plain, "reload"), done);
     assert.equal(findAction({ ...plain, reloadService }, "reload"), reloadService);
     assert.equal(findAction({ ...plain, reloadService }, "reload-agent"), done);
@@ -47,7 +47,7 @@ suite("which function of an agent an operation is", () => {
     const check = async (status: number): Promise<number> => {
       const validate = async () => ({ status, reason: "" });
       const act = findAction({ ...HEARTBEAT_DUMMY_AGENT, validate }, "validate-all");
-      const context: AgentContext = JSON.parse("{}");
+      const context: ResourceAgentContext = JSON.parse("{}");
       return (await act?.(context))?.status ?? -1;
     };
     assert.deepEqual(await Promise.all([0, 3, 5].map(check)), [0, 0, 5]);

@@ -1,10 +1,10 @@
 import type {
   AddressTable,
-  AgentContext,
-  AgentMetadata,
-  AgentResult,
   CommandResult,
   ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentMetadata,
+  ResourceAgentResult,
   RunOptions,
 } from "../../../resource-agents/contract.ts";
 import { OCF, SUCCEEDED } from "../../../resource-agents/contract.ts";
@@ -41,7 +41,7 @@ export interface ActionPorts {
   /** Programs by which agents of Pacemaker speak to the cluster. */
   readonly toolsFolder?: string;
   /** Sets attributes of this node without a program; null: done, else why not. */
-  readonly writeAttributes?: AgentContext["writeAttributes"];
+  readonly writeAttributes?: ResourceAgentContext["writeAttributes"];
   /** Hardware addresses of the other node; none: it has not told them. */
   readonly peerMacs?: () => readonly string[];
 }
@@ -50,8 +50,8 @@ export interface ActionPorts {
 export interface ActionCall {
   readonly order: OperationOrder;
   /** The agent's description of its parameters: it alone shows that some of them are secrets. */
-  readonly described: AgentMetadata["parameters"];
-  readonly act: (context: AgentContext) => Promise<AgentResult>;
+  readonly described: ResourceAgentMetadata["parameters"];
+  readonly act: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
   /** Aborted when the result is no longer wanted. */
   readonly cancel: AbortSignal;
 }
@@ -95,7 +95,10 @@ export function findAction(agent: ResourceAgent, operation: string): ActionCall[
 }
 
 /** An agent without a check of its own accepts what is there. */
-async function validate(agent: ResourceAgent, context: AgentContext): Promise<AgentResult> {
+async function validate(
+  agent: ResourceAgent,
+  context: ResourceAgentContext,
+): Promise<ResourceAgentResult> {
   const result = await agent.validate(context);
   return result.status === OCF.ERR_UNIMPLEMENTED ? SUCCEEDED : result;
 }
@@ -145,7 +148,7 @@ export function questionContext(
   order: OperationOrder,
   ports: ActionPorts,
   signal: AbortSignal,
-): AgentContext {
+): ResourceAgentContext {
   // Only built-in agents write to the log here, and their secrets have names that tell so.
   const call: ActionCall = { order, described: [], act: neverCalled, cancel: signal };
   const output = new KeptOutput(hiderOf(call));
@@ -164,7 +167,7 @@ function hiderOf({ order, described }: ActionCall): (text: string) => string {
   return secrets.length === 0 ? (text) => text : (text) => withoutSecrets(text, secrets);
 }
 
-function neverCalled(): Promise<AgentResult> {
+function neverCalled(): Promise<ResourceAgentResult> {
   return Promise.resolve({ status: OCF.ERR_UNIMPLEMENTED, reason: "not an action" });
 }
 
@@ -177,7 +180,10 @@ function timedOut(timeoutMs: number, output: KeptOutput): ActionEnd {
   return { outcome: { kind: "timedOut" }, reason, output: output.text };
 }
 
-async function callAgent(call: ActionCall, context: AgentContext): Promise<AgentResult> {
+async function callAgent(
+  call: ActionCall,
+  context: ResourceAgentContext,
+): Promise<ResourceAgentResult> {
   try {
     return await call.act(context);
   } catch (error) {
@@ -221,7 +227,11 @@ interface ContextParts {
   readonly signal: AbortSignal;
 }
 
-function buildContext(call: ActionCall, ports: ActionPorts, parts: ContextParts): AgentContext {
+function buildContext(
+  call: ActionCall,
+  ports: ActionPorts,
+  parts: ContextParts,
+): ResourceAgentContext {
   const { order } = call;
   const { output, timeoutMs, signal } = parts;
   const peerMacs = ports.peerMacs?.() ?? [];

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
   type AddressTable,
-  type AgentContext,
-  type AgentResult,
   failed,
   OCF,
   type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
@@ -90,10 +90,10 @@ function orderOf(resource: ResourceId, behind: readonly ResourceId[]): Operation
 }
 
 function addressAgent(troubles: Troubles, startsByHold: boolean): ResourceAgent {
-  const requestOf = ({ resource }: AgentContext) => {
+  const requestOf = ({ resource }: ResourceAgentContext) => {
     return { ip: resource, prefixLength: 32, nic: "eth0", broadcast: null, label: null };
   };
-  const end = (problem: string | null): AgentResult =>
+  const end = (problem: string | null): ResourceAgentResult =>
     problem === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, problem);
   return {
     metadata: {

@@ -1,4 +1,4 @@
-import type { AgentContext, ResourceAgent } from "../../../resource-agents/contract.ts";
+import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
 import { OCF } from "../../../resource-agents/contract.ts";
 import { compareText, secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { ComparedFact, ReadinessFinding, ResourceInspection } from "../../core/model/index.ts";
@@ -23,7 +23,7 @@ const RUNNING: ReadonlySet<number> = new Set([
 
 /** The input of one look at a resource. */
 export interface Look {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   /** The result of the last look with the same parameters. */
   readonly before: ResourceInspection | undefined;
   readonly digests: FileDigests;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
-  type AgentContext,
-  type AgentResult,
   failed,
   OCF,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
@@ -23,7 +23,7 @@ const ORDER: OperationOrder = {
   onFail: "restart",
   digest: "",
 };
-type Monitor = (context: AgentContext) => Promise<AgentResult>;
+type Monitor = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
 
 /** What is said of one trial of this monitor; null: this host has no such agent. */
 function problemOf(monitor: Monitor | null, order: Partial<OperationOrder> = {}): Promise<string> {

@@ -1,9 +1,9 @@
 import {
-  type AgentContext,
-  type AgentResult,
   failed,
   OCF,
   type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { type OperationOrder, renderAgentName } from "../../core/model/index.ts";
@@ -61,7 +61,7 @@ async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Prom
 /** The agent's own search for what would make a start fail; null: it has none. */
 function readinessOf({ checkReadiness }: ResourceAgent) {
   if (checkReadiness === undefined) return null;
-  return async (context: AgentContext): Promise<AgentResult> => {
+  return async (context: ResourceAgentContext): Promise<ResourceAgentResult> => {
     const findings = await checkReadiness(context);
     const [first] = findings.filter(({ severity }) => severity === "blocks");
     return first === undefined ? SUCCEEDED : failed(OCF.ERR_GENERIC, first.problem);

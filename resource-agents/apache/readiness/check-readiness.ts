@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
-import type { AgentContext, ReadinessFinding } from "../../contract.ts";
+import type { ReadinessFinding, ResourceAgentContext } from "../../contract.ts";
 import { checkFolders, checkNames, checkUnitDisabled, shellWord } from "../../host-checks/index.ts";
 import { checkLogs } from "../../server-process/check-logs.ts";
 import { noteClientPorts } from "../../server-process/check-places.ts";
@@ -27,7 +27,7 @@ const SYSCONFIG_FILE = "/etc/sysconfig/httpd";
  * only after one of its files has changed; all else is read from files.
  */
 export async function checkServerReadiness(
-  context: AgentContext,
+  context: ResourceAgentContext,
 ): Promise<readonly ReadinessFinding[]> {
   const read = readApacheSettings(context);
   if (read.kind === "refused") return read.problems.map((problem) => blocks(problem, ""));
@@ -59,7 +59,10 @@ export async function checkServerReadiness(
 }
 
 /** Folders that a boot has emptied are made as a start would: without them httpd refuses. */
-async function describeReady(context: AgentContext, settings: ApacheSettings): Promise<Server> {
+async function describeReady(
+  context: ResourceAgentContext,
+  settings: ApacheSettings,
+): Promise<Server> {
   const server = await describeServer(context, settings, true);
   if (server.config !== null || !server.isEnvironmentRead) return server;
   const { APACHE_RUN_DIR } = server.environment;

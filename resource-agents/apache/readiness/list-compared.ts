@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { isAbsolute, join } from "node:path";
-import { type AgentContext, type ComparedItem, NOT_KNOWN } from "../../contract.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../../contract.ts";
 import { readHostsLines } from "../../host-checks/index.ts";
 import {
   compareCertificates,
@@ -23,7 +23,9 @@ const LOADED = "loaded";
  * configuration, the one before counts; if that is not known, only items that do not depend on it
  * are listed.
  */
-export async function listServerCompared(context: AgentContext): Promise<readonly ComparedItem[]> {
+export async function listServerCompared(
+  context: ResourceAgentContext,
+): Promise<readonly ComparedItem[]> {
   const read = readApacheSettings(context);
   if (read.kind === "refused") return [];
   const { settings } = read;

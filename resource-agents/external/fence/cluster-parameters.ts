@@ -2,7 +2,7 @@
  * Parameters of every fence device that the cluster reads itself, by Pacemaker's names; the agent
  * gets none of them.
  */
-import { type AgentParameter, describeParameter } from "../../contract.ts";
+import { describeParameter, type ResourceAgentParameter } from "../../contract.ts";
 
 /** Actions whose name, time and attempts may differ from device to device. */
 export const DEVICE_ACTIONS = ["reboot", "off", "on", "list", "monitor", "status"] as const;
@@ -10,7 +10,7 @@ export const DEVICE_ACTIONS = ["reboot", "off", "on", "list", "monitor", "status
 /** The actions that a fence agent can be told to take. */
 export type DeviceAction = (typeof DEVICE_ACTIONS)[number];
 
-const GENERAL: readonly AgentParameter[] = [
+const GENERAL: readonly ResourceAgentParameter[] = [
   describeParameter("priority", "Priority of the device", {
     type: "integer",
     defaultValue: "0",
@@ -52,7 +52,7 @@ const GENERAL: readonly AgentParameter[] = [
   }),
 ];
 
-const ALL: readonly AgentParameter[] = [
+const ALL: readonly ResourceAgentParameter[] = [
   ...GENERAL,
   ...DEVICE_ACTIONS.flatMap((action) => [
     describeParameter(`pcmk_${action}_action`, `What the agent is told for ${action}`, {
@@ -74,7 +74,7 @@ const ALL: readonly AgentParameter[] = [
 ];
 
 /** All of them. People are shown the long text alone, so it begins with the short one. */
-export const CLUSTER_PARAMETERS = ALL.map((one): AgentParameter => {
+export const CLUSTER_PARAMETERS = ALL.map((one): ResourceAgentParameter => {
   return { ...one, longDescription: `${one.shortDescription}. ${one.longDescription}` };
 });
 

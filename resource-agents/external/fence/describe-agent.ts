@@ -1,7 +1,7 @@
 /** The descriptions that fence agents give of themselves. */
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { AgentMetadata, AgentParameter } from "../../contract.ts";
+import type { ResourceAgentMetadata, ResourceAgentParameter } from "../../contract.ts";
 import type { RunAgentCommand } from "../load-result.ts";
 import { parseMetadata } from "../parse-metadata.ts";
 import { childrenNamed, parseXml } from "../parse-xml.ts";
@@ -25,7 +25,7 @@ const MONITOR_TIMEOUT_MS = 60_000;
 /** A fence agent of this host. */
 export interface FenceAgent {
   readonly path: string;
-  readonly metadata: AgentMetadata;
+  readonly metadata: ResourceAgentMetadata;
   /** The actions that it can be told to take. */
   readonly able: ReadonlySet<string>;
   /** The parameter by which it is told which node; null: its device has one. */
@@ -44,7 +44,7 @@ export async function describeFenceAgent(
   name: string,
   run: RunAgentCommand,
   folder: string = FENCE_FOLDER_DEFAULT,
-): Promise<AgentMetadata | string> {
+): Promise<ResourceAgentMetadata | string> {
   const found = await findFenceAgent(name, run, folder);
   return typeof found === "string" ? found : found.metadata;
 }
@@ -97,7 +97,7 @@ async function askAgent(
  * Leaves out the action, which the cluster decides. Parameters that the cluster gives, and former
  * names, need not be configured.
  */
-function withoutGiven(parameter: AgentParameter): readonly AgentParameter[] {
+function withoutGiven(parameter: ResourceAgentParameter): readonly ResourceAgentParameter[] {
   if (parameter.name === "action") return [];
   const isGiven = GIVEN_BY_CLUSTER.includes(parameter.name) || parameter.isDeprecated === true;
   return [isGiven ? { ...parameter, isRequired: false } : parameter];

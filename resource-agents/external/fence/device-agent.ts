@@ -2,7 +2,12 @@
  * A fence device as a resource: started, it is watched by its monitor. It fences whether it is
  * started or not, as long as it is enabled.
  */
-import type { AgentContext, AgentResult, ReadinessFinding, ResourceAgent } from "../../contract.ts";
+import type {
+  ReadinessFinding,
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
+} from "../../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import { callDevice } from "./call-device.ts";
@@ -33,29 +38,38 @@ export function deviceAgent(agent: FenceAgent): ResourceAgent {
   };
 }
 
-function stateOf(context: AgentContext): StateFile {
+function stateOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "", "fence-*");
 }
 
-async function start(context: AgentContext, agent: FenceAgent): Promise<AgentResult> {
+async function start(
+  context: ResourceAgentContext,
+  agent: FenceAgent,
+): Promise<ResourceAgentResult> {
   const answer = await ask(context, agent);
   return answer.status === OCF.SUCCESS ? stateOf(context).write("started\n") : answer;
 }
 
-async function monitor(context: AgentContext, agent: FenceAgent): Promise<AgentResult> {
+async function monitor(
+  context: ResourceAgentContext,
+  agent: FenceAgent,
+): Promise<ResourceAgentResult> {
   const state = await stateOf(context).read();
   if (typeof state !== "string") return state;
   return context.isProbe ? SUCCEEDED : ask(context, agent);
 }
 
-async function ask(context: AgentContext, agent: FenceAgent): Promise<AgentResult> {
+async function ask(context: ResourceAgentContext, agent: FenceAgent): Promise<ResourceAgentResult> {
   const { parameters, timeoutMs, run } = context;
   const call = { agent, parameters, timeoutMs, action: "monitor", node: null } as const;
   const { status, reason } = await callDevice(call, run);
   return status === 0 ? SUCCEEDED : failed(OCF.ERR_GENERIC, reason);
 }
 
-async function validate(context: AgentContext, agent: FenceAgent): Promise<AgentResult> {
+async function validate(
+  context: ResourceAgentContext,
+  agent: FenceAgent,
+): Promise<ResourceAgentResult> {
   const mistakes = findMistakes(context.parameters, agent.able);
   if (mistakes.length > 0) return failed(OCF.ERR_CONFIGURED, mistakes.join("; "));
   if (!agent.able.has("validate-all")) return SUCCEEDED;
@@ -70,7 +84,7 @@ async function validate(context: AgentContext, agent: FenceAgent): Promise<Agent
 
 /** A device that hangs, or refuses the password, has to be known before it is needed. */
 async function checkReadiness(
-  context: AgentContext,
+  context: ResourceAgentContext,
   agent: FenceAgent,
   answers: Map<string, { readonly atMs: number }>,
 ): Promise<readonly ReadinessFinding[]> {
@@ -95,7 +109,7 @@ async function checkReadiness(
 
 async function findProblem(
   about: Parameters<typeof canFence>[0],
-  run: AgentContext["run"],
+  run: ResourceAgentContext["run"],
 ): Promise<string | null> {
   const isForIt = await canFence(about, run);
   if (isForIt === false) return null;

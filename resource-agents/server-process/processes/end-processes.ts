@@ -1,4 +1,4 @@
-import type { AgentContext } from "../../contract.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
 import { isAlive, type ServerProcess } from "./find-processes.ts";
 
 /** Most servers end within a few milliseconds, and a move waits for that: it is seen at once. */
@@ -8,7 +8,7 @@ const POLL_MS = 5;
 
 /** True when none of the processes is alive any more, at the latest at `endsAt`. */
 export async function untilGone(
-  context: AgentContext,
+  context: ResourceAgentContext,
   processes: readonly ServerProcess[],
   endsAt: number,
 ): Promise<boolean> {

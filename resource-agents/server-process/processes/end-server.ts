@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { type AgentContext, type AgentResult, OCF } from "../../contract.ts";
+import { OCF, type ResourceAgentContext, type ResourceAgentResult } from "../../contract.ts";
 import { signalAll, untilGone } from "./end-processes.ts";
 import {
   isLiveId,
@@ -18,7 +18,7 @@ const ROUNDS_MAX = 5;
 
 /** The way in which a server is ended: gracefully for a while, then at once, then by force. */
 export interface ServerEnding {
-  readonly context: AgentContext;
+  readonly context: ResourceAgentContext;
   readonly find: () => ServerProcesses;
   /** The signal by which the parent is told to finish its requests and end. */
   readonly gracefulSignal: NodeJS.Signals;
@@ -54,10 +54,10 @@ export async function endServer(ending: ServerEnding): Promise<string | null> {
  * Null, or the failed stop.
  */
 export async function endLeftovers(
-  context: AgentContext,
+  context: ResourceAgentContext,
   workers: readonly ServerProcess[],
-  stop: () => Promise<AgentResult>,
-): Promise<AgentResult | null> {
+  stop: () => Promise<ResourceAgentResult>,
+): Promise<ResourceAgentResult | null> {
   if (workers.length === 0) return null;
   const pids = workers.map(({ pid }) => pid).join(", ");
   context.log(`processes ${pids}: left without a master, ended`);
