@@ -36,7 +36,7 @@ export function replayFile(words: readonly string[]): ReplayAnswer {
 export function describeReplay(path: string, result: ReplayResult): ReplayAnswer {
   if (result.kind === "damaged") {
     const { line, steps, problem } = result;
-    const before = steps === 0 ? "" : `; the ${steps} steps before it are decided the same`;
+    const before = steps === 0 ? "" : `; the ${steps} steps before it led to the same decisions`;
     return {
       status: 1,
       lines: [],
@@ -50,7 +50,7 @@ export function describeReplay(path: string, result: ReplayResult): ReplayAnswer
   const { step, line, time, event, recorded, decided } = result.difference;
   const lines = [
     ...head,
-    `step ${step} (line ${line}) at ${time}, event ${event}: decided otherwise`,
+    `step ${step} (line ${line}) at ${time}, event ${event}: decided differently`,
     `  recorded:     ${recorded}`,
     `  this release: ${decided}`,
   ];

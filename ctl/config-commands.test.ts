@@ -394,7 +394,7 @@ suite("commands of clones, rules, sets, defaults, tags and levels", () => {
 
   const refusals = [
     ["resource clone nosuch", 'resource "nosuch": does not exist'],
-    ["resource clone a", 'resource "a": is in clone "mycl" already'],
+    ["resource clone a", 'resource "a": is already in clone "mycl"'],
     ["resource clone c clone-max=two", 'resource "c-clone" meta "clone-max": "two": must be'],
     ["resource clone", "usage: lbctl resource clone ID [CLONE-ID] [NAME=VALUE...]"],
     ["resource unclone c", 'resource "c": is not in a clone'],

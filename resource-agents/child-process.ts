@@ -46,7 +46,10 @@ export async function runCommand(
   const { input, signal, timeoutMs } = options;
   if (signal?.aborted === true) return { kind: "timedOut", stdout: "", stderr: "" };
   if (args.some((text) => text.includes("\0"))) {
-    return { kind: "notSpawned", reason: "an argument has a zero byte, which no program can take" };
+    return {
+      kind: "notSpawned",
+      reason: "an argument contains a zero byte, which cannot be passed to a program",
+    };
   }
   const child = execa(command, args, {
     ...IN_A_GROUP_OF_ITS_OWN,

@@ -52,7 +52,7 @@ export function isDone(result: CommandResult): boolean {
 /** Describes the end of a command, in a few words of its own if it has some. */
 export function describeResult(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "timedOut") return "no end in time";
+  if (result.kind === "timedOut") return "did not finish in time";
   const said = result.stderr.trim() || result.stdout.trim().split("\n").at(-2) || "";
   return `${said} (status ${result.status})`.trim();
 }

@@ -83,7 +83,7 @@ export async function closeNode(
 function describeEnd({ driver }: NodeParts, status: number, holdForSec?: number): string {
   if (status !== 0) return `ended with status ${status}; the journal says why`;
   if (holdForSec !== undefined) return "restarting, its resources stay";
-  return driver === null ? "ended before it had begun" : describeNode(driver.state(), 0);
+  return driver === null ? "ended during start-up" : describeNode(driver.state(), 0);
 }
 
 function removePidFile(runFolder: string): void {

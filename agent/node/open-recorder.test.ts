@@ -116,7 +116,7 @@ suite("lb-agent replay", () => {
     [[], 2, /^usage: lb-agent replay FILE$/],
     [["a", "b"], 2, /^usage: lb-agent replay FILE$/],
     [["/nowhere/a.rec"], 1, /no such file.*\/nowhere\/a\.rec/],
-    [["package.json"], 1, /^package\.json: line 1: no recording of lb-agent$/],
+    [["package.json"], 1, /^package\.json: line 1: not a recording of lb-agent$/],
   ] as const;
   for (const [words, status, problem] of rows) {
     test(`replay ${words.join(" ")}: status ${status}, one clear line`, () => {

@@ -285,8 +285,8 @@ suite("a file that is no whole recording", () => {
   const [file = ""] = close();
   const lines = linesOf(file);
   const rows: readonly (readonly [string, string, number, RegExp])[] = [
-    ["empty", "", 1, /no recording/],
-    ["another file", "name: web\nnodes: []\n", 1, /no recording/],
+    ["empty", "", 1, /not a recording/],
+    ["another file", "name: web\nnodes: []\n", 1, /not a recording/],
     ["cut in a line", file.slice(0, -10), lines.length, /cut off/],
     ["cut in the state", `${lines.slice(0, 2).join("\n")}\n`, 3, /cut off/],
     [

@@ -59,10 +59,10 @@ export function replayRecording(text: string): ReplayResult {
       return { kind: "damaged", line: index + 1, steps: replay.steps, problem };
     };
     if (isLast)
-      return damage(index === 0 ? "no recording of lb-agent" : "the file is cut off here");
+      return damage(index === 0 ? "not a recording of lb-agent" : "the file is cut off here");
     const opened = openLine(line);
     if (opened === null) {
-      return damage(index === 0 ? "no recording of lb-agent" : "the line is damaged");
+      return damage(index === 0 ? "not a recording of lb-agent" : "the line is damaged");
     }
     try {
       const found = replay.take(opened, index + 1);
@@ -148,7 +148,7 @@ class Replay {
   }
 
   #known(): RecordingLine & { readonly kind: "recording" } {
-    if (this.#head === null) throw new TypeError("no recording of lb-agent");
+    if (this.#head === null) throw new TypeError("not a recording of lb-agent");
     return this.#head;
   }
 }

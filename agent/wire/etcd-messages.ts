@@ -54,7 +54,7 @@ export function encodeEtcdQuestion(
 export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer {
   const answer = asObject(parseJson(text));
   const responses = answer["responses"];
-  if (!Array.isArray(responses)) return failed("its answer is none of etcd's API, version 3");
+  if (!Array.isArray(responses)) return failed("its answer is not from version 3 of the etcd API");
   const found = new Map<string, string>();
   for (const response of responses) {
     const { kvs } = asObject(asObject(response)["response_range"]);

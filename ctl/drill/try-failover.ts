@@ -91,5 +91,5 @@ export async function tryFailover(
 /** The drill that is not over yet, in words; "": there is none. */
 function describeOpen(last: PastDrill | undefined): string {
   const isOpen = last?.untilWallMs === null && Date.now() - last.fromWallMs < DRILL_MAX_MS;
-  return isOpen ? `a drill is under way already (${last.scenario})` : "";
+  return isOpen ? `a drill is already under way (${last.scenario})` : "";
 }

@@ -8,13 +8,13 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("configfile", "Main configuration file", {
     isUnique: true,
     longDescription:
-      "Full path. By default the first that exists of /etc/apache2/httpd.conf, " +
-      "/etc/apache2/apache2.conf and /etc/httpd/conf/httpd.conf.",
+      "Full path. By default the first of these that exists: /etc/apache2/httpd.conf, " +
+      "/etc/apache2/apache2.conf, /etc/httpd/conf/httpd.conf.",
   }),
   parameter("httpd", "Server binary", {
     longDescription:
-      "Full path of the binary itself, no script. By default the first that exists of " +
-      "/usr/sbin/httpd, /usr/sbin/apache2 and /usr/sbin/httpd-prefork.",
+      "Full path of the binary itself, not a script. By default the first of these that exists: " +
+      "/usr/sbin/httpd, /usr/sbin/apache2, /usr/sbin/httpd-prefork.",
   }),
   parameter("port", "Port of the status page", {
     type: "integer",
@@ -23,8 +23,9 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("statusurl", "Address of the status page", {
     longDescription:
       "When set, the page must answer 200 and match testregex, or the monitor fails. When left " +
-      "out /server-status of the first Listen is tried, and a server without it passes by its " +
-      "process and an accepted connection. With localhost, 127.0.0.1 is tried first, then ::1.",
+      "out, /server-status of the first Listen is tried; a server without that page passes if " +
+      "its process runs and it accepts a connection. With localhost, 127.0.0.1 is tried first, " +
+      "then ::1.",
   }),
   parameter("testregex", "Expected on the status page", {
     longDescription:
@@ -36,8 +37,8 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
   parameter("testurl", "Address of the deep check", {
     longDescription:
-      "Fetched by a monitor with check level 10. Without http in front it is relative to the " +
-      "server.",
+      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
+      "the server.",
   }),
   parameter("testregex10", "Expected at testurl", {
     longDescription:
@@ -45,18 +46,19 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
   parameter("deep_checks", "Addresses of deep checks", {
     longDescription:
-      "Addresses separated by blanks, relative to the server or whole. A monitor with check " +
-      "level 10 fetches all at once, and each must answer 200. Not known to the agent of " +
-      "resource-agents.",
+      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
+      "level 10 fetches all at once, and each must answer 200. The agent in the resource-agents " +
+      "package has no such parameter.",
   }),
   parameter("testconffile", "File of deep checks", {
     longDescription:
       "A file of named checks: test NAME, then lines of url, match, user, password, and here " +
-      "also host, status (200, 2xx, 200-206) and tlsname, then end. Without match any page does.",
+      "also host, status (200, 2xx, 200-206) and tlsname, then end. Without match, any page " +
+      "passes.",
   }),
   parameter("testname", "Name in testconffile", {
     longDescription:
-      "Which check of testconffile a monitor with check level 10 makes; when left out, all.",
+      "Name of the check in testconffile to run at check level 10; when left out, all.",
   }),
   parameter("options", "More command line options", {
     longDescription:
@@ -67,7 +69,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     defaultValue: "/etc/apache2/envvars",
     longDescription:
       "Shell files, separated by blanks, whose variables the server gets. When they are given, " +
-      "the variables of the distribution's unit do not count.",
+      "the variables of the distribution's unit are ignored.",
   }),
   parameter("use_ipv6", "Try ::1 first for localhost", {
     type: "boolean",
@@ -79,7 +81,8 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription:
       "How long requests under way may take to end when the server is stopped, such as 500ms or " +
       "5s; 0 cuts them off at once. Idle connections do not delay a stop; parked requests do. At " +
-      "most half of the stop's timeout. Not known to the agent of resource-agents.",
+      "most half of the stop's timeout. The agent in the resource-agents package has no such " +
+      "parameter.",
   }),
 ];
 
@@ -91,8 +94,8 @@ export const APACHE_METADATA: ResourceAgentMetadata = {
   version: "1.0",
   shortDescription: "Manages an Apache httpd server",
   longDescription:
-    "Starts httpd and waits until it answers, watches its process and its status page, and stops " +
-    "it so that no process of it is left.",
+    "Starts httpd and waits until it answers, watches its process and its status page, and " +
+    "leaves no process behind when it stops it.",
   parameters: PARAMETERS,
   actions: [
     { name: "start", timeoutMs: 40_000, intervalMs: 0 },

@@ -70,7 +70,7 @@ async function untilTaken(
     if (context.signal.aborted || performance.now() >= endsAt) break;
     await context.wait(POLL_MS);
   }
-  context.log("httpd: reloaded, all workers still have requests of before");
+  context.log("httpd: reloaded, all workers are still serving earlier requests");
   return SUCCEEDED;
 }
 
@@ -90,7 +90,10 @@ function explainListens({ settings }: Server, config: RunConfig): string | null 
       .filter((socket) => isInTheWay(socket, toWantedPort(listen)))
       .filter((socket) => !isSame(socket, listen.host))
       .filter(({ inode }) => findSocketOwners(inode).some(({ pid }) => isOwn(pid)))
-      .map(({ ip }) => `Listen ${showListen(listen)}: held as ${ip}, expected a restart`),
+      .map(
+        ({ ip }) =>
+          `Listen ${showListen(listen)}: the server has it open on ${ip}, expected a restart`,
+      ),
   );
   return held[0] ?? null;
 

@@ -147,7 +147,7 @@ function keep(key: string, result: RunConfigResult, { paths, before }: ReadFiles
 /** The server's complaint in one line, without its warning that it does not know its own name. */
 export function explainRefusal(result: CommandResult): string {
   if (result.kind !== "exited")
-    return result.kind === "notSpawned" ? result.reason : "no end in time";
+    return result.kind === "notSpawned" ? result.reason : "did not finish in time";
   // Standard output has the answer; a complaint is there only if it is nowhere else.
   const toldOn = (text: string): string[] =>
     text

@@ -41,7 +41,7 @@ export async function stopServer(server: Server): Promise<ResourceAgentResult> {
   const { parent, others } = findServerProcesses(server.settings);
   const left = [...(parent === null ? [] : [parent]), ...others].map(({ pid }) => pid);
   if (left.length === 0) return SUCCEEDED;
-  return failed(OCF.ERR_GENERIC, `processes ${left.join(", ")}: still there after SIGKILL`);
+  return failed(OCF.ERR_GENERIC, `processes ${left.join(", ")}: still running after SIGKILL`);
 }
 
 /** Ends workers whose parent is gone: they hold the port. Null, or a reason when some are left. */

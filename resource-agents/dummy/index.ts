@@ -21,7 +21,7 @@ const COMMON_PARAMETERS: readonly ResourceAgentParameter[] = [
     defaultValue: null,
     shortDescription: "State file",
     longDescription:
-      "The file that exists while the resource is started; by default one a resource.",
+      "The file that exists while the resource is started; by default one per resource.",
   },
   {
     name: "fake",
@@ -29,7 +29,7 @@ const COMMON_PARAMETERS: readonly ResourceAgentParameter[] = [
     isRequired: false,
     isUnique: false,
     defaultValue: "dummy",
-    shortDescription: "Without meaning",
+    shortDescription: "Has no effect",
     longDescription: "May be changed to cause a reload.",
   },
 ];
@@ -42,7 +42,7 @@ const PACEMAKER_PARAMETERS: readonly ResourceAgentParameter[] = [
     isUnique: false,
     defaultValue: "0",
     shortDescription: "Seconds that each action takes",
-    longDescription: "Start, stop and monitor take this many seconds, to try out timeouts.",
+    longDescription: "Start, stop and monitor take this many seconds, to test timeouts.",
   },
   {
     name: "fail_start_on",
@@ -59,8 +59,8 @@ const PACEMAKER_PARAMETERS: readonly ResourceAgentParameter[] = [
     isRequired: false,
     isUnique: false,
     defaultValue: "",
-    shortDescription: "Without meaning",
-    longDescription: "A value that nobody may see, to try out where it shows. Never used.",
+    shortDescription: "Has no effect",
+    longDescription: "A secret value, to test that secrets stay hidden. Never used.",
   },
   {
     name: "envfile",
@@ -69,8 +69,7 @@ const PACEMAKER_PARAMETERS: readonly ResourceAgentParameter[] = [
     isUnique: false,
     defaultValue: "",
     shortDescription: "Ignored",
-    longDescription:
-      "Accepted and ignored: this agent has no environment of its own to write down.",
+    longDescription: "Accepted and ignored: this agent has no environment of its own to record.",
   },
 ];
 
@@ -108,7 +107,7 @@ function metadata(
     type: "Dummy",
     version: "1.0",
     shortDescription: "A resource that does nothing, for tests",
-    longDescription: "Starts by making a file and stops by removing it.",
+    longDescription: "Starts by creating a file and stops by removing it.",
     parameters,
     actions: [
       { name: "start", timeoutMs: 20_000, intervalMs: 0 },

@@ -133,7 +133,7 @@ async function act(
 
 function ended(path: string, action: string, how: "timedOut" | "notSpawned"): ResourceAgentResult {
   return how === "timedOut"
-    ? failed(OCF.ERR_GENERIC, `init script "${path}" ${action}: no end within its timeout`)
+    ? failed(OCF.ERR_GENERIC, `init script "${path}" ${action}: did not finish within its timeout`)
     : failed(OCF.ERR_INSTALLED, `init script "${path}": could not be run`);
 }
 

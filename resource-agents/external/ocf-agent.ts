@@ -50,7 +50,7 @@ const TRACE_PARAMETERS: readonly ResourceAgentParameter[] = [
     isAdvanced: true,
     defaultValue: "0",
     shortDescription: "Trace the agent",
-    longDescription: "1 makes the agent write down every command that it runs, in trace_dir.",
+    longDescription: "1 makes the agent log every command that it runs, in trace_dir.",
   },
   {
     name: "trace_dir",
@@ -247,7 +247,7 @@ function describe(result: CommandResult): string {
     case "exited":
       return readReason(result.stderr, result.status);
     case "timedOut":
-      return "no end within its timeout";
+      return "did not finish within its timeout";
     case "notSpawned":
       return result.reason;
   }

@@ -87,6 +87,7 @@ export async function tellSystemd(
   const result = await run("systemctl", words);
   if (result.kind === "exited" && result.status === 0) return null;
   const found = result.kind === "exited" ? result.stderr.trim() || `status ${result.status}` : "";
-  const how = result.kind === "notSpawned" ? result.reason : found || "no end within its timeout";
+  const how =
+    result.kind === "notSpawned" ? result.reason : found || "did not finish within its timeout";
   return `systemctl ${words.join(" ")}: ${how}`;
 }

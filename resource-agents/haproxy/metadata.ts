@@ -9,15 +9,16 @@ const REGEX = "Extended regular expression, case ignored; by default any page wi
 const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("binary", "Server binary", {
     longDescription:
-      "Full path of the haproxy binary itself, no script. By default the first that exists of " +
-      "/usr/local/sbin/haproxy and /usr/sbin/haproxy.",
+      "Full path of the haproxy binary itself, not a script. By default the first of these that " +
+      "exists: /usr/local/sbin/haproxy, /usr/sbin/haproxy.",
   }),
   parameter("conffile", "Configuration files", {
     isUnique: true,
     longDescription:
-      "Full paths of files or folders, separated by blanks, in the order of reading; of a folder " +
-      "all *.cfg files are read, sorted. By default CONFIG of haproxy.service, or " +
-      "/etc/haproxy/haproxy.cfg, and on RHEL the folder /etc/haproxy/conf.d too.",
+      "Full paths of files or folders, separated by blanks, in the order in which they are read; " +
+      "from a folder, all *.cfg files are read in sorted order. By default CONFIG of " +
+      "haproxy.service, or /etc/haproxy/haproxy.cfg, and on RHEL the folder /etc/haproxy/conf.d " +
+      "too.",
   }),
   parameter("extraconf", "Further configuration files", {
     longDescription: "Read after conffile: full paths, each with or without -f in front.",
@@ -35,38 +36,38 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("envfiles", "Environment files", {
     longDescription:
       "Files of variables as systemd reads them, separated by blanks; the server gets the " +
-      "variables. Files that are not there are left out. By default the variables of " +
-      "haproxy.service and its drop-ins count.",
+      "variables. Missing files are skipped. By default the variables of haproxy.service and its " +
+      "drop-ins are used.",
   }),
   parameter("stats_socket", "Stats socket", {
     longDescription:
-      "Full path of the socket that a monitor asks. By default that of the master process, which " +
-      "a start makes, else the first stats socket of the configuration.",
+      "Full path of the socket that a monitor queries. By default the master's socket, which a " +
+      "start creates, or else the first stats socket of the configuration.",
   }),
   parameter("statusurl", "Address of the status page", {
     longDescription:
       "When set, the page (such as that of monitor-uri or stats uri) must answer 200 and match " +
-      "testregex, or the monitor fails; no socket is asked then.",
+      "testregex, or the monitor fails; the socket is then not queried.",
   }),
   parameter("testregex", "Expected on the status page", { longDescription: REGEX }),
   parameter("testurl", "Address of the deep check", {
     longDescription:
-      "Fetched by a monitor with check level 10. Without http in front it is relative to the " +
-      "first bind.",
+      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
+      "the first bind.",
   }),
   parameter("testregex10", "Expected at testurl", { longDescription: REGEX }),
   parameter("deep_checks", "Addresses of deep checks", {
     longDescription:
-      "Addresses separated by blanks, relative to the server or whole. A monitor with check " +
+      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
       "level 10 fetches all at once, and each must answer 200.",
   }),
   parameter("testconffile", "File of deep checks", {
     longDescription:
-      "A file of named checks as for the agent apache: all of them, or that of testname, are " +
-      "made by a monitor with check level 10.",
+      "A file of named checks as for the apache agent. A monitor with check level 10 runs all of " +
+      "them, or the one named by testname.",
   }),
   parameter("testname", "Name in testconffile", {
-    longDescription: "Which check of testconffile a monitor with check level 10 does.",
+    longDescription: "Name of the check in testconffile to run at check level 10.",
   }),
   parameter("graceful_stop_timeout", "Time for requests at a stop", {
     defaultValue: "100ms",
@@ -78,8 +79,8 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("peers_wait", "Time for peers before a reload", {
     defaultValue: "12s",
     longDescription:
-      "How old a worker has to be before a reload replaces it while its peers still teach it; a " +
-      "reload sooner would lose the stick tables. 0 never waits.",
+      "Minimum age of a worker before a reload replaces it while it is still learning from its " +
+      "peers; an earlier reload would lose the stick tables. 0 never waits.",
   }),
 ];
 
@@ -92,8 +93,8 @@ export const HAPROXY_METADATA: ResourceAgentMetadata = {
   shortDescription: "Manages an HAProxy server",
   longDescription:
     "Starts HAProxy with a master process and waits until its worker answers, watches both, " +
-    "reloads it without losing a request or a stick table, and stops it so that no process of " +
-    "it is left.",
+    "reloads it without losing a request or a stick table, and leaves no process behind when it " +
+    "stops it.",
   parameters: PARAMETERS,
   actions: [
     { name: "start", timeoutMs: 40_000, intervalMs: 0 },

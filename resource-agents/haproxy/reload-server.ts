@@ -53,7 +53,8 @@ async function waitForPeers(server: HaproxyServer, endsAt: number): Promise<void
     const ageMs = worker === undefined ? null : findProcessAge(worker);
     const isLate = performance.now() >= endsAt || context.signal.aborted;
     if (isLate || ageMs === null || ageMs >= settings.peersWaitMs) return;
-    if (isFirst) context.log(`reload held until the peers have taught the worker ${worker}`);
+    if (isFirst)
+      context.log(`reload delayed until the peers have synchronized the worker ${worker}`);
     await context.wait(PEERS_POLL_MS);
   }
 }

@@ -113,7 +113,7 @@ export function explainListening({ settings, config }: HaproxyServer, told: stri
 /** The server's complaints in one line, each once. */
 export function explainOutput(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "timedOut") return "no end in time";
+  if (result.kind === "timedOut") return "did not finish in time";
   const lines = `${result.stderr}\n${result.stdout}`.split("\n").map((line) => line.trim());
   const alerts = lines
     .filter((line) => line.startsWith("[ALERT]"))

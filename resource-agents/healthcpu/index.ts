@@ -99,7 +99,7 @@ async function stop(context: ResourceAgentContext): Promise<ResourceAgentResult>
     const problem = await writeAttributes(context, { [ATTRIBUTE]: "" });
     if (problem !== null) context.log(problem);
   } else if (colour !== undefined) {
-    context.log(`${ATTRIBUTE}: stays ${colour} until somebody removes it or the node restarts`);
+    context.log(`${ATTRIBUTE}: stays ${colour} until it is removed or the node restarts`);
   }
   return await file.remove();
 }

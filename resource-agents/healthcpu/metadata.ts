@@ -11,23 +11,24 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("state", "State file", {
     isUnique: true,
     defaultValue: "",
-    longDescription: "The file that exists while the resource is started; by default one each.",
+    longDescription:
+      "The file that exists while the resource is started; by default one per resource.",
   }),
   describeParameter("yellow_limit", "Idle percentage below which the node is yellow", {
     type: "integer",
     defaultValue: "50",
-    longDescription: "Below so many percent of idle time the processors count as busy: yellow.",
+    longDescription: "Below this percentage of idle time the processors count as busy: yellow.",
   }),
   describeParameter("red_limit", "Idle percentage below which the node is red", {
     type: "integer",
     defaultValue: "10",
-    longDescription: "Below so many percent of idle time the processors count as overloaded: red.",
+    longDescription: "Below this percentage of idle time the processors count as overloaded: red.",
   }),
   describeParameter("dampening", "Delay of a change", {
     defaultValue: "30s",
     longDescription:
-      "Another colour is recorded when it has lasted for this time, so that a short load moves " +
-      "nothing. A number of seconds, or one with ms, s or min.",
+      "A new colour is recorded once it has lasted this long, so that a short burst of load " +
+      "moves nothing. A number of seconds, or one with ms, s or min.",
   }),
 ];
 
@@ -39,8 +40,9 @@ export const HEALTH_CPU_METADATA: ResourceAgentMetadata = {
   version: "1.0",
   shortDescription: "Records whether the processors of this node are overloaded",
   longDescription:
-    "Each monitor keeps the node attribute #health-cpu at green, yellow or red, by the idle time " +
-    "since the monitor before. What a red node means is for the property node-health-strategy.",
+    "Each monitor keeps the node attribute #health-cpu at green, yellow or red, based on the " +
+    "idle time since the previous monitor. The property node-health-strategy decides what " +
+    "happens to a red node.",
   parameters: PARAMETERS,
   actions: [
     { name: "start", timeoutMs: 20_000, intervalMs: 0 },

@@ -70,12 +70,12 @@ export function checkListenAddress({
   return comingAddresses === null
     ? {
         severity: "warns",
-        problem: `${problem}; it must come before the server, or ${ways}`,
+        problem: `${problem}; it must be added before the server starts, or ${ways}`,
         remedy,
       }
     : {
         severity: "blocks",
-        problem: `${problem}, and no resource brings it before the server starts; ${ways}`,
+        problem: `${problem}, and no resource adds it before the server starts; ${ways}`,
         remedy,
       };
 }

@@ -33,7 +33,7 @@ suite("units of systemd", () => {
       assert.equal(readUnitState(UNIT, root), "enabled");
       assert.deepEqual(checkUnitDisabled(UNIT, root), {
         severity: "warns",
-        problem: 'unit "httpd.service": enabled in systemd, expected the cluster alone to start it',
+        problem: 'unit "httpd.service": enabled in systemd, expected only the cluster to start it',
         remedy: "systemctl disable --now httpd",
       });
     });

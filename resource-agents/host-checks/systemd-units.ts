@@ -31,7 +31,7 @@ export function readUnitState(unit: string, root = "/"): UnitState {
 /** A warning when a unit would start the server behind the cluster's back; null otherwise. */
 export function checkUnitDisabled(unit: string, root = "/"): ReadinessFinding | null {
   if (readUnitState(unit, root) !== "enabled") return null;
-  const problem = `unit "${unit}": enabled in systemd, expected the cluster alone to start it`;
+  const problem = `unit "${unit}": enabled in systemd, expected only the cluster to start it`;
   const name = unit.replace(/\.service$/, "");
   return { severity: "warns", problem, remedy: `systemctl disable --now ${name}` };
 }

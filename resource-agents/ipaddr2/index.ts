@@ -175,7 +175,7 @@ async function hold(
       // address to that machine alone would end the service for all clients.
       const isMove = context.followsStop === true && isStranger(context, owner);
       if (!isMove) return failed(OCF.ERR_GENERIC, explainOwner(request, owner));
-      context.log(`${explainOwner(request, owner)}: moved all the same, as it was in use before`);
+      context.log(`${explainOwner(request, owner)}: moved anyway, because it was in use before`);
     }
   }
   if (context.signal.aborted)

@@ -4,9 +4,8 @@ import {
   type ResourceAgentParameter,
 } from "../contract.ts";
 
-const IGNORED =
-  "Accepted and ignored, so that configurations of the shell agent can be taken over.";
-const REFUSED = "Refused when set: the address would be used in another way than asked for.";
+const IGNORED = "Accepted and ignored, so that configurations of the shell agent can be reused.";
+const REFUSED = "Refused when set: this agent cannot use the address in the way that it asks for.";
 
 function parameter(
   name: string,
@@ -24,9 +23,9 @@ const EFFECTIVE: readonly ResourceAgentParameter[] = [
   }),
   parameter("nic", "Network interface", {
     longDescription:
-      "The interface that gets the address, such as eth0. Left out, it is the one with the " +
-      "longest subnet that contains the address, of several the one whose route the kernel " +
-      "prefers, or that of a route without a gateway. A label after a colon is accepted.",
+      "The interface that gets the address, such as eth0. By default the one with the most " +
+      "specific subnet that contains the address (if there are several, the one whose route the " +
+      "kernel prefers), or that of a route without a gateway. A label after a colon is accepted.",
   }),
   parameter("cidr_netmask", "Prefix length", {
     longDescription:
@@ -64,14 +63,14 @@ const EFFECTIVE: readonly ResourceAgentParameter[] = [
     longDescription:
       "forever, or 0 so that the address is never chosen as a source. No other value.",
   }),
-  parameter("handover_timeout", "How long a planned move may let connections end", {
+  parameter("handover_timeout", "Time for open connections to finish in a planned move", {
     type: "integer",
     defaultValue: "2",
     longDescription:
       "With the meta attribute allow-migrate=true a planned move holds the address on both nodes " +
-      "for a moment: new connections go to the new node, those that are open may end at the " +
-      "former one for so many seconds, and are cut then. 0: they are cut at once. Never longer " +
-      "than half of the timeout of the stop operation.",
+      "for a moment: new connections go to the new node, open ones have this many seconds to " +
+      "finish on the old node, and are then cut. 0: they are cut at once. Never longer than half " +
+      "of the timeout of the stop operation.",
   }),
 ];
 
@@ -80,18 +79,18 @@ const IGNORED_PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription: `Announcements are always sent in the background. ${IGNORED}`,
   }),
   parameter("arp_sender", "Ignored", {
-    longDescription: `Announcements go by arping and ndptool, or by the kernel. ${IGNORED}`,
+    longDescription: `Announcements are sent by arping and ndptool, or by the kernel. ${IGNORED}`,
   }),
   parameter("send_arp_opts", "Ignored", {
-    longDescription: `Gratuitous ARP goes as requests and as replies. ${IGNORED}`,
+    longDescription: `Gratuitous ARP is sent both as requests and as replies. ${IGNORED}`,
   }),
   parameter("run_arping", "Ignored", {
     defaultValue: "false",
-    longDescription: `The link is always asked for another owner before a start. ${IGNORED}`,
+    longDescription: `A start always probes the link for another owner. ${IGNORED}`,
   }),
   parameter("nodad", "Ignored", {
     defaultValue: "false",
-    longDescription: `The kernel's duplicate detection is off, the link is asked. ${IGNORED}`,
+    longDescription: `The agent probes the link itself, in place of the kernel. ${IGNORED}`,
   }),
   parameter("flush_routes", "Ignored", {
     type: "boolean",
@@ -107,7 +106,7 @@ const IGNORED_PARAMETERS: readonly ResourceAgentParameter[] = [
 ];
 
 const REFUSED_PARAMETERS: readonly ResourceAgentParameter[] = [
-  parameter("clusterip_hash", "Refused but for its default", {
+  parameter("clusterip_hash", "Refused unless it has its default value", {
     longDescription: `One address cannot be shared by a clone. ${REFUSED}`,
   }),
   parameter("network_namespace", "Refused", { longDescription: REFUSED }),
@@ -128,8 +127,8 @@ export const IPADDR2_METADATA: ResourceAgentMetadata = {
   version: "1.0",
   shortDescription: "Manages a virtual IPv4 or IPv6 address",
   longDescription:
-    "Holds one address on an interface of this host, makes sure that nobody else answers for it " +
-    "before it is added, and announces it to the link.",
+    "Holds one address on an interface of this host, makes sure that no other host answers for " +
+    "it before it is added, and announces it to the link.",
   parameters: [...EFFECTIVE, ...IGNORED_PARAMETERS, ...REFUSED_PARAMETERS],
   actions: [
     { name: "start", timeoutMs: 20_000, intervalMs: 0 },

@@ -66,7 +66,7 @@ export async function findOtherOwners(
   const { ip, nic } = request;
   const macs = await listAnswering(context, request, isHeld);
   const strangers = macs.filter((mac) => isStranger(context, mac));
-  const remedy = `take it from there, then verify: arping -c 2 -I ${nic} ${ip}`;
+  const remedy = `remove it there, then verify: arping -c 2 -I ${nic} ${ip}`;
   if (strangers.length > 0) {
     const who = strangers.length === 1 ? "another machine has it" : "other machines have it";
     const isOwnerHeard = isHeld || macs.length > strangers.length;
@@ -75,7 +75,7 @@ export async function findOtherOwners(
       : "nothing is taken over from a lost node while it answers";
     const problem =
       `ip "${ip}": ${strangers.join(" and ")} on the link of ${nic} answers for it: ${who}, ` +
-      `which is no node of the cluster; ${harm}`;
+      `which is not a node of the cluster; ${harm}`;
     return [{ severity: "blocks", problem, remedy }];
   }
   const isTwice = isHeld ? macs.length > 0 : macs.length > 1 && context.peerMacs === undefined;

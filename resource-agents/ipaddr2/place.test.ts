@@ -82,7 +82,11 @@ suite("where an address belongs", () => {
     ["the address alone", { prefixLength: 32 }, null],
     ["a larger network", { prefixLength: 16 }, /cidr_netmask 16, expected 24, .*get no answer$/],
     ["a larger network without its route", { prefixLength: 16, hasPrefixRoute: false }, null],
-    ["a smaller network", { prefixLength: 28 }, /expected 24, .* the address 192\.0\.2\.15 is not/],
+    [
+      "a smaller network",
+      { prefixLength: 28 },
+      /expected 24, .* the address 192\.0\.2\.15 gets no answer/,
+    ],
     ["a smaller network of IPv6", { ip: "2001:db8::10", prefixLength: 96 }, null],
     ["a larger network of IPv6", { ip: "2001:db8::10", prefixLength: 48 }, /48, expected 64/],
   ] as const) {

@@ -79,7 +79,10 @@ export function explainNetmask(place: Extract<Place, { kind: "place" }>): string
   // IPv6 has no broadcast addresses, and the smallest networks of IPv4 have none either.
   if (isIPv6(ip) || prefixLength > 30) return null;
   const { last } = edgesOf(ip, prefixLength);
-  return `${found}: a host with the address ${last} is not answered, as that counts as broadcast`;
+  return (
+    `${found}: a host with the address ${last} gets no answer, because that is the broadcast ` +
+    "address"
+  );
 }
 
 /** The address that `+` (by default) or `-` stands for: all host bits set, or none of them. */

@@ -77,8 +77,8 @@ function missing(program: "arping" | "ndptool"): ReadinessFinding {
     : `dnf install ${program === "arping" ? "iputils" : "libndp"}`;
   const instead =
     program === "arping"
-      ? "a take-over is announced by plain ARP requests, which some devices ignore"
-      : "a take-over is announced by setting the interface's own hardware address";
+      ? "a takeover is announced by plain ARP requests, which some devices ignore"
+      : "a takeover is announced by setting the interface's own hardware address";
   return { severity: "warns", problem: `${program}: not found in PATH, ${instead}`, remedy };
 }
 

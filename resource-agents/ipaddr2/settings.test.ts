@@ -28,8 +28,9 @@ suite("parameters of IPaddr2", () => {
       {
         ignored: [
           'arp_bg "no": ignored, a start never waits for its announcements',
-          'arp_sender "send_arp": ignored, packets go by arping and ndptool, or by the kernel',
-          'mac "y": ignored, it is of addresses that are shared by a clone',
+          'arp_sender "send_arp": ignored, packets are sent by arping and ndptool, or by the ' +
+            "kernel",
+          'mac "y": ignored, it applies only to addresses that a clone shares',
         ],
       },
     ],

@@ -19,10 +19,10 @@ const ARP_SENDERS: ReadonlySet<string> = new Set([
 /** Parameters of the shell agent that are taken over without an effect, and why. */
 const IGNORED_WITH_REASON: ReadonlyMap<string, string> = new Map([
   ["arp_bg", "a start never waits for its announcements"],
-  ["arp_sender", "packets go by arping and ndptool, or by the kernel"],
-  ["send_arp_opts", "gratuitous ARP goes as requests and as replies"],
+  ["arp_sender", "packets are sent by arping and ndptool, or by the kernel"],
+  ["send_arp_opts", "gratuitous ARP is sent both as requests and as replies"],
   ["flush_routes", "kernels have no route cache any more"],
-  ["mac", "it is of addresses that are shared by a clone"],
+  ["mac", "it applies only to addresses that a clone shares"],
 ]);
 
 /** The parameters, checked. `nic` and `prefixLength` are null when they are to be found out. */

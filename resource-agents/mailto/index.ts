@@ -30,7 +30,8 @@ const MAILTO_METADATA: ResourceAgentMetadata = {
   shortDescription: "Tells people by mail that resources move",
   longDescription:
     "Sends a mail when it is started and one when it is stopped, by the mailer of the host. Put " +
-    "it into the group of what it reports on. A mail that cannot be sent is logged, no failure.",
+    "it into the group that it reports on. A mail that cannot be sent is logged, and is not a " +
+    "failure.",
   parameters: [
     {
       name: "email",

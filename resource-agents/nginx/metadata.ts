@@ -13,20 +13,21 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
   parameter("httpd", "Server binary", {
     longDescription:
-      "Full path of the nginx binary itself, no script. By default the first that exists of " +
-      "/usr/local/sbin/nginx and /usr/sbin/nginx; the binary of another server is never tried.",
+      "Full path of the nginx binary itself, not a script. By default the first of these that " +
+      "exists: /usr/local/sbin/nginx, /usr/sbin/nginx; the binary of another server is never " +
+      "tried.",
   }),
-  parameter("port", "Port that is asked", {
+  parameter("port", "Port that the monitor queries", {
     type: "integer",
     longDescription:
-      "Where a monitor asks a worker when status10url is left out; by default the status page " +
-      "found in the configuration, else the first listen.",
+      "Used when status10url is left out; by default that of the status page in the " +
+      "configuration, or else of the first listen.",
   }),
   parameter("status10url", "Address of the status page", {
     longDescription:
       "When set, the page must answer 200 and match status10regex at every check level, or the " +
-      "monitor fails. When left out, the page of stub_status in the configuration is asked, or " +
-      "a worker by any answer.",
+      "monitor fails. When left out, the stub_status page of the configuration is fetched; " +
+      "without one, any answer from a worker passes.",
   }),
   parameter("status10regex", "Expected on the status page", {
     defaultValue: "Reading: [0-9]+ Writing: [0-9]+ Waiting: [0-9]+",
@@ -40,38 +41,39 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
   parameter("testurl", "Address of the deep check", {
     longDescription:
-      "Fetched by a monitor with check level 10. Without http in front it is relative to the " +
-      "server. Not known to the agent of resource-agents.",
+      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
+      "the server. The agent in the resource-agents package has no such parameter.",
   }),
   parameter("testregex10", "Expected at testurl", { longDescription: REGEX }),
   parameter("deep_checks", "Addresses of deep checks", {
     longDescription:
-      "Addresses separated by blanks, relative to the server or whole. A monitor with check " +
-      "level 10 fetches all at once, and each must answer 200. Not known to the agent of " +
-      "resource-agents.",
+      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
+      "level 10 fetches all at once, and each must answer 200. The agent in the resource-agents " +
+      "package has no such parameter.",
   }),
   parameter("testconffile", "File of deep checks", {
     longDescription:
-      "A file of named checks as for the agent apache: all of them, or that of testname, are " +
-      "made by a monitor with check level 10.",
+      "A file of named checks as for the apache agent. A monitor with check level 10 runs all of " +
+      "them, or the one named by testname.",
   }),
   parameter("testname", "Name in testconffile", {
-    longDescription: "Which check of testconffile a monitor with check level 10 does.",
+    longDescription: "Name of the check in testconffile to run at check level 10.",
   }),
   parameter("test20url", "Address of the check of level 20", {
     longDescription:
-      "Fetched by a monitor with check level 20. Without http in front it is relative to the " +
-      "server.",
+      "Fetched by a monitor with check level 20. Unless it begins with http, it is relative to " +
+      "the server.",
   }),
   parameter("test20regex", "Expected at test20url", { longDescription: REGEX }),
   parameter("test20conffile", "File of checks of level 20", {
     longDescription: "A file of named checks, as testconffile.",
   }),
   parameter("test20name", "Name in test20conffile", {
-    longDescription: "Which check of test20conffile a monitor with check level 20 does.",
+    longDescription: "Name of the check in test20conffile to run at check level 20.",
   }),
   parameter("external_monitor30_cmd", "Command of level 30", {
-    longDescription: "A shell command that has to end with 0 in a monitor with check level 30.",
+    longDescription:
+      "A shell command that must exit with status 0 in a monitor with check level 30.",
   }),
   parameter("options", "More command line options", {
     longDescription:
@@ -82,7 +84,8 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription:
       "How long requests under way may take to end when the server is stopped, such as 500ms or " +
       "5s; 0 cuts them off at once. Idle connections do not delay a stop; parked requests do. At " +
-      "most a third of the stop's timeout. Not known to the agent of resource-agents.",
+      "most a third of the stop's timeout. The agent in the resource-agents package has no such " +
+      "parameter.",
   }),
 ];
 
@@ -95,7 +98,7 @@ export const NGINX_METADATA: ResourceAgentMetadata = {
   shortDescription: "Manages an nginx server",
   longDescription:
     "Starts nginx and waits until it answers, watches its process and its workers' answers, " +
-    "reloads it without losing a request, and stops it so that no process of it is left.",
+    "reloads it without losing a request, and leaves no process behind when it stops it.",
   parameters: PARAMETERS,
   actions: [
     { name: "start", timeoutMs: 40_000, intervalMs: 0 },

@@ -96,7 +96,7 @@ export function explainListening({ settings, config }: NginxServer, told: string
 /** The server's complaints in one line, each once. */
 export function explainOutput(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "timedOut") return "no end in time";
+  if (result.kind === "timedOut") return "did not finish in time";
   const lines = result.stderr.split("\n").map((line) => line.replace(PREFIX, "").trim());
   const serious = lines
     .filter((line) => /^\[(?:emerg|alert|crit|error)\]/.test(line))

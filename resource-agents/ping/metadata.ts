@@ -23,7 +23,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("name", "Attribute name", {
     isUnique: true,
     defaultValue: "pingd",
-    longDescription: "The attribute of the node that rules of locations ask for.",
+    longDescription: "The node attribute that location rules refer to.",
   }),
   parameter("multiplier", "Value of each host", {
     type: "integer",
@@ -33,36 +33,38 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("dampen", "Delay of a change", {
     defaultValue: "5s",
     longDescription:
-      "A changed value is recorded when it is the same once more after this time, so that the " +
-      "other node has noticed as well. A number of seconds, or one with ms, s, min or h.",
+      "A changed value is recorded only if it is still the same after this time, so that the " +
+      "other node has noticed the change too. A number of seconds, or one with ms, s, min or h.",
   }),
   parameter("attempts", "Attempts for each host", {
     type: "integer",
     defaultValue: "3",
-    longDescription: "So many pings in a row may stay without an answer but the last.",
+    longDescription: "A host counts as unreachable after this many unanswered pings in a row.",
   }),
   parameter("timeout", "Wait for each answer", {
     defaultValue: "2",
     longDescription: "How long one ping waits, in seconds or with a unit, 1 to 300 s.",
   }),
   parameter("options", "More options of ping", {
-    longDescription: "Words that are given to ping before the host; no shell reads them.",
+    longDescription:
+      "Arguments that are passed to ping before the host; they do not go through a shell.",
   }),
-  parameter("failure_score", "Least value", {
+  parameter("failure_score", "Minimum value", {
     type: "integer",
     longDescription: "The monitor fails when the value is below it; by default never.",
   }),
   parameter("pidfile", "State file", {
     isUnique: true,
-    longDescription: "The file that exists while the resource is started; by default one each.",
+    longDescription:
+      "The file that exists while the resource is started; by default one per resource.",
   }),
-  parameter("debug", "Tell more", {
+  parameter("debug", "Log more", {
     defaultValue: "false",
     longDescription: "false, true (hosts without an answer are logged) or verbose (all hosts).",
   }),
   parameter("use_fping", "Ignored", {
     defaultValue: "1",
-    longDescription: "Accepted and ignored: all hosts are asked at once by ping.",
+    longDescription: "Accepted and ignored: all hosts are pinged at once.",
   }),
 ];
 
@@ -74,7 +76,7 @@ export const PING_METADATA: ResourceAgentMetadata = {
   version: "1.0",
   shortDescription: "Records how many hosts this node can reach",
   longDescription:
-    "Each monitor pings all hosts at once and keeps an attribute of the node at their number, " +
+    "Each monitor pings all hosts at once and sets a node attribute from the number that answer, " +
     "for rules such as: pingd lt 1 or not_defined pingd.",
   parameters: PARAMETERS,
   actions: [

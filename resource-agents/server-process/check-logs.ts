@@ -20,7 +20,7 @@ export function checkLogs(
   const rotated = server === null ? [] : findRotated(listLogs(`/proc/${server.pid}`));
   return rotated.slice(0, 1).map((path) => {
     const more = rotated.length > 1 ? ` (and ${rotated.length - 1} more)` : "";
-    const found = "renamed or deleted, and the server still writes to the former file";
+    const found = "renamed or deleted, and the server still writes to the old file";
     const problem = `log "${path}"${more}: ${found}`;
     return { severity: "warns", problem, remedy: `lbctl resource reload ${resource}` };
   });

@@ -51,7 +51,7 @@ export async function startUntilServing(server: StartableServer): Promise<Resour
   if (found.parent !== null) {
     const result = await untilServing(server, endsAt);
     if (result !== null) return result;
-    context.log(`${name}: process ${found.parent.pid} has ended before it served, started again`);
+    context.log(`${name}: process ${found.parent.pid} ended before it served; starting it again`);
   }
   const log = markLog(errorLog);
   const { others } = found.parent === null ? found : server.find();
@@ -78,7 +78,7 @@ async function untilServing(
   const { context, name } = server;
   let seenAt = performance.now();
   let looksWithout = 0;
-  let problem = "no process of it is there";
+  let problem = "none of its processes is running";
   let vainAt = performance.now() + VAIN_AFTER_MS;
   const lastsForEver = async (): Promise<boolean> => {
     if (performance.now() < vainAt) return false;

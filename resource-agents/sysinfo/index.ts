@@ -77,7 +77,7 @@ async function stop(
   const known = await file.read();
   if (typeof known === "string") {
     if (known === "red") {
-      context.log(`${HEALTH}: stays red until somebody removes it or the node restarts`);
+      context.log(`${HEALTH}: stays red until it is removed or the node restarts`);
     }
     const names = [...FACTS, ...settings.disks.map(({ attribute }) => attribute)];
     if (known !== "red") names.push(HEALTH);

@@ -11,7 +11,8 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("pidfile", "State file", {
     isUnique: true,
     defaultValue: "",
-    longDescription: "The file that exists while the resource is started; by default one each.",
+    longDescription:
+      "The file that exists while the resource is started; by default one per resource.",
   }),
   describeParameter("delay", "Ignored", {
     defaultValue: "0s",
@@ -20,18 +21,18 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("disks", "More disks", {
     defaultValue: "",
     longDescription:
-      "Folders or devices with spaces between them. What is free on each becomes an attribute " +
+      "Folders or devices with spaces between them. The free space of each becomes an attribute " +
       "such as var_log_free for /var/log. The root file system is always one of them: root_free.",
   }),
   describeParameter("disk_unit", "Unit of free space", {
     defaultValue: "G",
-    longDescription: "B, K, M, G, T or P; the attributes have no unit behind the number.",
+    longDescription: "B, K, M, G, T or P; the attributes have no unit after the number.",
   }),
   describeParameter("min_disk_free", "Free space that each disk must have", {
     defaultValue: "",
     longDescription:
-      "With less free on one of the disks the attribute #health_disk is red, otherwise green; " +
-      "without this parameter there is none. A number, in disk_unit or with a unit, such as 500M.",
+      "The attribute #health_disk is red if any disk has less free space, and green otherwise; " +
+      "without this parameter it is not set. A number, in disk_unit or with a unit, such as 500M.",
   }),
 ];
 
@@ -43,9 +44,9 @@ export const SYS_INFO_METADATA: ResourceAgentMetadata = {
   version: "1.0",
   shortDescription: "Records facts of this node, and whether its disks are full",
   longDescription:
-    "Each monitor keeps attributes of the node for rules of locations: arch, os, cpu_info, " +
-    "cpu_speed, cpu_cores, cpu_load, ram_total, ram_free, free_swap and root_free. What a full " +
-    "disk means is for the property node-health-strategy.",
+    "Each monitor updates node attributes for location rules: arch, os, cpu_info, cpu_speed, " +
+    "cpu_cores, cpu_load, ram_total, ram_free, free_swap and root_free. The property " +
+    "node-health-strategy decides what happens when a disk is full.",
   parameters: PARAMETERS,
   actions: [
     { name: "start", timeoutMs: 20_000, intervalMs: 0 },

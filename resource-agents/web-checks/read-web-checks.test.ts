@@ -76,7 +76,7 @@ suite("deep checks as they are configured", () => {
       "a wrong status",
       "test:a\nurl: /\nstatus: fine\nend",
       null,
-      'test a: status "fine": expected statuses of HTTP such as 200, 2xx or 200-206',
+      'test a: status "fine": expected HTTP statuses such as 200, 2xx or 200-206',
     ],
     [
       "no expression",

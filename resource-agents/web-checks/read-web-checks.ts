@@ -138,7 +138,7 @@ function makeNamedCheck(
   const status = value("status");
   const statuses = status === null ? null : parseStatuses(status);
   if (status !== null && statuses === null) {
-    return `status "${status}": expected statuses of HTTP such as 200, 2xx or 200-206`;
+    return `status "${status}": expected HTTP statuses such as 200, 2xx or 200-206`;
   }
   const user = value("user");
   if (user !== null) url.username = encodeURIComponent(user);

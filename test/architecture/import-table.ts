@@ -174,7 +174,7 @@ export function checkModulesAreClosed(files: readonly SourceFile[]): readonly Fi
       .map((each) => report(file, each, `${each.target} is private: import its index.ts`)),
     ...importsOf(file)
       .filter(({ specifier }) => specifier.startsWith(".") && !/\.(ts|json)$/.test(specifier))
-      .map((each) => report(file, each, `"${each.specifier}" lacks its ending .ts`)),
+      .map((each) => report(file, each, `"${each.specifier}" lacks the extension .ts`)),
     ...unknownCoreModule(file),
   ]);
 }

@@ -78,7 +78,7 @@ suite("a server that listens on an address that is not here", function () {
         assert.deepEqual(findings, [
           {
             severity: "blocks",
-            problem: `${absent}, and no resource brings it before the server starts; ${ways}`,
+            problem: `${absent}, and no resource adds it before the server starts; ${ways}`,
             remedy: `sysctl -w ${sysctl}=1`,
           },
         ]);

@@ -57,7 +57,7 @@ suite("configurations of a real httpd", function () {
     [
       "two ports that exclude each other",
       () => `Listen ${PORT}`,
-      /Listen 127\.0\.0\.1:18080: Listen 18080 has it, expected one of both/,
+      /Listen 127\.0\.0\.1:18080: already covered by Listen 18080, expected only one of them/,
     ],
   ] as const) {
     test(`${fault} passes the test of httpd, and is still found at start and reload`, async () => {
@@ -150,7 +150,8 @@ suite("configurations of a real httpd", function () {
     writeFileSync(status, `Listen ${PORT}\n<Location /server-status>\nSetHandler server-status\n`);
     appendFileSync(status, "</Location>\n");
     const reloaded = await apache.act("reload");
-    const reason = "not reloaded: Listen 18080: held as 127.0.0.1, expected a restart";
+    const reason =
+      "not reloaded: Listen 18080: the server has it open on 127.0.0.1, expected a restart";
     assert.deepEqual([reloaded.status, reloaded.reason], [1, reason]);
     await apache.succeeds("monitor");
   });

@@ -125,7 +125,7 @@ suite("readiness and drift of a real httpd", function () {
     [
       "nothing brings",
       ["10.99.0.98"],
-      /^blocks address 10\.99\.0\.99.*no resource brings it before the server starts; set /,
+      /^blocks address 10\.99\.0\.99.*no resource adds it before the server starts; set /,
     ],
   ] as const) {
     test(`an address that ${what}: ${expected?.source.slice(1, 7) ?? "no finding"}`, async () => {
@@ -214,7 +214,7 @@ suite("readiness and drift of a real httpd", function () {
     const finding = findings.find(({ problem }) => problem.startsWith('unit "httpd.service"'));
     assert.deepEqual(finding, {
       severity: "warns",
-      problem: 'unit "httpd.service": enabled in systemd, expected the cluster alone to start it',
+      problem: 'unit "httpd.service": enabled in systemd, expected only the cluster to start it',
       remedy: "systemctl disable --now httpd",
     });
     assert.equal(state, "enabled");

@@ -302,10 +302,10 @@ backend table\n  stick-table type ip size 1k expire 1m peers pair`;
     const parameters = { ...web.parameters, options: "-L A", peers_wait: "2s" };
     await succeeds("start", { parameters });
     const held = await succeeds("reload", { parameters });
-    assert.match(held.log.join("\n"), /reload held until the peers/);
+    assert.match(held.log.join("\n"), /reload delayed until the peers/);
     assert.ok(held.tookMs > 1000 && held.tookMs < SOON_MS, `took ${held.tookMs} ms`);
     const hasty = await succeeds("reload", { parameters: { ...parameters, peers_wait: "0" } });
-    assert.doesNotMatch(hasty.log.join("\n"), /reload held/);
+    assert.doesNotMatch(hasty.log.join("\n"), /reload delayed/);
   });
 
   test("a stick table survives a reload that is asked for right after a start", async function () {

@@ -137,7 +137,7 @@ suite("pair: lbctl drill", function () {
   test("Ctrl-C ends it, and a second drill waits for the first one", async () => {
     before ??= await picture();
     await begin("heartbeat-cut", "");
-    const says = ["a drill is under way already"];
+    const says = ["a drill is already under way"];
     await refused(passive, "lbctl drill run switchover --yes", { status: 1, says });
     await must(passive, "kill -INT $(cat /tmp/drill.pid)");
     const { exitCode, problem } = await untilOver();

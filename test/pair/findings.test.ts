@@ -88,7 +88,7 @@ suite("pair: findings are the same everywhere, and no longer there than they las
       await must(host, `nft 'add table inet site; ${chain}; ${drop}'`);
       const { text } = await named(pair.first, code);
       const other = host === active ? standby : active;
-      const expected = `port 80 of ${host.name} lets nothing in from ${other.name}`;
+      const expected = `port 80 of ${host.name} accepts nothing from ${other.name}`;
       assert.ok(text.startsWith(expected), text);
       await must(host, "nft delete table inet site");
       await gone(pair.second, code);

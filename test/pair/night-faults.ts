@@ -127,7 +127,7 @@ const SECOND_ROUND: readonly Fault[] = [
   {
     name: "the address on a third machine",
     plant: (night) => changeClient(night, "add"),
-    says: /answers for it: another machine has it, which is no node of the cluster/,
+    says: /answers for it: another machine has it, which is not a node of the cluster/,
     end: (night) => changeClient(night, "del"),
   },
   {

@@ -237,7 +237,7 @@ suite("pair: others that have the address", function () {
         found.warnings.some((line) => line.includes(`for by ${CLIENT_MAC}`)),
       );
       assert.notEqual(placeOf(resourceIn(status, "virtual_ip")), survivor.name);
-      assert.match(status.warnings.join("\n"), /no node of the cluster/);
+      assert.match(status.warnings.join("\n"), /not a node of the cluster/);
       assert.equal(await holds(survivor), false);
       const { stdout } = await run(survivor, "lbctl explain virtual_ip");
       assert.match(stdout, new RegExp(`ran on ${lost.name} when that node was lost`));

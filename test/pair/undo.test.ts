@@ -52,7 +52,7 @@ suite("pair: taking changes back", function () {
     assert.equal((await configOf(gone)).properties["maintenance-mode"], undefined);
     await refused(gone, "lbctl config confirm", {
       status: 1,
-      says: ["nothing waits for a confirmation"],
+      says: ["no change is waiting for confirmation"],
     });
   });
 
@@ -68,7 +68,7 @@ suite("pair: taking changes back", function () {
       pair.lab.hosts.map((host) => must(host, "lbctl config history")),
     );
     assert.match(here ?? "", /^ *\d+ {2}.* root: lbctl config confirm\n/);
-    assert.match(here ?? "", /the cluster: takes back what nobody confirmed: "lbctl property set/);
+    assert.match(here ?? "", /the cluster: takes back unconfirmed changes: "lbctl property set/);
     const numbers = (text = "") => text.split("\n").map((line) => line.trim().split(" ")[0]);
     assert.deepEqual(numbers(there).slice(0, 3), numbers(here).slice(0, 3));
     const [number = ""] = numbers(here);
@@ -95,7 +95,7 @@ suite("pair: taking changes back", function () {
       await must(host, "find /var/lib/lb-cluster -name '*.json' -delete");
       const damaged = await run(host, "lbctl config restore -", text.replace("web", "wbe"));
       assert.equal(damaged.status, 2);
-      assert.match(damaged.stderr, /checksum does not fit the content/);
+      assert.match(damaged.stderr, /checksum does not match the content/);
       await must(host, "lbctl config restore --local -", text);
     }
     await startBoth(pair);

@@ -128,7 +128,10 @@ suite("simulated fencing", () => {
     // Waking up for nothing all the time would break a rule.
     sim.runMs(10_000);
     assert.deepEqual([active.active.has("ip"), standby.active.has("ip")], [true, false]);
-    assert.match(standby.agent?.state().fencing.records[0]?.reason ?? "", /done, and .* runs/);
+    assert.match(
+      standby.agent?.state().fencing.records[0]?.reason ?? "",
+      /success, but .* is still running/,
+    );
   });
 
   test("a node without its agent that comes back in time is not fenced", () => {

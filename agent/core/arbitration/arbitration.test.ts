@@ -111,7 +111,7 @@ suite("arbitration: may this node take over", () => {
     const held = stepArbitration(lost(answered, "tokenLost", 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(held), "held");
     assert.match(explainHold(held, 1000) ?? "", /192\.0\.2\.20 still answers .*02:00:00:00:00:01/);
-    const words = /192\.0\.2\.20 is answered for by 02:00:00:00:00:01, which is no node/;
+    const words = /192\.0\.2\.20 is in use by 02:00:00:00:00:01, which is not a node/;
     assert.match(explainHold(held, 1000, ["02:00:00:00:00:02"]) ?? "", words);
     assert.match(explainHold(held, 1000, ["02:00:00:00:00:01"]) ?? "", /still answers/);
   });

@@ -62,7 +62,7 @@ export const VETOED_PROBE_GAP_MS = 1000;
 export const SILENCE_COUNTS_MS = 400;
 
 /** The reason why nothing is taken over while no other one is known. */
-export const STILL_ASKING = "its addresses are being asked for on the service network";
+export const STILL_ASKING = "its addresses are being probed on the service network";
 
 /** All that is known of the peer and of the addresses that it may hold. */
 export interface Arbitration {
@@ -387,22 +387,22 @@ export function explainHold(
   peerMacs: readonly string[] = [],
 ): string | null {
   if (state.peer !== "lost" || now < state.lostUntilAt) return null;
-  if (state.peerVoice !== "silent") return "it is running, as its packets say";
+  if (state.peerVoice !== "silent") return "its packets show that it is running";
   const [answer] = state.answers;
   if (answer !== undefined) {
     const { ip, answeredBy } = answer;
-    if (answeredBy === ip) return `the host answers at ${ip}: only its agent is not heard`;
+    if (answeredBy === ip) return `the host answers at ${ip}: only its agent is silent`;
     const isStranger = peerMacs.length > 0 && !peerMacs.includes(answeredBy ?? "");
     if (isStranger) {
       return (
-        `the address ${ip} is answered for by ${answeredBy}, which is no node of the cluster; ` +
-        "take it from that machine, and this node takes over"
+        `the address ${ip} is in use by ${answeredBy}, which is not a node of the cluster; ` +
+        "remove it from that machine, and this node takes over"
       );
     }
     return `its address ${ip} still answers on the service network (from ${answeredBy})`;
   }
   if (!state.couldAsk) {
-    return "this node cannot ask for its addresses: its own service link is down";
+    return "this node cannot probe its addresses: its own service link is down";
   }
   if (isLeftUnheard(state, now)) {
     return "its agent left its addresses there a moment ago, and they do not answer";

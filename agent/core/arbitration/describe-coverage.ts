@@ -116,13 +116,13 @@ function withWitness(
   const [, agentHang] = ofAgents(tokenTimeoutMs);
   return [
     covered("host crash", "the witness no longer hears it", taken),
-    covered("agent crash", "it is started again, or its address ends", taken),
+    covered("agent crash", "it is restarted, or its address expires", taken),
     ...(agentHang === undefined ? [] : [agentHang]),
-    covered("pause of a host", "it gives way at the first word of the peer or the witness", {
+    covered("pause of a host", "it gives way as soon as it hears the peer or the witness", {
       twoOwnersMs: Math.ceil(tokenTimeoutMs / TOKENS_PER_TIMEOUT.calm),
       ...taken,
     }),
-    covered("heartbeat path cut", "the node that serves goes on, by the witness", {}),
+    covered("heartbeat path cut", "the witness lets the active node carry on", {}),
     covered("service link of the active host down", "it lets go, and the other node serves", taken),
     covered("paths cut in one direction", "the node that is not heard gives way", taken),
     keepsRecords
@@ -195,7 +195,7 @@ function cutOpen(by: string): Coverage {
 /** The host lives, so its address ends by itself. */
 function ofAgents(tokenTimeoutMs: number): readonly Coverage[] {
   return [
-    covered("agent crash", "it is started again, or its address ends", {
+    covered("agent crash", "it is restarted, or its address expires", {
       outageMs: Math.max(tokenTimeoutMs, leaseEndMaxMs(tokenTimeoutMs)),
     }),
     covered("agent hang", "its address is removed", {

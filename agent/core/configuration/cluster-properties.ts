@@ -71,7 +71,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     name: "enable-startup-probes",
     type: BOOLEAN,
     default: "true",
-    description: "whether to find out what is active when a node starts",
+    description: "whether to probe resources when a node starts",
   },
   {
     name: "fence-reaction",
@@ -132,19 +132,19 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     name: "node-health-base",
     type: SCORE,
     default: "0",
-    description: "score that every node has before its health counts",
+    description: "base score of every node, before its health is added",
   },
   {
     name: "node-health-green",
     type: SCORE,
     default: "0",
-    description: "score for a node attribute that says green",
+    description: "score for a health attribute that is green",
   },
   {
     name: "node-health-red",
     type: SCORE,
     default: "-INFINITY",
-    description: "score for a node attribute that says red",
+    description: "score for a health attribute that is red",
   },
   {
     name: "node-health-strategy",
@@ -156,7 +156,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     name: "node-health-yellow",
     type: SCORE,
     default: "0",
-    description: "score for a node attribute that says yellow",
+    description: "score for a health attribute that is yellow",
   },
   {
     name: "node-pending-timeout",
@@ -296,7 +296,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     name: "transition-delay",
     type: DURATION,
     default: "0s",
-    description: "wait before a transition, for events that come together",
+    description: "delay before a transition, so that events close in time are handled together",
   },
 ];
 

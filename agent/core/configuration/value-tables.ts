@@ -216,7 +216,7 @@ export const OPERATION_OPTIONS: readonly ValueDefinition[] = [
     name: "start-delay",
     type: DURATION,
     default: "0",
-    description: "wait before the first run",
+    description: "delay before the first run",
   },
   {
     name: "interval-origin",
@@ -228,7 +228,7 @@ export const OPERATION_OPTIONS: readonly ValueDefinition[] = [
     name: "OCF_CHECK_LEVEL",
     type: { kind: "integer", min: 0, max: 100 },
     default: "0",
-    description: "how deep a monitor looks; the levels are the agent's",
+    description: "how deep a monitor looks; the resource agent defines the levels",
   },
   { name: "description", type: TEXT, default: "", description: "a note for people" },
 ];
@@ -257,7 +257,7 @@ export const ALERT_META: readonly ValueDefinition[] = [
     name: "timestamp-format",
     type: TEXT,
     default: "%H:%M:%S.%06N",
-    description: "form of the time that an agent gets, as date(1) has it",
+    description: "format of the time that is passed to the agent, as for date(1)",
   },
 ];
 

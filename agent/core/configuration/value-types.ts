@@ -151,7 +151,7 @@ export function renderValueType(type: ValueType): string {
     case "choice":
       return `one of ${type.choices.join(", ")}`;
     case "text":
-      return "a text";
+      return "a string";
   }
 }
 

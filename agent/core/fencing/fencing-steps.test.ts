@@ -117,7 +117,7 @@ suite("fencing", () => {
 
   test("without a device for the node it says so", () => {
     const play = new Play([level("a")]).run({ kind: "otherNodes" });
-    assert.deepEqual(play.told, ["reboot by a", "failed: no fence device is for ip2"]);
+    assert.deepEqual(play.told, ["reboot by a", "failed: no fence device covers ip2"]);
   });
 
   test("others get their time first, unless a person wants it at once", () => {

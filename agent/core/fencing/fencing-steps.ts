@@ -137,7 +137,8 @@ export function stepFencing(fencing: Fencing, facts: FencingFacts): FencingStep 
     if (now < open.until) return idle(fencing);
     if (facts.isAwaited)
       return idle({ ...fencing, open: { ...open, until: now + facts.noticedWithinMs } });
-    const reason = `${open.usedDevices.join(", ")} said that it is done, and ${open.target} runs`;
+    const devices = open.usedDevices.join(", ");
+    const reason = `${devices} reported success, but ${open.target} is still running`;
     return tryNextLevel(fencing, { ...open, problem: reason }, facts);
   }
   if (open.phase === "running" || now < open.until) return idle(fencing);
@@ -229,7 +230,7 @@ function succeed(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
 }
 
 function fail(fencing: Fencing, open: OpenFencing, facts: FencingFacts): FencingStep {
-  const none = `no fence device is for ${open.target}`;
+  const none = `no fence device covers ${open.target}`;
   const problem = open.problem === "" ? none : open.problem;
   const failedAttempts = open.failedAttempts + 1;
   const restMs = failedAttempts < facts.attemptsMax ? FENCING_REST_MS : FENCING_LONG_REST_MS;

@@ -20,7 +20,7 @@ const WELL: LeaseFacts = {
 suite("guard: may an address be held here", () => {
   const rows: readonly [string, Partial<LeaseFacts>, RegExp, readonly LeaseUse[]][] = [
     ["the node is leaving", { isLeaving: true }, /leaving/, ["begin", "renew"]],
-    ["the agent hangs", { isAgentUnwell: true }, /taken for dead/, ["begin", "renew"]],
+    ["the agent hangs", { isAgentUnwell: true }, /presumed dead/, ["begin", "renew"]],
     ["the peer takes over", { hasGivenWay: true }, /takes over/, ["begin", "renew", "stay"]],
     ["the agent knew no ring", { askedIn: null }, /without a ring/, ["begin"]],
     ["the ring has ended", { askedIn: { ...RING, seq: 3 } }, /1\.3, expected ring 1\.4/, ["begin"]],

@@ -41,7 +41,7 @@ const REASONS: readonly Reason[] = [
   { forbids: ["begin", "renew"], why: (is) => (is.isLeaving ? "the node is leaving" : null) },
   {
     forbids: ["begin", "renew"],
-    why: (is) => (is.isAgentUnwell ? "the agent was taken for dead: ask again" : null),
+    why: (is) => (is.isAgentUnwell ? "the agent was presumed dead: ask again" : null),
   },
   {
     forbids: ["begin", "renew", "stay"],

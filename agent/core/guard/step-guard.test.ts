@@ -314,7 +314,7 @@ suite("guard: leases", () => {
     assert.ok(world.told.every((text) => text === "ping"));
     assert.ok((guardDeadline(world.guard) ?? Number.POSITIVE_INFINITY) <= 1650);
     world.run(200);
-    assert.equal(world.told.at(-1), "lost: the witness does not let it stay here");
+    assert.equal(world.told.at(-1), "lost: the witness no longer allows it here");
     assert.equal(world.shown.size, 0);
     world.post({ kind: "leasesBound", forMs: null });
     world.hold(2);

@@ -103,7 +103,7 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
 /** Runs ten times a second, mostly with nothing to do. */
 function passTime(state: Guard, now: Instant): GuardStep {
   if (state.boundAt !== null && now >= state.boundAt && !state.isLeaving) {
-    const ended = releaseAll({ ...state, boundAt: null }, "the witness does not let it stay here");
+    const ended = releaseAll({ ...state, boundAt: null }, "the witness no longer allows it here");
     return andThen(ended, (next) => passTime(next, now));
   }
   const renewed = state.isLeaving ? unchanged(state) : renewDue(state, now);

@@ -25,7 +25,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   addressAnnounced: DETAIL,
   agentFailed: ({ line = "" }) => `agent ended: ${line}`,
   agentStarted: ({ release = "" }) => `agent started (${release})`,
-  changeMadeAgain: ({ command = "a change" }) => `makes again after the split: ${command}`,
+  changeMadeAgain: ({ command = "a change" }) => `reapplied after the split: ${command}`,
   changeSetAside: ({ command = "a change" }) => `lost in the split: ${command}`,
   channelBroken: DETAIL,
   attributeChanged: DETAIL,

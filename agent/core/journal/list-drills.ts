@@ -51,6 +51,6 @@ function read(begun: ClusterEvent, events: readonly ClusterEvent[]): PastDrill {
     promisedMs: numberOf(begun, "promisedMs"),
     outageMs: isMeasured ? numberOf(ended, "outageMs") : null,
     lostRequests: isMeasured ? numberOf(ended, "lostRequests") : 0,
-    problem: ended?.fields["problem"] ?? (ended === undefined ? "its end is not known" : ""),
+    problem: ended?.fields["problem"] ?? (ended === undefined ? "its outcome is unknown" : ""),
   };
 }

@@ -166,7 +166,7 @@ suite("address table, on a real NIC in a namespace", () => {
   const refused = [
     [{ ...V4, nic: "v9", label: null }, /address 10\.77\.0\.5 on v9: Cannot find device "v9"/],
     [{ ...V4, ip: "10.77.0" }, /"10\.77\.0": not an IP address/],
-    [{ ...V4, nic: "v0; addr flush dev v0" }, /not a name of an interface/],
+    [{ ...V4, nic: "v0; addr flush dev v0" }, /not an interface name/],
     [{ ...V4, label: "v0\naddr flush dev v0" }, /not a label/],
     [{ ...V4, broadcast: "10.77.0.255 dev v1" }, /not IPv4/],
     [{ ...V4, prefixLength: 40 }, /prefix length 40, expected 0 to 32/],

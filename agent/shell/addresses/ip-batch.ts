@@ -59,7 +59,7 @@ export class IpBatch {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) return reject(new Error("ip: closed"));
       if (this.#waiting.length >= REQUESTS_WAITING_MAX) {
-        return reject(new Error(`ip: ${REQUESTS_WAITING_MAX} requests are waiting already`));
+        return reject(new Error(`ip: ${REQUESTS_WAITING_MAX} requests are already waiting`));
       }
       const settle = (answer: BatchAnswer | Error): void =>
         answer instanceof Error ? reject(answer) : resolve(answer);

@@ -32,7 +32,7 @@ export function findBadWord(request: AddressRequest): string | null {
   if (!Number.isInteger(prefixLength) || prefixLength < 0 || prefixLength > lengthMax) {
     return `address ${ip}: prefix length ${prefixLength}, expected 0 to ${lengthMax}`;
   }
-  if (!NIC_NAME.test(nic)) return `NIC "${nic}": not a name of an interface`;
+  if (!NIC_NAME.test(nic)) return `NIC "${nic}": not an interface name`;
   if (broadcast !== null && isIP(broadcast) !== 4) return `broadcast "${broadcast}": not IPv4`;
   if (label !== null && !NIC_NAME.test(label)) return `label "${label}": not a label`;
   return null;

@@ -19,7 +19,7 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
       ...lines,
       ...more,
       "",
-      `To see how things are now, type on ${node}:`,
+      `To see the current state, run on ${node}:`,
       "",
       "  lbctl status",
       "  lbctl timeline --since 1h",

@@ -108,7 +108,7 @@ async function validate(
   } catch (error) {
     // One agent's mistake is a refusal of its resource, not the end of the daemon.
     const reason = messageOf(error);
-    return { status: OCF.ERR_GENERIC, reason: `check of the parameters broke: ${reason}` };
+    return { status: OCF.ERR_GENERIC, reason: `check of the parameters failed: ${reason}` };
   }
 }
 

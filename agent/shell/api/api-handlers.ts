@@ -373,7 +373,7 @@ function failedWith(text: string): Answer {
 
 function unexpected(reply: ApiReply): Answer {
   if (reply.kind === "refused" || reply.kind === "failed") return reply;
-  return failedWith(`the agent answered "${reply.kind}" to another question`);
+  return failedWith(`the agent gave an unexpected reply, "${reply.kind}"`);
 }
 
 /** Local time, for people: `2026-11-20 20:24`. */

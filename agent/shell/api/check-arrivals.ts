@@ -26,7 +26,7 @@ export async function checkArrivals(
     // A copy that is restarted has its ports itself, until it is stopped.
     if (problem === undefined || (isRestarted && isPortTaken(problem))) return;
     const path = `resource "${order.resource}"`;
-    const expected = `${problem} (--yes moves it all the same)`;
+    const expected = `${problem} (--yes moves it anyway)`;
     problems.push({ code: "target-not-ready", path, found: `cannot start on ${node}`, expected });
   });
   let timer: NodeJS.Timeout | undefined;

@@ -149,7 +149,7 @@ async function tryOnce(
   const { resource, intervalMs, checkLevel } = order;
   const level = checkLevel === 0 ? "" : ` OCF_CHECK_LEVEL=${checkLevel}`;
   const found = `monitor interval=${intervalMs / 1000}s${level}`;
-  const where = isRestarted ? `${node}, before the restart that this brings` : node;
+  const where = isRestarted ? `${node}, before the restart that this change causes` : node;
   return [problemOf(resource, found, `fails on ${where}: ${problem}`)];
 }
 

@@ -90,7 +90,7 @@ suite("clients that watch the status", () => {
     for (const { stream } of opened) stream.on("error", () => {});
     await Promise.all(opened.map(({ next }) => next()));
     const [error] = await once(open().stream, "error");
-    assert.match(error.message, /16 clients watch the status already/);
+    assert.match(error.message, /16 clients are already watching the status/);
     for (const { stream } of opened) stream.cancel();
   });
 });

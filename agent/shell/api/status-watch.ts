@@ -45,7 +45,7 @@ export class StatusWatch {
   /** Serves one client until it hangs up. Never rejects. */
   async serve(call: Call, parts: ApiServerParts & { readonly refused: CallTally }): Promise<void> {
     if (this.#calls.size >= WATCHERS_MAX) {
-      const details = `${WATCHERS_MAX} clients watch the status already`;
+      const details = `${WATCHERS_MAX} clients are already watching the status`;
       call.emit("error", { code: GRPC.FAILED_PRECONDITION, details });
       return;
     }

@@ -52,8 +52,8 @@ export function readClusterFiles(
   const authkeys = typeof key === "string" ? parseAuthkeys(key) : null;
   if (typeof key === "string" && authkeys === null) {
     const expected =
-      "must be a line of 64 or more hexadecimal digits, the same as on the other host, and one " +
-      "more in a rotation";
+      "must be a line of 64 or more hexadecimal digits, the same as on the other host, plus a " +
+      "second line during a key rotation";
     problems.push({ code: "bad-authkey", path: keyPath, found: "damaged or too short", expected });
   }
   if (typeof text !== "string") return { kind: "refused", problems };

@@ -177,7 +177,7 @@ suite("disk, with real files", () => {
       Array.from({ length: 70 }, (_, index) => write(disk, cibOf(index))),
     );
     assert.equal(all.filter((problem) => problem === null).length, 64);
-    assert.match(all[69] ?? "", /64 writes are waiting already/);
+    assert.match(all[69] ?? "", /64 writes are already waiting/);
     await disk.close();
     assert.match((await write(disk, cibOf(1))) ?? "", /not written: closed/);
   });

@@ -177,7 +177,7 @@ class ClusterDisk {
       if (await createFile({ folder: this.#folder, name }, text)) return name;
       if (readFileSync(join(this.#folder, name), "utf8") === text) return name;
     }
-    throw new Error(`${SAME_LABEL_MAX} other copies have this name already`);
+    throw new Error(`${SAME_LABEL_MAX} other copies already have this name`);
   }
 
   listSetAside(): readonly SetAsideCopy[] {
@@ -294,5 +294,5 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   const hasSeq = typeof content === "object" && content !== null && "seq" in content;
   const seq = hasSeq ? content.seq : null;
   if (typeof seq === "number" && Number.isSafeInteger(seq)) return { kind: "found", seq };
-  return { kind: "damaged", problem: `${RING_FILE}: no whole number` };
+  return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
 }

@@ -37,7 +37,7 @@ export function readCibFiles(folder: string): CibOnDisk {
   const problems = [
     wasThere
       ? `${CIB_FILE}: ${current.problem}; ${moveAside(folder, CIB_FILE)}`
-      : `${CIB_FILE}: missing, but older generations are there`,
+      : `${CIB_FILE}: missing, but older generations exist`,
   ];
   for (const name of generations) {
     const opened = readOne(folder, name);
@@ -95,7 +95,7 @@ export function moveAside(folder: string, name: string): string {
       return `not moved aside: ${messageOf(error)}`;
     }
   }
-  return `not moved aside: ${DAMAGED_MAX} damaged files are kept already`;
+  return `not moved aside: ${DAMAGED_MAX} damaged files are already kept`;
 }
 
 function readOne(folder: string, name: string): ReturnType<typeof openCib> {

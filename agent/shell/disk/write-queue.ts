@@ -32,7 +32,7 @@ export class WriteQueue {
   add(write: Write, done: (problem: string | null) => void): void {
     const isFull = this.#waiting + this.#owed.length >= WAITING_MAX;
     if (isFull || this.#isClosed) {
-      const why = isFull ? `${WAITING_MAX} writes are waiting already` : "closed";
+      const why = isFull ? `${WAITING_MAX} writes are already waiting` : "closed";
       setImmediate(() => done(`${write.what}: not written: ${why}`));
       return;
     }

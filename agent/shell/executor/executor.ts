@@ -86,7 +86,7 @@ export function openExecutor(ports: ExecutorPorts): Executor {
   };
 }
 
-const NOT_DONE = "left undone: what is started before it has not succeeded";
+const NOT_DONE = "skipped: an earlier start did not succeed";
 
 /** The end of a start that is left undone because of one before it. */
 const LEFT_UNDONE = {

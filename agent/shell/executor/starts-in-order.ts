@@ -2,7 +2,7 @@ import type { AddressTable } from "../../../resource-agents/contract.ts";
 import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
 
 /** The answer of `hold` to a start that is left undone. */
-const HELD_BACK = "what is started before it has not succeeded";
+const HELD_BACK = "an earlier start did not succeed";
 
 /**
  * Starts that were handed over together, each behind others. All of them look and ask at the same

@@ -171,7 +171,7 @@ suite("leases in doubt, real processes", function () {
     isWell = false;
     await waitUntil(() => reports.some(({ kind }) => kind === "leaseLost"));
     assert.ok(!hasAddress(0, "e0", LEASE.ip));
-    assert.match(String(await client.holdLease(LEASE)), /taken for dead/);
+    assert.match(String(await client.holdLease(LEASE)), /presumed dead/);
   });
 
   test("a node that is abandoned by its agent has no address at once", async () => {

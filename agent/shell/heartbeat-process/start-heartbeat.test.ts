@@ -280,7 +280,7 @@ suite("lb-heartbeat, two real processes", function () {
     await pause(100);
     const second = startNode(0, pairConfig(UNICAST));
     const { report } = await second.waitFor(({ kind }) => kind === "fatal");
-    const text = "port 5405 on 192.0.2.1: in use by another program; expected it free";
+    const text = "port 5405 on 192.0.2.1: in use by another program; expected it to be free";
     assert.deepEqual(report, { kind: "fatal", text });
     await second.ended;
     assert.equal(second.child.exitCode, 1);
@@ -418,7 +418,7 @@ suite("lb-heartbeat, two real processes", function () {
     await waitUntil(() => reports.some(({ kind }) => kind === "fatal"));
     assert.deepEqual(reports.at(-1), {
       kind: "fatal",
-      text: "heartbeat process: ended with SIGKILL: killed: it had said nothing",
+      text: "heartbeat process: ended with SIGKILL: killed: it was silent",
     });
     reports.length = 0;
     const second = start(1500);

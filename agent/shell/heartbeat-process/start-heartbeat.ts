@@ -184,7 +184,7 @@ function watchSilence(client: Client): void {
     client.watch = laterLook(client);
     return;
   }
-  client.errors = "killed: it had said nothing";
+  client.errors = "killed: it was silent";
   client.child.kill("SIGKILL");
 }
 

@@ -181,7 +181,7 @@ export class IpBatch {
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       if (!isCurrent()) return;
       const sayings = this.#output.read(text);
-      if (sayings === null) this.#fail("ip wrote a line without end");
+      if (sayings === null) this.#fail("ip wrote a line that is too long");
       else for (const saying of sayings) this.#note(saying);
     });
   }

@@ -122,10 +122,13 @@ suite("feeding a mock of a watchdog", () => {
       feeder.feed(); // Nobody reads it any more.
       await untilTold(2);
       assert.deepEqual(told[0], { timeoutMs: 1000, problem: "" });
-      assert.match(told[1]?.problem ?? "", /feed: refuses to be written to$/);
+      assert.match(told[1]?.problem ?? "", /feed: cannot be written to$/);
       feeder.feed();
       await untilTold(3);
-      assert.match(told[2]?.problem ?? "", /feed: nobody reads it; expected lb-watchdog.service/);
+      assert.match(
+        told[2]?.problem ?? "",
+        /feed: no process reads it; expected lb-watchdog.service/,
+      );
     });
 
     test("after a goodbye it waits without an end", async () => {

@@ -86,7 +86,7 @@ export class WatchdogFeeder implements Watchdog {
     closeSync(opened);
     child.stdin?.on("error", () => {}); // Its end is told by `close`.
     child.on("error", (error) => this.#noteEnd(child, `${device}: ${error.message}`));
-    child.on("close", () => this.#noteEnd(child, `${device}: refuses to be written to`));
+    child.on("close", () => this.#noteEnd(child, `${device}: cannot be written to`));
     child.stdin?.write(FEEDING);
     this.#child = child;
     return "";
@@ -145,10 +145,10 @@ function explainRefusal(device: string, error: unknown): string {
     case "EBUSY":
       return (
         `${device}: another program has it open, such as systemd (RuntimeWatchdogSec) or sbd; ` +
-        "expected nobody"
+        "expected no other user"
       );
     case "ENXIO":
-      return `${device}: nobody reads it; expected lb-watchdog.service to run`;
+      return `${device}: no process reads it; expected lb-watchdog.service to run`;
     default:
       return `${device}: ${messageOf(error)}`;
   }

@@ -224,7 +224,7 @@ suite("inspection of what resources need", function () {
     const agent = { ...AGENT, checkReadiness: () => Promise.reject(new Error("oh")) };
     const { resources } = await firstInspection(agent);
     assert.deepEqual(resources[0]?.findings, [
-      { severity: "warns", problem: "the check broke: oh", remedy: "" },
+      { severity: "warns", problem: "the check failed unexpectedly: oh", remedy: "" },
     ]);
   });
 
@@ -479,7 +479,7 @@ suite("texts of files for people", () => {
     rmSync(name);
     problems.push((await read(name))[0]?.problem);
     assert.deepEqual(problems, [
-      "not everybody may read it, so it is not shown",
+      "it is not world-readable, so it is not shown",
       "not a text file",
       "65537 bytes, at most 65536 are shown",
       "is not there",

@@ -274,7 +274,7 @@ class RunningInspector {
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.
       const reason = reasonLine(messageOf(error));
-      return without(warning(`the check broke: ${reason}`));
+      return without(warning(`the check failed unexpectedly: ${reason}`));
     } finally {
       ended.end();
     }
@@ -333,7 +333,9 @@ function withinLimit(resources: readonly ResourceInspection[]): readonly Resourc
     const facts = one.facts.slice(0, left);
     left -= facts.length;
     if (facts.length === one.facts.length) return one;
-    const finding = warning(`${one.facts.length - facts.length} things are too many to compare`);
+    const finding = warning(
+      `${one.facts.length - facts.length} items were not compared: there are too many`,
+    );
     return { ...one, facts, findings: [...one.findings, finding] };
   });
 }

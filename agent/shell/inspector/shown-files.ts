@@ -40,7 +40,7 @@ async function readShown(name: string): Promise<ShownFile> {
   try {
     const { size, mode } = await stat(name);
     if ((mode & READABLE_BY_ALL) === 0) {
-      return without("not everybody may read it, so it is not shown");
+      return without("it is not world-readable, so it is not shown");
     }
     if (size > SHOWN_MAX_BYTES)
       return without(`${size} bytes, at most ${SHOWN_MAX_BYTES} are shown`);

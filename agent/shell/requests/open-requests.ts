@@ -17,7 +17,7 @@ export function openRequests(post: (event: AgentEvent) => void): OpenRequests {
   return {
     handle: (request) => {
       if (open.size >= OPEN_MAX) {
-        const text = `${OPEN_MAX} requests are open already; try again`;
+        const text = `${OPEN_MAX} requests are already open; try again`;
         return Promise.resolve({ kind: "failed", text });
       }
       return new Promise((resolve) => {

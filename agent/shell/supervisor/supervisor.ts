@@ -99,7 +99,7 @@ class NotifyLine {
   send(words: readonly string[]): Promise<void> {
     if (this.#socket === "") return Promise.resolve();
     if (this.#waiting >= MESSAGES_WAITING_MAX) {
-      this.#logFailure(`${MESSAGES_WAITING_MAX} messages are waiting already`);
+      this.#logFailure(`${MESSAGES_WAITING_MAX} messages are already waiting`);
       return this.#last;
     }
     this.#waiting += 1;

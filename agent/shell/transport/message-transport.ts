@@ -138,7 +138,7 @@ class MessageTransport {
     socket.close();
     if (error.code === "EADDRINUSE") {
       const place = `port ${this.#port()} on ${this.#settings.local.addresses[link] ?? ""}`;
-      const line = `${place}: in use by another program; expected it free`;
+      const line = `${place}: in use by another program; expected it to be free`;
       if (this.#unsettled.has(link)) {
         this.#settings.onProblem(line);
         return;

@@ -30,7 +30,7 @@ export class FileCheck {
     if (typeof value === "string" && value !== "") return value;
     // A name of digits alone is a number to YAML.
     if (typeof value === "number") return String(value);
-    this.refuse(path, showFound(value), "must be a text");
+    this.refuse(path, showFound(value), "must be a string");
     return "";
   }
 

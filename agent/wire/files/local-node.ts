@@ -29,7 +29,7 @@ export function findLocalNode(config: ClusterConfig, host: HostIdentity): Cluste
   }
   if (named !== undefined) return named;
   if (byAddress.length > 1) {
-    return problem("addresses of both nodes", "each node must be a host of its own");
+    return problem("addresses of both nodes", "each node must be a separate host");
   }
   const known = config.nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`);
   const expected = `must be one of the nodes ${known.join(" and ")}, by host name or address`;

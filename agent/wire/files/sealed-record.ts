@@ -72,7 +72,7 @@ function openEnvelope(kind: string, envelope: unknown): OpenedRecord {
   const isSame = found.sha256 === digestOf(kind, content);
   return isSame
     ? { kind: "good", content }
-    : { kind: "bad", problem: "checksum does not fit the content" };
+    : { kind: "bad", problem: "checksum does not match the content" };
 }
 
 function digestOf(kind: string, content: unknown): string {

@@ -117,7 +117,12 @@ function findOverlaps(listens: readonly Listen[]): ReadinessFinding[] {
     const hasAll = all.some((each) => each.port === port && !(isIpv6 && each.isIpv4Only === true));
     if (!hasAll) return [];
     const place = isIpv6 ? `[${plainAddress(host)}]` : host;
-    return [blocks(`Listen ${place}:${port}: Listen ${port} has it, expected one of both`, "")];
+    return [
+      blocks(
+        `Listen ${place}:${port}: already covered by Listen ${port}, expected only one of them`,
+        "",
+      ),
+    ];
   });
 }
 

@@ -14,7 +14,8 @@ const GENERAL: readonly ResourceAgentParameter[] = [
   describeParameter("priority", "Priority of the device", {
     type: "integer",
     defaultValue: "0",
-    longDescription: "Of several devices for one node the one with the highest is tried first.",
+    longDescription:
+      "If a node has several devices, the one with the highest priority is tried first.",
   }),
   describeParameter("pcmk_host_map", "Names of nodes as the device knows them", {
     longDescription: "NODE:PORT, separated by semicolons, such as ip1:1;ip2:4.",
@@ -22,53 +23,54 @@ const GENERAL: readonly ResourceAgentParameter[] = [
   describeParameter("pcmk_host_list", "Nodes that the device can fence", {
     longDescription: "Separated by commas or spaces.",
   }),
-  describeParameter("pcmk_host_check", "How it is known which nodes the device can fence", {
+  describeParameter("pcmk_host_check", "How to find out which nodes the device can fence", {
     longDescription:
       "static-list (the two lists above), dynamic-list (the device is asked for its list), " +
       "status (it is asked for each node), or none (it can fence all). Without it: static-list " +
-      "where a list is given, else what the agent can do, in this order.",
+      "where a list is given, otherwise the first of the others that the agent supports.",
   }),
   describeParameter("pcmk_host_argument", "Parameter that names the node to the device", {
-    longDescription: "none: the device fences one node only and is told no name.",
+    longDescription: "none: the device fences only one node and is not given a name.",
   }),
   describeParameter("pcmk_delay_base", "Time before a node is fenced", {
     longDescription:
-      "A duration such as 5s, or one for each node: ip1:0;ip2:5s. Of two nodes that fence each " +
-      "other the one with the longer time survives.",
+      "A duration such as 5s, or one for each node: ip1:0;ip2:5s. When two nodes fence each " +
+      "other, the one with the longer delay survives.",
   }),
-  describeParameter("pcmk_delay_max", "Most time before a node is fenced", {
-    longDescription: "A random time up to this is waited, never less than pcmk_delay_base.",
+  describeParameter("pcmk_delay_max", "Longest delay before a node is fenced", {
+    longDescription:
+      "Fencing waits for a random time up to this value, and never less than pcmk_delay_base.",
   }),
   describeParameter("pcmk_action_limit", "Accepted: one action runs at a time", {
     type: "integer",
     defaultValue: "1",
-    longDescription: "There are two nodes, of which one can be fenced.",
+    longDescription: "With two nodes, only one can be fenced at a time.",
   }),
   describeParameter("provides", "Accepted, as in older configurations", {
     longDescription: "unfencing is read from the agent's metadata.",
   }),
   describeParameter("stonith-timeout", "Time for an action of this device", {
-    longDescription: "Counts before the property of the same name.",
+    longDescription: "Overrides the property of the same name.",
   }),
 ];
 
 const ALL: readonly ResourceAgentParameter[] = [
   ...GENERAL,
   ...DEVICE_ACTIONS.flatMap((action) => [
-    describeParameter(`pcmk_${action}_action`, `What the agent is told for ${action}`, {
+    describeParameter(`pcmk_${action}_action`, `Action that the agent is given for ${action}`, {
       defaultValue: action,
       isAdvanced: true,
       longDescription: "Some devices know the action by another name.",
     }),
     describeParameter(`pcmk_${action}_timeout`, `Time for ${action}`, {
       isAdvanced: true,
-      longDescription: "Counts before stonith-timeout.",
+      longDescription: "Overrides stonith-timeout.",
     }),
     describeParameter(`pcmk_${action}_retries`, `Attempts at ${action}`, {
       type: "integer",
       defaultValue: "2",
       isAdvanced: true,
-      longDescription: "Attempts in all, within the time for the action.",
+      longDescription: "Total number of attempts within the timeout of the action.",
     }),
   ]),
 ];

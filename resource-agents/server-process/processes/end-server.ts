@@ -46,7 +46,7 @@ export async function endServer(ending: ServerEnding): Promise<string | null> {
   }
   const { parent, others } = find();
   const left = [...(parent === null ? [] : [parent]), ...others].map(({ pid }) => pid);
-  return left.length === 0 ? null : `processes ${left.join(", ")}: still there after SIGKILL`;
+  return left.length === 0 ? null : `processes ${left.join(", ")}: still running after SIGKILL`;
 }
 
 /**

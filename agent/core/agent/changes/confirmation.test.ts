@@ -59,7 +59,7 @@ suite("changes that wait for a confirmation", () => {
     const waiting = make(start, AWAIT, exampleCreate("a")).state;
     const { state, notes } = make(waiting, prioritize("a"));
     assert.deepEqual(leftIn(state), []);
-    assert.match(notes.join("\n"), /^Warning: this needs what waits for a confirmation/);
+    assert.match(notes.join("\n"), /^Warning: this depends on a change that is not confirmed/);
   });
 
   test("one that is made again after a split tells the new end of its time", () => {

@@ -60,7 +60,8 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
   if (result.kind === "refused") return result;
   const { unconfirmed } = state.cibNotes;
   if (changes.some(({ kind }) => kind === "confirmChanges")) {
-    if (unconfirmed === null) return { kind: "failed", text: "nothing waits for a confirmation" };
+    if (unconfirmed === null)
+      return { kind: "failed", text: "no change is waiting for confirmation" };
     // The next version tells a node that was away during the confirmation from one that was there.
     const next = result.cib === cib ? nextVersion(cib, cib, stamp) : result.cib;
     const notes = unconfirmed.commands.map((one) => `Confirmed: ${one}`);
@@ -122,7 +123,7 @@ function keepChange(
     return { unconfirmed: { ...unconfirmed, without: withoutLineage(kept.cib) }, notes: [] };
   }
   const warning =
-    `Warning: this needs what waits for a confirmation, and is taken back with it at ` +
+    "Warning: this depends on a change that is not confirmed yet, and is taken back with it at " +
     `${unconfirmed.until}; to keep both: ${CONFIRM}`;
   return { unconfirmed, notes: [warning] };
 }
@@ -170,7 +171,7 @@ export function takeBack(state: AgentState, now: Instant): Commit | undefined {
   const dueAt = takingBackDeadline(state, now);
   const takesBack = state.cibNotes.unconfirmed;
   if (takesBack === null || dueAt === null || now < dueAt) return undefined;
-  const command = `takes back what nobody confirmed: ${namesOf(takesBack)}`;
+  const command = `takes back unconfirmed changes: ${namesOf(takesBack)}`;
   return {
     asker: { from: "gone", requestId: 0 },
     changes: [],

@@ -68,7 +68,7 @@ export function acceptForwardReply(
 /** The DC is gone: whether it did what was asked is not known, and the answer says so. */
 export function failForwarded(state: AgentState): AgentStep {
   const peer = state.identity.peer.name;
-  const text = `${peer} was lost while it worked on this: check the configuration`;
+  const text = `${peer} was lost while handling this request: check the configuration`;
   const effects = state.forwarded.map(
     ({ requestId }) => ({ kind: "reply", requestId, reply: { kind: "failed", text } }) as const,
   );

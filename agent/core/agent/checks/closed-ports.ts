@@ -43,7 +43,7 @@ export function explainClosedPorts(state: AgentState): readonly ClusterFinding[]
     ports.map((port) => {
       const isHit = isServing(state, history);
       const clients = isHit ? "clients may not reach" : "clients would not reach";
-      const closed = `port ${port} of ${node} lets nothing in from ${from}`;
+      const closed = `port ${port} of ${node} accepts nothing from ${from}`;
       return findingOf(isHit ? "clients-shut-out" : "port-closed", {
         summary: `port ${port} of ${node} is closed`,
         text: `${closed}, and that of ${from} is open: ${clients} the service on ${node}`,

@@ -55,8 +55,8 @@ function whyNot(
 ): string {
   const { drill, identity, localHistory, cib } = state;
   const { local, peer } = identity;
-  if (drill !== null) return `a drill is under way already: ${drill.scenario}`;
-  if (!hasPeer(state)) return `${peer.name} is away: there is nothing to try`;
+  if (drill !== null) return `a drill is already under way: ${drill.scenario}`;
+  if (!hasPeer(state)) return `${peer.name} is away: there is nothing to test`;
   const active = listActive(localHistory, { cib, now }).map(({ resource }) => resource);
   if (order.kind === "begin" && active.length > 0) {
     return `${local.name} runs ${active.join(", ")}: a drill is measured from the passive node`;

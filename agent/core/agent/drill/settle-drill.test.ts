@@ -108,7 +108,7 @@ suite("orders of a drill", () => {
   for (const [title, state, order, expected] of [
     ["the passive node begins", free, begin, "open"],
     ["the one that serves does not measure", serving, begin, "ip1 runs web: a drill is measured"],
-    ["two at once are refused", { ...free, drill: AWAY }, begin, "a drill is under way already"],
+    ["two at once are refused", { ...free, drill: AWAY }, begin, "a drill is already under way"],
     ["what is over cannot go on", free, { kind: "goOn", id: "d" }, "over"],
     [
       "an agent that nobody starts again is not killed",

@@ -98,7 +98,7 @@ export function whyNotThere(state: AgentState, now: Instant): string {
   if (found?.state === "ready") return "";
   const [first] = found?.findings.filter(({ severity }) => severity === "blocks") ?? [];
   const why = first === undefined ? "" : `${first.resource}: ${first.problem}`;
-  return `${name} is not ready to take over: ${found?.reason || why || "nothing is to run"}`;
+  return `${name} is not ready to take over: ${found?.reason || why || "there is nothing to run"}`;
 }
 
 /** True when the other node runs all of this, cannot start it, or is gone. */

@@ -81,14 +81,16 @@ function findClusterFiles(
   const { clusterFiles: problem = "", cibFile = "" } = known?.inspection.host ?? {};
   const cib = findingOf("cib-damaged", {
     summary: `configuration damaged on ${node}`,
-    text: `the configuration on the disk of ${node} is damaged, and good in memory: ${cibFile}`,
+    text:
+      `the configuration on the disk of ${node} is damaged, but the copy in memory is good: ` +
+      `${cibFile}`,
     fix: `on ${node}: systemctl restart lb-agent`,
   });
   if (problem === "") return cibFile === "" ? [] : [cib];
   return [
     findingOf("cluster-files", {
       summary: `lb-agent on ${node} would not start again`,
-      text: `lb-agent on ${node} would not start again as it runs: ${problem}`,
+      text: `lb-agent on ${node} would not start again with its current settings: ${problem}`,
       fix: useFiles(state, node, problem) ?? copyGood(node, problem, hosts),
     }),
     ...(cibFile === "" ? [] : [cib]),

@@ -71,7 +71,7 @@ suite("when a node has joined, or knows that it is alone", () => {
 suite("a node in one line", () => {
   const met = { ...ring(true, "joined"), meeting: MET };
   const rows: readonly [Partial<AgentState>, string][] = [
-    [{ survey: "running" }, "starting: looking at what is active on this node"],
+    [{ survey: "running" }, "starting: probing the resources of this node"],
     [ring(false, "started"), "starting: listening for ip2"],
     [{ ...ring(true, "joined"), meeting: UNMET }, "starting: agreeing with ip2"],
     [{ ...met, ...running("ip", "web") }, "member with ip2, runs ip web"],

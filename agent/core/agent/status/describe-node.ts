@@ -46,7 +46,7 @@ export function describeNode(state: AgentState, now: Instant): string {
 
 function describeStart(state: AgentState): string {
   const peer = state.identity.peer.name;
-  if (state.survey !== "done") return "starting: looking at what is active on this node";
+  if (state.survey !== "done") return "starting: probing the resources of this node";
   return hasPeer(state) ? `starting: agreeing with ${peer}` : `starting: listening for ${peer}`;
 }
 

@@ -382,7 +382,7 @@ function describeLinks(state: AgentState): readonly LinkStatus[] {
 }
 
 function describePending(state: AgentState, plan: Transition): readonly string[] {
-  const survey = state.survey === "done" ? [] : ["looking at what is already active on this node"];
+  const survey = state.survey === "done" ? [] : ["probing the resources of this node"];
   const meeting = isMeetingOver(state) ? [] : [`agreeing with ${state.identity.peer.name}`];
   const drop = state.isDropping ? ["stopping what the other node keeps"] : [];
   const running = state.walk === null ? [] : actionsUnderWay(state.walk);

@@ -85,7 +85,12 @@ export function explainWitness(state: AgentState, now: Instant): readonly Cluste
     const text =
       `nothing may run on this node, which hears nothing from ${peer}: ${why}; ` +
       `if you know that ${peer} is off, run "lbctl quorum unblock"`;
-    return [findingOf("witness-withholds", { summary: "the witness lets nothing run here", text })];
+    return [
+      findingOf("witness-withholds", {
+        summary: "the witness does not allow resources here",
+        text,
+      }),
+    ];
   }
   const { trouble } = witness;
   if (trouble === null) return [];

@@ -186,14 +186,14 @@ suite("one list of what is not as it should be", () => {
   test("a failed fencing is told until one succeeds, or it is forgotten", () => {
     const told = (isOk: boolean) => {
       const attempt = { target: "ip2", method: "reboot", client: "root", by: ["power"] } as const;
-      const end = { isOk, reason: "power said that it is done, and ip2 runs" };
+      const end = { isOk, reason: "power reported success, but ip2 is still running" };
       const records = [{ ...attempt, ...end, endedAtWallMs: 1, tookMs: 1 }];
       const state = { ...withDevice("ip1 ip2"), fencing: { open: null, records } };
       const { findings } = describeStatus(state, NOW);
       return findings.filter(({ code }) => code === "failed-fencing").map(({ text }) => text);
     };
     assert.deepEqual(told(true), []);
-    assert.match(told(false).join(), /fence ip2 failed: power said .*; .*history cleanup/);
+    assert.match(told(false).join(), /fence ip2 failed: power reported .*; .*history cleanup/);
   });
 
   test("a fence device that is stopped takes nothing from clients", () => {

@@ -94,7 +94,7 @@ function setRecipient(cib: Cib, { alert, recipient, change, problems }: Recipien
   const { description: _, ...rest } = recipient;
   const next = { ...rest, ...settings.next };
   const other = alert.recipients.find((each) => each.id !== id && each.value === value);
-  const expected = `is already the value of ${other?.id}; use --force to have it twice`;
+  const expected = `is already the value of ${other?.id}; use --force to add it anyway`;
   const isRepeated = other !== undefined && change.value !== null && !change.isForced;
   const repeated: Problem = { code: "already-exists", path, found: quote(value), expected };
   const isNew = alert.recipients.every((each) => each.id !== id);

@@ -124,9 +124,9 @@ suite("clones", () => {
   });
 
   const uncloneable: readonly (readonly [string, string])[] = [
-    ["db-clone", 'resource "db-clone": is a clone already'],
-    ["db", 'resource "db": is in clone "db-clone" already'],
-    ["log", 'resource "log": is in clone "base-clone" already'],
+    ["db-clone", 'resource "db-clone": is already a clone'],
+    ["db", 'resource "db": is already in clone "db-clone"'],
+    ["log", 'resource "log": is already in clone "base-clone"'],
     ["ip", 'resource "ip": is in group "pair"; clone the group, or take it out first'],
   ];
   for (const [id, expected] of uncloneable) {
@@ -265,7 +265,7 @@ suite("clones", () => {
       "a clone",
       "pair",
       "db-clone",
-      ['resource "db-clone": is a clone; a group has only resources in it'],
+      ['resource "db-clone": is a clone; a group can contain only resources'],
     ],
     [
       "anything into a clone",

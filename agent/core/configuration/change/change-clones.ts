@@ -22,7 +22,7 @@ export function cloneResource(cib: Cib, change: Change & { readonly kind: "clone
   if (resource === null) return refuse(cib, missingResource(cib, id));
   const problem = checkCanClone(cib, id);
   if (problem !== null || resource.kind === "clone") {
-    return refuse(cib, problem ?? notClonable(id, "is a clone already"));
+    return refuse(cib, problem ?? notClonable(id, "is already a clone"));
   }
   const made = makeClone(cib, resource, change.clone);
   // With two things under one id, every constraint that names one would report the problem again.
@@ -81,7 +81,7 @@ export function uncloneResource(
 
 function checkCanClone(cib: Cib, id: string): Problem | null {
   const clone = findCloneOf(cib, id);
-  if (clone !== null) return notClonable(id, `is in clone ${quote(clone.id)} already`);
+  if (clone !== null) return notClonable(id, `is already in clone ${quote(clone.id)}`);
   const group = findGroupOf(cib, id);
   if (group === null) return null;
   return notClonable(id, `is in group ${quote(group.id)}; clone the group, or take it out first`);

@@ -157,7 +157,7 @@ suite("locations by patterns and rules", () => {
     [
       "a rule for a constraint without rules",
       { ...EVERY_CHANGE.addRule, constraint: "l1" },
-      ['constraint "l1": has no rules; make a location with a rule'],
+      ['constraint "l1": has no rules; create a location constraint with a rule'],
     ],
     [
       "a rule for no constraint",

@@ -184,7 +184,7 @@ function checkMembers(cib: Cib, members: readonly ResourceId[], path: string): r
     const resource = findResource(cib, id);
     if (resource === null) return [missingResource(cib, id)];
     if (resource.kind !== "primitive") {
-      const expected = `is a ${resource.kind}; a group has only resources in it`;
+      const expected = `is a ${resource.kind}; a group can contain only resources`;
       return [{ code: "not-a-resource", path: `resource ${quote(id)}`, found: "", expected }];
     }
     const clone = findCloneOf(cib, id);

@@ -61,7 +61,7 @@ export function addRule(cib: Cib, change: Change & { readonly kind: "addRule" })
   const found = cib.constraints.find(({ id }) => id === change.constraint);
   if (found === undefined) return refuse(cib, missingConstraint(cib, change.constraint));
   if (found.kind !== "locationRules" || found.nodes.kind !== "rules") {
-    const expected = "has no rules; make a location with a rule";
+    const expected = "has no rules; create a location constraint with a rule";
     return refuse(cib, { code: "bad-rule", path, found: "", expected });
   }
   const base = freeId(cib, `${found.id}-rule`);

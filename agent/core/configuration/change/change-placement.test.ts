@@ -40,7 +40,7 @@ suite("a ban or move for a time", () => {
       ),
       ["ip1", UNTIL],
     );
-    assert.match(notes.join("\n"), /until 2026-11-21T17:00:00Z; it is listed as expired then/);
+    assert.match(notes.join("\n"), /until 2026-11-21T17:00:00Z; it is then listed as expired/);
   });
 
   test("is removed by clear, on its node or on all", () => {

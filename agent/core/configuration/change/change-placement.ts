@@ -143,7 +143,7 @@ function warnWhenNowhere(
 function endOf({ id, until }: Placement): string {
   return until === undefined
     ? `that is removed: lbctl resource clear ${id}`
-    : `${until}; it is listed as expired then, and lbctl resource clear ${id} removes it`;
+    : `${until}; it is then listed as expired, and lbctl resource clear ${id} removes it`;
 }
 
 interface Commanded {

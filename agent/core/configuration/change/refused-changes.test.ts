@@ -78,7 +78,7 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     "an id with a space",
     create("bad id"),
     [
-      'id "bad id": must begin with a letter or _ and go on with letters, digits and . _ -, ' +
+      'id "bad id": must begin with a letter or _ and continue with letters, digits and . _ -, ' +
         "at most 300 characters",
     ],
   ],
@@ -86,8 +86,8 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     "an id that begins with a digit, once and not for each operation",
     create("1web"),
     [
-      'id "1web": must begin with a letter or _ and go on with letters, digits and . _ -, ' +
-        "at most 300 characters",
+      'id "1web": must begin with a letter or _ and continue with letters, digits and . _ -, at ' +
+        "most 300 characters",
     ],
   ],
   [
@@ -160,14 +160,17 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     "a timeout of 0",
     createWith({ timeout: "0" }),
     [
-      'resource "x" operation "monitor" "timeout": 0s: must be longer than 0; ' +
-        "without a timeout the default counts",
+      'resource "x" operation "monitor" "timeout": 0s: must be longer than 0; without a timeout ' +
+        "the default applies",
     ],
   ],
   [
     "a start that is repeated",
     createWith({ interval: "10s" }, "start"),
-    ['resource "x" operation "start" "interval": 10s: must be 0: start is not repeated by time'],
+    [
+      'resource "x" operation "start" "interval": 10s: must be 0: start is not a recurring ' +
+        "operation",
+    ],
   ],
   [
     "an unknown operation",
@@ -207,8 +210,8 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
       ],
     },
     [
-      'resource "web" operation "start": exists already as web-start-interval-0s; ' +
-        '"lbctl resource update" with "op start" changes it',
+      'resource "web" operation "start": already exists as web-start-interval-0s; "lbctl ' +
+        'resource update" with "op start" changes it',
     ],
   ],
   [
@@ -332,7 +335,7 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
   [
     "a group in a group",
     group("g", "all"),
-    ['resource "all": is a group; a group has only resources in it'],
+    ['resource "all": is a group; a group can contain only resources'],
   ],
   ["a member named twice", group("g", "ip", "ip"), ['group "g": "ip" is named twice']],
   [
@@ -405,8 +408,8 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     "a member with its own group",
     colocate("a", "all"),
     [
-      'constraint "colocation-a-all-INFINITY": relates "a" to its own group "all", ' +
-        "which places and orders its members already",
+      'constraint "colocation-a-all-INFINITY": relates "a" to its own group "all", which already ' +
+        "places and orders its members",
     ],
   ],
   [

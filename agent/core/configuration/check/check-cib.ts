@@ -148,8 +148,8 @@ function isShared(all: readonly BorneId[]): boolean {
 function checkIdSyntax(id: string): readonly Problem[] {
   if (ID.test(id) && id.length <= ID_LENGTH_MAX) return [];
   const expected =
-    "must begin with a letter or _ and go on with letters, digits and . _ -, " +
-    `at most ${ID_LENGTH_MAX} characters`;
+    "must begin with a letter or _ and continue with letters, digits and . _ -, at most " +
+    `${ID_LENGTH_MAX} characters`;
   return [{ code: "bad-id", path: `id ${quote(id)}`, found: "", expected }];
 }
 

@@ -87,8 +87,8 @@ function checkSelf(cib: Cib, constraint: Constraint): readonly Problem[] {
   if (isInside(cib, inner, outer)) {
     const kind = findResource(cib, outer)?.kind;
     const expected =
-      `relates ${quote(inner)} to its own ${kind} ${quote(outer)}, ` +
-      "which places and orders its members already";
+      `relates ${quote(inner)} to its own ${kind} ${quote(outer)}, which already places and ` +
+      "orders its members";
     return [{ code: "self-constraint", path, found: "", expected }];
   }
   // A resource in a clone has no place of its own: a constraint on it counts for the whole clone.

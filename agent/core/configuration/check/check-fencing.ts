@@ -114,7 +114,7 @@ function checkRepeated(
       renderLevelTarget(other.target) === text,
   );
   if (same === undefined) return [];
-  const expected = `is for ${text} at level ${index} already; add its devices to that one`;
+  const expected = `already covers ${text} at level ${index}; add its devices to that one`;
   return [{ code: "already-exists", path: levelPath(id), found: same.id, expected }];
 }
 

@@ -285,7 +285,7 @@ suite("checkCib of tags and fencing levels", () => {
     [
       "there is one level of one index for one target",
       level({ target: { kind: "pattern", pattern: "^ip.$" }, index: 2 }),
-      ['fencing level "x": f2: is for ^ip.$ at level 2 already; add its devices to that one'],
+      ['fencing level "x": f2: already covers ^ip.$ at level 2; add its devices to that one'],
     ],
   ]);
 
@@ -411,8 +411,8 @@ suite("checkCib of constraints by rules and sets", () => {
       "a clone is not related to what is in it",
       order("base-clone", "log"),
       [
-        'constraint "x": relates "log" to its own clone "base-clone", which places and orders ' +
-          "its members already",
+        'constraint "x": relates "log" to its own clone "base-clone", which already places and ' +
+          "orders its members",
       ],
     ],
     [

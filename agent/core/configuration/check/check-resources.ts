@@ -171,12 +171,12 @@ function checkOperation(bearer: string, operation: OperationDefinition): readonl
     problems.push(badTime(path, "timeout", timeoutMs));
   }
   if (timeoutMs === 0) {
-    const expected = "must be longer than 0; without a timeout the default counts";
+    const expected = "must be longer than 0; without a timeout the default applies";
     problems.push({ code: "bad-value", path: `${path} "timeout"`, found: "0s", expected });
   }
   if (intervalMs !== 0 && RUN_ONCE.includes(name)) {
     const found = renderDuration(intervalMs);
-    const expected = `must be 0: ${name} is not repeated by time`;
+    const expected = `must be 0: ${name} is not a recurring operation`;
     problems.push({ code: "bad-value", path: `${path} "interval"`, found, expected });
   }
   return [
@@ -203,7 +203,7 @@ function checkIntervals(
     const path = `${bearer} operation ${quote(name)}`;
     if (intervalMs === 0 && name !== "monitor") {
       const change = `"lbctl resource update" with "op ${name}" changes it`;
-      const expected = `exists already as ${earlier.id}; ${change}`;
+      const expected = `already exists as ${earlier.id}; ${change}`;
       return [{ code: "duplicate-operation", path, found: "", expected }];
     }
     const found = `interval ${renderDuration(intervalMs)}`;

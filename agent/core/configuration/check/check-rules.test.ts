@@ -83,11 +83,7 @@ suite("checkCib of rules", () => {
       compare({ type: "integer", value: "x", valueSource: "param" }),
       [],
     ],
-    [
-      "a range has a date",
-      date({}),
-      [`${at} date in_range: needs a date that it begins or ends at`],
-    ],
+    ["a range has a date", date({}), [`${at} date in_range: needs a start date or an end date`]],
     ["a range may be open", date({ end: "2026-12-31T18:00:00+01:00" }), []],
     [
       "a range begins before it ends",
@@ -109,7 +105,7 @@ suite("checkCib of rules", () => {
         `${at} date in_range duration "weekdays": is not known here; known: weeks, days, years, ` +
           "seconds, hours, minutes, months",
         `${at} date in_range duration "days": "1-2": must be a whole number from 0 to 1000000`,
-        `${at} date in_range: needs the date that its duration begins at`,
+        `${at} date in_range: needs a start date for its duration`,
       ],
     ],
     ["after what?", date({ operation: "gt" }), [`${at} date gt: needs a date`]],
@@ -150,8 +146,8 @@ suite("checkCib of rules", () => {
         { kind: "operation", name: "monitor", intervalMs: null },
       ),
       [
-        `${at}: "resource": may stand in rules of resource defaults and operation defaults only`,
-        `${at}: "op": may stand in rules of operation defaults only`,
+        `${at}: "resource": is allowed only in rules of resource defaults and operation defaults`,
+        `${at}: "op": is allowed only in rules of operation defaults`,
       ],
     ],
     [
@@ -175,7 +171,7 @@ suite("checkCib of rules", () => {
         ],
       },
       [
-        'resource defaults set "d1" rule "r": "op": may stand in rules of operation defaults only',
+        'resource defaults set "d1" rule "r": "op": is allowed only in rules of operation defaults',
         'operation defaults set "d2" rule "r2": "watch": must be one of monitor, start, stop, ' +
           "promote, demote, notify, migrate_to, migrate_from, reload, reload-agent, status, " +
           "validate-all, meta-data",

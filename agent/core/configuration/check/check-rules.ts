@@ -117,7 +117,7 @@ const TYPED = {
 } as const;
 
 const TYPE_WORDS = {
-  string: "a text",
+  string: "a string",
   integer: "a whole number",
   number: "a number such as 3 or 3.5",
   version: "a version such as 1.2.3",
@@ -150,10 +150,10 @@ function checkRange(
     ...(duration === null ? [] : checkDateFields(`${path} duration`, duration, DURATION_FIELDS)),
   ];
   if (start === null && end === null) {
-    problems.push(badRule(path, "", "needs a date that it begins or ends at"));
+    problems.push(badRule(path, "", "needs a start date or an end date"));
   }
   if (duration !== null && start === null) {
-    problems.push(badRule(path, "", "needs the date that its duration begins at"));
+    problems.push(badRule(path, "", "needs a start date for its duration"));
   }
   // Dates are compared as written; only the agent can compare those of different forms or zones.
   const isSameForm = start?.length === end?.length && /^\d{4}-\d\d-\d\d/.test(start ?? "");
@@ -173,7 +173,7 @@ function checkOperation(path: string, name: string, scope: RuleScope): readonly 
 
 function outOfPlace(path: string, word: "resource" | "op"): Problem {
   const where = word === "op" ? "operation defaults" : "resource defaults and operation defaults";
-  return badRule(path, quote(word), `may stand in rules of ${where} only`);
+  return badRule(path, quote(word), `is allowed only in rules of ${where}`);
 }
 
 function badRule(path: string, found: string, expected: string): Problem {

@@ -29,7 +29,7 @@ function check(shape: Shape, place: Place): readonly Problem[] {
   const isWhole = typeof value === "number" && Number.isSafeInteger(value);
   switch (shape.form) {
     case "text":
-      return expect(typeof value === "string", place, "a text");
+      return expect(typeof value === "string", place, "a string");
     case "flag":
       return expect(typeof value === "boolean", place, "true or false");
     case "integer":

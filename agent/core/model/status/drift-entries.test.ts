@@ -33,11 +33,11 @@ suite("entries of drift-ignore", () => {
   const wrong: readonly (readonly [entry: string, words: RegExp])[] = [
     ["files:/etc/x", /^no kind "files": kinds are file, link, .*hosts$/],
     ["file:", /^names nothing/],
-    ["file:haproxy.cfg", /^"haproxy.cfg" is no whole path/],
-    ["haproxy/haproxy.cfg", /^"haproxy\/haproxy.cfg" is no whole path/],
+    ["file:haproxy.cfg", /^"haproxy.cfg" is not a full path/],
+    ["haproxy/haproxy.cfg", /^"haproxy\/haproxy.cfg" is not a full path/],
     ["/etc/haproxy/", /^is a folder: .* such as \/etc\/haproxy\/\*$/],
-    ["/a,/b", /^no list with commas/],
-    ["/a,", /^no list with commas/],
+    ["/a,/b", /^commas are not separators/],
+    ["/a,", /^commas are not separators/],
   ];
   for (const [entry, words] of wrong) {
     test(`${entry} can fit nothing, and is told why`, () => {

@@ -26,7 +26,7 @@ export function splitDriftEntries(text: string): readonly string[] {
 
 /** Reason why an entry can fit nothing that is compared; null: it may fit something. */
 export function explainDriftEntry(entry: string): string | null {
-  if (/,(?:$|[/*]|[a-z]+:)|;$/.test(entry)) return `no list with commas: ${FORM}`;
+  if (/,(?:$|[/*]|[a-z]+:)|;$/.test(entry)) return `commas are not separators: ${FORM}`;
   const [, prefix, rest = ""] = /^([A-Za-z]+):(.*)$/.exec(entry) ?? [];
   const kind = COMPARED_KINDS.find((one) => one === prefix);
   if (prefix !== undefined && kind === undefined) {
@@ -37,7 +37,7 @@ export function explainDriftEntry(entry: string): string | null {
   if (name.endsWith("/")) return `is a folder: expected the names of files, such as ${name}*`;
   const isPath = kind === undefined ? name.includes("/") : KINDS_OF_PATHS.has(kind);
   if (isPath && !/^[/*]/.test(name) && !/\.so$/.test(name)) {
-    return `"${name}" is no whole path: expected one from / on, or * in front of it`;
+    return `"${name}" is not a full path: expected it to begin with / or *`;
   }
   return null;
 }
