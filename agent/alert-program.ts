@@ -1,6 +1,6 @@
 /**
- * The alert agents that this release brings, as a program that lb-agent runs for each message: a
- * slow mail server holds up nothing, and what it takes to talk to one is in no other process.
+ * The built-in alert agents, as a program that lb-agent runs for each message: a slow mail server
+ * delays nothing, and no other process has to load the mail client.
  */
 import { readFileSync } from "node:fs";
 import { messageOf, visibleLine } from "./core/base/index.ts";
@@ -22,7 +22,7 @@ async function main(): Promise<void> {
 }
 
 main().catch((error: unknown) => {
-  // The reason why a connection failed is behind the error that says so.
+  // The reason for a failed connection is in the cause of the error.
   const cause = error instanceof Error ? (error.cause ?? error) : error;
   process.stderr.write(`${visibleLine(messageOf(cause))}\n`);
   process.exitCode = 1;

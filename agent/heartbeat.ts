@@ -11,8 +11,8 @@ import { requestRealtime, splitLines } from "./shell/heartbeat/index.ts";
 import { HEARTBEAT_LINE_MAX, parseHeartbeatCommand } from "./wire/index.ts";
 
 /**
- * Flag by which V8 optimizes code that runs ten times a second early, not only after minutes. It is
- * set from here: on the command line a flag that another V8 does not know would keep the process
+ * Flag that makes V8 optimize early, not only after minutes, the code that runs ten times a second.
+ * It is set here because, on the command line, a flag unknown to another V8 would keep the process
  * from starting.
  */
 const EARLY_COMPILE_FLAG = process.versions.v8.startsWith("11.")

@@ -13,7 +13,9 @@ export interface ReplayAnswer {
   readonly problem?: string;
 }
 
-/** Status 0: this release decides the same. 1: not the same, or the file is no whole recording. */
+/**
+ * Status 0: this release decides the same. 1: not the same, or the file is not a whole recording.
+ */
 export function replayFile(words: readonly string[]): ReplayAnswer {
   const [path] = words;
   if (path === undefined || words.length > 1) {

@@ -80,8 +80,7 @@ export async function runCommand(
 }
 
 /**
- * Starts a command that nobody waits for; `onFailure` gets the reason when it could not be
- * started.
+ * Starts a command without waiting for it; `onFailure` gets the reason if it could not be started.
  */
 export function startDetached(
   command: string,

@@ -52,7 +52,7 @@ export interface ResourceAgentParameter {
   readonly isDeprecated?: boolean;
   /** The older name of the same parameter: where that is given, this one is not missing. */
   readonly formerName?: string;
-  /** Described as a password or the like, which nobody should read. */
+  /** Described as a password or the like, which must stay secret. */
   readonly isSecret?: boolean;
   /** Of interest only when something has to be traced; shown on request. */
   readonly isAdvanced?: boolean;
@@ -61,7 +61,9 @@ export interface ResourceAgentParameter {
   readonly longDescription: string;
 }
 
-/** A parameter's metadata: an optional string that need not be unique, unless `more` says else. */
+/**
+ * A parameter's metadata: an optional string that need not be unique, unless `more` says otherwise.
+ */
 export function describeParameter(
   name: string,
   shortDescription: string,
@@ -274,7 +276,7 @@ export interface ResourceAgentContext {
   readonly comingAddresses?: readonly string[];
   /**
    * For `checkReadiness`: says at which TCP port clients come to this server, on either node, so
-   * that the way there can be tried. Absent: nobody wants to know.
+   * that the way there can be tried. Absent: the caller does not need it.
    */
   readonly noteClientPort?: (port: number) => void;
   /**
@@ -334,8 +336,8 @@ export interface ReadinessFinding {
   /** One line: the thing, its value, what was expected. Never a secret. */
   readonly problem: string;
   /**
-   * The command that mends it, or shows more, as a person types it; where only a person can mend
-   * it, the way to check afterwards that it is gone; "": none is known.
+   * The command that fixes it, or shows more, as a person types it; where only a person can fix it,
+   * the command that checks afterwards that it is gone; "": none is known.
    */
   readonly remedy: string;
 }
@@ -366,7 +368,7 @@ export type ComparedItem =
       readonly value: string;
     };
 
-/** A resource agent: metadata and one function an action. */
+/** A resource agent: metadata and one function for each action. */
 export interface ResourceAgent {
   readonly metadata: ResourceAgentMetadata;
   readonly start: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;

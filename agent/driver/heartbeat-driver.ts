@@ -108,7 +108,7 @@ export class HeartbeatDriver {
     return this.#guard;
   }
 
-  /** How well it all goes. */
+  /** Measures of the quality of the heartbeats. */
   measures(): HeartbeatMeasures {
     const now = this.#ports.now();
     const marginMs = leaseMarginMs(this.#guard, now);

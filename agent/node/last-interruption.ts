@@ -41,7 +41,7 @@ export function openInterruptions(
     const events = orderEvents(lists);
     const found = findFailover(events, findOutages(events, facts));
     const isWhole = lists.every((list) => list.length < EVENTS_MAX);
-    // What seemed to be down was only not known to run.
+    // The resource seemed to be down only because its state was unknown.
     if (found === null && isOpen && isWhole) known = null;
     if (found !== null) {
       const drill = findDrill(events, found.fromWallMs);

@@ -64,7 +64,7 @@ export function openAlerts(parts: AlertParts): OpenAlerts {
     try {
       take(event);
     } catch (error) {
-      // Even a broken invariant: nobody may lose the service for a message.
+      // Even a broken invariant: an alert must never cost the service.
       const fields = { problem: messageOf(error) };
       log.write({ level: "error", event: "alertFailed", fields });
     }

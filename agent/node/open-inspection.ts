@@ -73,7 +73,7 @@ export function openInspection(parts: InspectionParts): Inspector {
       const ip = way === null ? null : findAskedAddress(way);
       if (ip === null) return null;
       const closed = await listClosedPorts(ip, ports);
-      // A host that went meanwhile has let nothing in either.
+      // A host that has gone down meanwhile accepts no connections either.
       return wayToPeer(driver.state()) === null ? null : closed;
     },
     host: {
@@ -100,7 +100,7 @@ export function openInspection(parts: InspectionParts): Inspector {
   });
 }
 
-/** Says why this agent would not start again as it runs; "": it would. */
+/** Says why this agent would not start again with its current settings; "": it would. */
 function checkClusterFiles(folder: string, inUse: InUse): string {
   const read = readClusterFiles(folder);
   if (read.kind === "refused") return read.problems.map(renderProblem).join("; ");

@@ -20,7 +20,10 @@ const FAILED_END_MAX_MS = 100;
 
 /** The recorder of this process. */
 export interface OpenRecorder extends StepRecorder {
-  /** The process ends of a failure; if that was in a step, its event is kept with the reason. */
+  /**
+   * The process ends because of a failure; if that was in a step, its event is kept with the
+   * reason.
+   */
   fail(reason: string): void;
   /** Writes all that has happened so far, for somebody who reads the files. Never rejects. */
   flush(): Promise<void>;

@@ -14,7 +14,7 @@ const KEPT_MAX = 8;
 
 /**
  * The content of a packet: a text of its own, a part of a text that was written before (its number,
- * from, to), or a number of bytes that nobody reads.
+ * from, to), or a number of bytes that are never read.
  */
 export type WrittenBytes = string | readonly [number, number, number] | number;
 
@@ -83,7 +83,7 @@ export function showText(standIns: StandIns, text: string): string {
   try {
     message = JSON.parse(text);
   } catch {
-    return text; // No message: the agent ends of it, and so does a replay.
+    return text; // Not a message: it makes the agent end, and a replay too.
   }
   const shown = standIns.replace(message);
   return shown === message ? text : JSON.stringify(shown);

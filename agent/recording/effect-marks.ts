@@ -2,7 +2,7 @@
 import { canonicalJson, digestText } from "../core/base/index.ts";
 import type { AgentEffect } from "../core/model/index.ts";
 
-/** Enough to find a difference: nobody makes one on purpose. */
+/** Long enough to find a difference: collisions are not made on purpose. */
 const DIGEST_CHARACTERS = 8;
 
 /** The bytes of a packet as they may be written, without secrets. */

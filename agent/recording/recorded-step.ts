@@ -9,6 +9,6 @@ export interface RecordedStep {
   readonly effects: readonly AgentEffect[];
   /** The state after it. */
   readonly state: AgentState;
-  /** The agent ended of this event, for this reason; it had no effects. */
+  /** This event ended the agent, for this reason; it had no effects. */
   readonly failed?: string;
 }

@@ -168,7 +168,10 @@ export class Recorder implements StepRecorder {
     this.endFile();
   }
 
-  /** The agent ends of the event whose step has begun, if it is one: writes all with the reason. */
+  /**
+   * The agent is ending: writes everything, with the reason and the event whose step has begun, if
+   * any.
+   */
   fail(reason: string): void {
     const open = this.#open;
     if (open === null) return;

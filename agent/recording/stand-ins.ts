@@ -84,7 +84,7 @@ export class StandIns {
 
   /**
    * The digest of a configuration that this process has never had: others may know it but for a
-   * password. It is compared with its like alone, so any other text will do.
+   * password. It is only compared with other such digests, so any other text will do.
    */
   #hideStranger(digest: string): void {
     if (this.#ownStamps.has(digest) || this.#digests.has(digest)) return;

@@ -43,7 +43,10 @@ function encodeMembers({ members }: ObjectForm, value: ApiMessage): ApiMessage {
   return Object.fromEntries(fields.filter(([, field]) => field !== undefined));
 }
 
-/** The value of a message. What the shape does not know is left out, so that the value lacks it. */
+/**
+ * The value of a message. Members that the shape does not know are left out, so that the value
+ * lacks it.
+ */
 export function decodeBy(shape: Shape, message: unknown): unknown {
   switch (shape.form) {
     case "nullable":
@@ -79,7 +82,7 @@ function decodeMembers({ kind, members }: ObjectForm, message: ApiMessage): ApiM
 
 type ObjectForm = Form & { readonly form: "object" };
 
-/** Undefined for a text that is no JSON. */
+/** Undefined for a text that is not JSON. */
 function parseJson(text: unknown): unknown {
   try {
     return JSON.parse(String(text));

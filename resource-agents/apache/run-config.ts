@@ -87,7 +87,7 @@ export async function readRunConfig(
   const key = JSON.stringify([settings.binary, settings.configFile, options, variables]);
   const known = cached.get(key);
   if (known !== undefined && isCurrent(known, isRefusalKept)) return known.result;
-  // What changes meanwhile may be something else than the server has read.
+  // A file that changes meanwhile may differ from what the server has read.
   const before = { stamps: stampFiles(known?.stamps.keys() ?? []), atMs: Date.now() };
   const args = ["-f", settings.configFile, ...options, "-t", ...DUMPS];
   const ran = await context.run(settings.binary, args, {

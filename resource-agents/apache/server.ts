@@ -24,7 +24,7 @@ export interface Server {
   readonly isEnvironmentRead: boolean;
 }
 
-/** Gathers what is known of the server; a broken configuration is no failure here. */
+/** Gathers what is known of the server; a broken configuration is not a failure here. */
 export async function describeServer(
   context: ResourceAgentContext,
   settings: ApacheSettings,

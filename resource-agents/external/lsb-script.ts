@@ -55,7 +55,7 @@ export function monitorStatusOf(status: number): number {
     case STATUS.deadWithLock:
     case STATUS.notRunning:
       return OCF.NOT_RUNNING;
-    default: // 4 says that nobody knows; the rest is reserved.
+    default: // 4 means that the status is unknown; the rest is reserved.
       return OCF.ERR_GENERIC;
   }
 }

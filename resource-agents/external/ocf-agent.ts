@@ -121,7 +121,10 @@ export async function loadOcfAgent(
   return loaded;
 }
 
-/** What `ocf_log` puts before a message: the time, which the history has, and how bad it is. */
+/**
+ * The prefix that `ocf_log` puts before a message: the time, which the history has, and the
+ * severity.
+ */
 const LOG_HEAD = /^(?:\S+ +\d+ \d\d:\d\d:\d\d )?(?:ERROR|WARNING|CRIT|INFO|NOTICE|DEBUG): */;
 
 /**

@@ -5,7 +5,7 @@ import { OCF } from "../contract.ts";
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";
 
-/** The part of an `ResourceAgentContext` that a question to systemd needs. */
+/** The part of a `ResourceAgentContext` that a question to systemd needs. */
 export type SystemctlContext = Pick<ResourceAgentContext, "run">;
 
 /** The state of a unit as systemd sees it, in its own words. */

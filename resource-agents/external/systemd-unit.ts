@@ -171,7 +171,7 @@ async function listCompared(
   ];
 }
 
-/** Waits until a unit is on its way no more, or the action's time is over. */
+/** Waits until a unit is no longer starting or stopping, or the action's time is over. */
 async function settle(context: ResourceAgentContext, unit: string): Promise<UnitAnswer> {
   for (let pauseMs = POLL_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, POLL_MAX_MS)) {
     const state = await showUnit(context, unit);

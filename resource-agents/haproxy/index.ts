@@ -121,7 +121,7 @@ async function validate(
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const refusal = await testHaproxyConfig(describeHaproxy(context, settings));
-  // The files are this host's: another host may have good ones, so it is no refusal everywhere.
+  // The files are this host's: another host may have good ones, so it is not a refusal everywhere.
   return refusal === null ? SUCCEEDED : failed(OCF.ERR_INSTALLED, refusal.reason);
 }
 

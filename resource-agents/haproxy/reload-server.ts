@@ -114,7 +114,7 @@ async function untilReplaced(
     if (workers.some((pid) => !old.has(pid))) {
       const explained = await explainServing(server);
       if (explained === null) return null;
-      // A new worker answers at once. What is wrong has to be told before the next monitor fails.
+      // A new worker answers at once. A problem has to be reported before the next monitor fails.
       if (problem === notYet) endsAt = Math.min(endsAt, performance.now() + SERVES_WITHIN_MS);
       problem = reloadedBut(explained);
     }

@@ -139,7 +139,10 @@ function isListening({ inode }: ListeningSocket): boolean {
   return readListening().some((socket) => socket.inode === inode);
 }
 
-/** A process that ends loses its program first and its sockets after that: nobody knows it then. */
+/**
+ * A process that ends loses its program first and its sockets after that: it cannot be identified
+ * then.
+ */
 function isEnding({ pid }: SocketOwner): boolean {
   try {
     readlinkSync(`/proc/${pid}/exe`);

@@ -36,8 +36,8 @@ export function isAddressHere(ip: string): boolean {
 }
 
 /**
- * True when a server that listens there can be asked from this host. An address that is not here is
- * another host's, or nobody's, also while a server waits for it with `ip_nonlocal_bind`.
+ * True when a server that listens there can be asked from this host. An address that is not here
+ * belongs to another host or to none, even while a server waits for it with `ip_nonlocal_bind`.
  */
 export function isReachedHere(host: string): boolean {
   return isIP(plainAddress(host)) === 0 || isAddressHere(host);

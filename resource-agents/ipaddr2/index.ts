@@ -310,7 +310,8 @@ async function endDouble(
     noteHandedOver(context);
     return failed(OCF.NOT_RUNNING, `ip "${settings.ip}": handed over, and removed now`);
   }
-  // What an agent holds has an end. Without one, somebody added it, or it was left to the host.
+  // An address that an agent holds has a lifetime. Without one, somebody added it, or it was left
+  // to the host.
   const isByHand = held.every(({ remainingMs }) => remainingMs === null);
   if (context.removesDouble !== true || !isByHand || place.kind !== "place") return null;
   const [owner] = await listAnswering(context, place.request, true);

@@ -25,8 +25,8 @@ export interface Patience {
 }
 
 /**
- * Finds who has the address; null once nobody has. The other node is waited for: a start that fails
- * would keep this node from serving because of what somebody did on that one.
+ * Finds the host that has the address; null once none has it. The other node is waited for: a start
+ * that fails would keep this node from serving because of what somebody did on that one.
  */
 export async function findLastOwner(
   context: ResourceAgentContext,
@@ -56,7 +56,7 @@ export interface OwnPart {
 
 /**
  * Finds reasons against a takeover: others that have the address. The node that should have it may
- * answer, and nobody else.
+ * answer, and no other host.
  */
 export async function findOtherOwners(
   context: ResourceAgentContext,

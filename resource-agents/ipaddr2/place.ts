@@ -24,7 +24,7 @@ export type Place =
 
 /**
  * Finds NIC and prefix length: the longest subnet that contains the address, and of routes the one
- * that the kernel prefers. An address that nobody on the link could reach is refused: another
+ * that the kernel prefers. An address that no host on the link could reach is refused: another
  * address of the NIC must have a subnet that contains it, or a route without a gateway must lead
  * there (loopback excepted).
  */

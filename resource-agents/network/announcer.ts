@@ -21,7 +21,9 @@ export interface AnnouncedPacket {
   readonly isStillTrue?: () => boolean;
 }
 
-/** Sends packets and returns at once; failures are silent, because nobody could mend them. */
+/**
+ * Sends packets and returns at once; failures are silent, because nothing could be done about them.
+ */
 export interface Announcer {
   send(packet: AnnouncedPacket): void;
   close(): void;

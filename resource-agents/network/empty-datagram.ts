@@ -2,7 +2,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
 
-/** The discard port: nobody has to listen there, only the address resolution matters. */
+/** The discard port: nothing has to listen there, only the address resolution matters. */
 const DISCARD_PORT = 9;
 /**
  * A datagram to an address without an answer stays in the kernel for seconds, on the account of its

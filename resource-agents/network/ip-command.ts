@@ -19,7 +19,7 @@ export interface IpCommandOptions {
 
 /**
  * An `AddressTable` of single commands. Addresses are permanent even when a lease is asked for:
- * nobody would renew it. `list` and `nics` reject when `ip` fails.
+ * nothing would renew it. `list` and `nics` reject when `ip` fails.
  */
 export function ipCommandTable(options: IpCommandOptions): AddressTable {
   const list = async () => (await showNics(options)).flatMap((nic) => nic.addresses);

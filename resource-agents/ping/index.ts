@@ -123,7 +123,7 @@ async function reaches(
       return true;
     }
     said = describeResult(result);
-    // Anything but a lost packet is not mended by another one.
+    // Another attempt helps only with a lost packet.
     if (result.kind === "exited" && result.status !== 1) break;
   }
   if (verbosity > 0) context.log(`${host}: no answer, ${said}`);

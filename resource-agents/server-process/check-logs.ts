@@ -6,11 +6,14 @@ import type { ServerProcess } from "./processes/find-processes.ts";
 const WRITES = 0o1;
 const APPENDS = 0o2000;
 const DELETED = / \(deleted\)$/;
-/** What logrotate adds to a name: `.1` or `-20261224`, at the end or before the extension. */
+/**
+ * The suffix that logrotate adds to a name: `.1` or `-20261224`, at the end or before the
+ * extension.
+ */
 const ROTATED = /(?:\.\d+|-\d{8,})(?=(?:\.[a-z]+)?$)/;
 
 /**
- * Finds the logs that were rotated while the server, which nobody told, writes on to the former
+ * Finds the logs that were rotated without a signal to the server, which still writes to the old
  * files: the new ones stay empty, and a deleted one fills the disk unseen. Null: it is stopped.
  */
 export function checkLogs(

@@ -45,7 +45,7 @@ export function checkPlaces(
   }: ServerProcesses & { readonly isPassing?: (pid: number) => boolean },
 ): ReadinessFinding[] {
   noteClientPorts(context, places);
-  // Leftovers of a dead server are ended before a start, and are in nobody's way.
+  // Leftovers of a dead server are ended before a start, so they are not in the way.
   const own = new Set(others.map(({ pid }) => pid));
   const wanted = places.map(toWantedPort);
   const ports = parent === null ? checkPorts(wanted, (pid) => own.has(pid) || isPassing(pid)) : [];

@@ -5,7 +5,7 @@ const ADDED_MAX_BYTES = 64 * 1024;
 /** Complaints that are quoted: the first ones tell the cause, those after them its effects. */
 const COMPLAINTS_MAX = 2;
 const SERIOUS = /\[(?:\w+:)?(?:emerg|alert|crit|error)\]/;
-/** Lines that say how it goes, which is no reason of anything. */
+/** Lines that only report progress, and give no reason. */
 const HARMLESS = /\[(?:\w+:)?(?:warn|notice|info|debug|trace[1-8])\]/;
 /** Time, module and process that httpd puts before its words; time and process of nginx. */
 const HTTPD_PREFIX = /^\[[^\]]+\] \[[^\]]+\] (?:\[pid [^\]]+\] )?/;
@@ -20,7 +20,7 @@ export interface LogMark {
 
 /**
  * Marks the end of a log; one that is not there yet has none. Null for a server without a file, and
- * for a pipe: to open one that no server writes to any more would hold up this process for ever.
+ * for a pipe: to open one that no server writes to any more would hold up this process forever.
  */
 export function markLog(path: string | null): LogMark | null {
   if (path === null) return null;

@@ -1,6 +1,6 @@
 /**
  * Parameters of the load balancers that only monitors, stops and reloads read. A server that runs
- * need not notice a new value, so a change of these alone interrupts nobody.
+ * need not notice a new value, so a change of these alone interrupts no client.
  */
 export const MONITOR_PARAMETERS: readonly string[] = [
   "client",

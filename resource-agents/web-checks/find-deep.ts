@@ -51,7 +51,7 @@ export async function findDeepHere(context: DeepContext, server: DeepServer): Pr
   return { checks: null, groups: await findDown(groups, { context, endsAt }) };
 }
 
-/** Adds the groups of members that are down to a result of deep checks that is no success. */
+/** Adds the groups of members that are down to a result of deep checks that is not a success. */
 export async function withGroups(
   result: ResourceAgentResult,
   groups: readonly MemberGroup[] | null,

@@ -28,7 +28,7 @@ const MEMBERS_MAX = 100;
 const MEMBERS_SHOWN = 3;
 /** The longest wait for a connection: a member that takes longer is no use to a client either. */
 const REACH_MAX_MS = 2000;
-/** Least time for the answers: with less, a slow member would look as if it were down. */
+/** Minimum time for the answers: with less, a slow member would look as if it were down. */
 const REACH_LEAST_MS = 500;
 
 /**

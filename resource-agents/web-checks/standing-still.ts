@@ -96,7 +96,7 @@ function lookAt({ parent, others }: ServerProcesses): Look {
 }
 
 function hasStoodStill(before: Look, { threads, runs, stoppedWorkers }: Look): boolean {
-  // The parent alone answers nobody: it may go on while its workers are stopped.
+  // The parent alone answers no client: it may go on while its workers are stopped.
   if (stoppedWorkers !== "" && stoppedWorkers === before.stoppedWorkers) return true;
   if (runs === null || runs !== before.runs) return false;
   // A thread that waits for a processor, a disk or a debugger has a reason to do nothing.

@@ -40,7 +40,7 @@ const IMPURE: readonly Ban[] = [
   },
 ];
 
-/** What the core may not use: clocks, chance, the outside, promises, changing module values. */
+/** Bans in the core: clocks, chance, the outside, promises, changing module values. */
 export function checkCoreIsPure(files: readonly SourceFile[]): readonly Finding[] {
   return files
     .filter((file) => file.path.startsWith("agent/core/") && !isTest(file))

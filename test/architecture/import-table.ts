@@ -1,4 +1,4 @@
-// Which folder may import which: the import table of the house style, as data.
+// The import table of the house style, as data: the folders that each folder may import.
 
 import {
   type Finding,
@@ -41,7 +41,7 @@ const SHARED_BY_AGENTS = [
 const IMPORT_TABLE: readonly Row[] = [
   { files: BASE, mayImport: [] },
   { files: MODEL, mayImport: [BASE] },
-  // Composes the modules into one step; a folder, since one file of it would be too long.
+  // Composes the modules into one step; a folder, because a single file would be too long.
   { files: "agent/core/agent/", mayImport: [CORE] },
   { files: "agent/core/*/", mayImport: [BASE, MODEL] },
   { files: CORE, mayImport: [CORE] },
@@ -97,7 +97,7 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "resource-agents/network/",
     mayImport: [...SHARED_BY_AGENTS, "resource-agents/child-process.ts", ...OUTSIDE],
   },
-  // What agents of servers share: their processes and pages, and checks of the host.
+  // Code that the agents of servers share: their processes and pages, and checks of the host.
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
   // A program of its own, whose words go to people.
   { files: "resource-agents/ocf.ts", mayImport: [AGENTS, BASE, ...OUTSIDE] },
@@ -108,7 +108,7 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 
-/** What a test may import besides what its row allows: the tools of testing, and shared helpers. */
+/** Imports that a test may have besides those of its row: testing tools and shared helpers. */
 const TESTS_MAY_IMPORT = ["node:", "library:mocha", "library:fast-check", "test/"];
 
 /** The modules of the core. Another one is a decision of the team, not of a commit. */
@@ -118,10 +118,10 @@ const CORE_MODULES = [
   "base",
   "configuration", // Pure changes to the CIB and their validation.
   "fencing",
-  "guard", // When the heartbeat process may hold an address.
+  "guard", // Decides when the heartbeat process may hold an address.
   "history",
-  "journal", // What happened, by the events of both nodes.
-  "inspection", // What both nodes need and should have alike, compared.
+  "journal", // The course of events, from both nodes.
+  "inspection", // Compares what should be the same on both nodes.
   "membership",
   "messaging", // Ordered messages between the two members of one ring.
   "model",
@@ -129,7 +129,7 @@ const CORE_MODULES = [
   "replication",
   "scheduler",
   "transition",
-  "witness", // Which node may serve when they do not hear each other.
+  "witness", // Picks the node that may serve when they do not hear each other.
 ];
 
 /** Folders whose files other than `index.ts` are private to them. */

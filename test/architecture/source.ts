@@ -86,7 +86,7 @@ function targetOf(path: string, specifier: string): string {
   return `library:${specifier.startsWith("@") ? parts.slice(0, 2).join("/") : parts[0]}`;
 }
 
-/** How many braces, brackets and parentheses are open at each offset of the code. */
+/** Number of braces, brackets and parentheses that are open at each offset of the code. */
 export function depths(code: string): readonly number[] {
   let depth = 0;
   return code.split("").map((char) => {

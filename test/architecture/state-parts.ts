@@ -1,4 +1,4 @@
-// Who writes which part of the agent's state: the folder in which the part stands, and no other.
+// Ownership of the agent's state: only the folder that declares a part may write it.
 
 import { posix } from "node:path";
 

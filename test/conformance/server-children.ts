@@ -63,7 +63,7 @@ export async function startSilentMember(
   return { ...started, answer: () => void started.child.stdin?.write("answer\n") };
 }
 
-/** Fills a pipe that nobody reads, and begins a command that can say nothing into it. */
+/** Fills a pipe that is never read, and starts a command that cannot write to it. */
 const MUTED = `exec 3<> <(:); head -c 65536 /dev/zero >&3; exec "$@" >&3 2>&3`;
 
 /**

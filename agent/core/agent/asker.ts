@@ -5,8 +5,8 @@ import { send } from "./ring/send-message.ts";
 import type { AgentState, AgentStep } from "./state.ts";
 
 /**
- * The one who waits for the end of a request: a client here, the peer on behalf of its client, or
- * nobody any more, because the ring of that peer has ended.
+ * The party that waits for the end of a request: a local client, the peer on behalf of its client,
+ * or none, because the ring with that peer has ended.
  */
 export interface Asker {
   readonly from: "here" | "peer" | "gone";

@@ -12,7 +12,7 @@ export function perform(state: AgentState, ...effects: readonly AgentEffect[]): 
   return { state, effects };
 }
 
-/** An event that nobody waits for any more: it is only counted. */
+/** An event that is no longer awaited: it is only counted. */
 export function dropEvent(state: AgentState): AgentStep {
   return nothing({ ...state, droppedEvents: state.droppedEvents + 1 });
 }

@@ -72,13 +72,13 @@ export interface AgentStart {
   readonly cib: Cib;
   /** Left out: nothing more is known of it. */
   readonly cibNotes?: CibNotes;
-  /** Configurations that were set aside and that nobody has settled. */
+  /** Configurations that were set aside and are not resolved yet. */
   readonly setAside: readonly SetAsideCopy[];
   /** Changes that only this disk had; left out: none. */
   readonly unshared?: readonly UnsharedChange[];
   /** Problem of the configuration on disk; null: none. */
   readonly diskProblem: string | null;
-  /** True under a supervisor that starts the agent again; left out: nothing does. */
+  /** True under a supervisor that starts the agent again; absent: there is none. */
   readonly isSupervised?: boolean;
 }
 
@@ -105,7 +105,11 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
   };
 }
 
-/** The ring has ended: keeps what is still known of it from acting in the next one. */
+/**
+ * The ring has ended: drops the state of it that must not act in the next one. The parts about
+ * takeover and fencing depend on whether the next ring has the peer, so `changeRing` tells them; a
+ * drill outlasts rings.
+ */
 export function leaveRing(state: AgentState): AgentState {
   return {
     ...state,

@@ -37,7 +37,7 @@ import { settleDrop } from "./operations/drop-resources.ts";
 import { settleKept } from "./operations/kept-resources.ts";
 import { settleStopping } from "./operations/stopping.ts";
 import { settleSurvey } from "./operations/survey.ts";
-import { withPlanDue } from "./plan/plan-anew.ts";
+import { withPlanDue } from "./plan/plan-again.ts";
 import { planDeadline, settlePlan } from "./plan/settle-plan.ts";
 import { countVotes } from "./ring/count-votes.ts";
 import { noteAddress, noteNic } from "./ring/down-nics.ts";

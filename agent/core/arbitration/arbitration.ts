@@ -31,7 +31,7 @@ import {
 export const SILENT_PROBES_NEEDED = 3;
 
 /**
- * Questions that must stay without an answer once somebody has answered in the same silence: then a
+ * Questions that must stay without an answer once a host has answered in the same silence: then a
  * lost packet is the likelier cause. With 30 % of all packets lost, one in 10^8 such rows is wrong.
  */
 export const SILENT_QUESTIONS_NEEDED = 30;
@@ -69,7 +69,7 @@ export interface Arbitration {
   readonly tokenTimeoutMs: number;
   readonly peer: "member" | "lost" | "gone";
   readonly reason: RingReason;
-  /** Earliest moment for a take-over while `lost`. */
+  /** Earliest moment for a takeover while `lost`. */
   readonly lostUntilAt: Instant;
   /** Until then the peer's addresses may be there without an agent; null: it has left none. */
   readonly leftUntilAt: Instant | null;
@@ -84,9 +84,9 @@ export interface Arbitration {
   readonly probedAt: Instant | null;
   /** Time at which half of the needed silence was reached; null: it is not. */
   readonly halfSilentAt: Instant | null;
-  /** Somebody answered since the peer fell silent. */
+  /** A host has answered since the peer fell silent. */
   readonly wasAnswered: boolean;
-  /** The voice of a peer that is no member. */
+  /** The voice of a peer that is not a member. */
   readonly peerVoice: PeerVoice;
   /** The addresses that answered last, with the hardware address. */
   readonly answers: readonly ProbeAnswer[];
@@ -153,8 +153,9 @@ export function notePeerJoined(state: Arbitration): Arbitration {
 }
 
 /**
- * The tokens of a peer that is no member come, or no longer come. One that counted as gone and does
- * not hear this node is there after all: when it falls silent its addresses have to be asked for.
+ * The tokens of a peer that is not a member come, or no longer come. One that counted as gone and
+ * does not hear this node is there after all: when it falls silent its addresses have to be asked
+ * for.
  */
 export function noteVoice(state: Arbitration, voice: PeerVoice, now: Instant): Arbitration {
   const heard = { ...state, peerVoice: voice };
@@ -195,7 +196,7 @@ export interface Loss {
   readonly leftForMs?: number;
 }
 
-/** The peer is no member any more. */
+/** The peer is no longer a member. */
 export function noteLoss(state: Arbitration, loss: Loss, now: Instant): Arbitration {
   const { reason, hasReleased, targets, turns, leftForMs = 0 } = loss;
   const isFree = hasReleased && (reason === "goodbye" || reason === "peerUnwell");
@@ -275,11 +276,11 @@ function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number
   // An answer comes at once: without a gap the next question would follow it every millisecond.
   if (!isSilent) return isDue ? HELD_PROBE_GAP_MS : probeWaitMs(tokenTimeoutMs);
   if (!isSilentEnough(state, now)) return 0;
-  // Nobody has it, and something else holds back the takeover, or its time has not come.
+  // No host has it, but something else holds back the takeover, or its time has not come.
   return isDue ? VETOED_PROBE_GAP_MS : Math.max(0, Math.floor(tokenTimeoutMs / 20) - 100);
 }
 
-/** Reasons that forbid every take-over, whatever the addresses say. */
+/** Reasons that forbid every takeover, whatever the addresses say. */
 export interface Veto {
   /** The nodes run with different cluster files. */
   readonly hasOtherFiles: boolean;
@@ -293,7 +294,7 @@ export interface Veto {
   readonly mayStillRun: boolean;
 }
 
-/** True when any reason forbids a take-over. */
+/** True when any reason forbids a takeover. */
 export function isForbidden(veto: Veto): boolean {
   return Object.values(veto).some((holds) => holds);
 }

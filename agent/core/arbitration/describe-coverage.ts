@@ -75,7 +75,7 @@ function withWatchdogs(one: Coverage, waitMs: number): Coverage {
   return { ...one, outageMs: outageMs + waitMs };
 }
 
-/** What waits for a fencing that cannot be done waits without end. */
+/** Anything that waits for an impossible fencing waits forever. */
 function withDevices(one: Coverage, unfenceable: readonly NodeName[]): Coverage {
   if (unfenceable.length === 0 || !one.waitsForDevice) return one;
   return openWithout(`a fence device that is known to work for ${unfenceable.join(" and ")}`, one);

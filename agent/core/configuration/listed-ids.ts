@@ -10,7 +10,7 @@ import type {
 import { setsOf } from "./change/named-in-constraint.ts";
 import { listResources } from "./resource-tree.ts";
 
-/** One id of the configuration and what bears it. */
+/** One id of the configuration and its owner. */
 export interface BorneId {
   readonly id: string;
   readonly bearer: string;
@@ -102,7 +102,7 @@ const CONSTRAINT_WORDS = {
 } as const;
 
 /**
- * An id made from `wanted` that nothing bears yet: foreign characters become `-`, then `-1`, `-2`.
+ * An id made from `wanted` that is not in use yet: foreign characters become `-`, then `-1`, `-2`.
  */
 export function freeId(cib: Cib, wanted: string): string {
   return idMaker(cib)(wanted);

@@ -5,7 +5,7 @@ import { readBoolean } from "./value-types.ts";
 /** `disabled`: it has recurring monitors, and each of them says `enabled=false`. */
 export type Monitoring = "enabled" | "disabled" | "missing";
 
-/** Whether a running primitive has a recurring monitor, of its own or of its template. */
+/** Tells whether a running primitive has a recurring monitor, of its own or of its template. */
 export function findMonitoring(cib: Cib, { operations, template }: Primitive): Monitoring {
   const ofTemplate = cib.templates?.find(({ id }) => id === template)?.operations ?? [];
   const monitors = [...operations, ...ofTemplate].filter(watchesWhatRuns);

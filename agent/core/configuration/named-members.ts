@@ -27,11 +27,11 @@ import {
 type Kind = Constraint["kind"];
 type Bearer = Kind | Resource["kind"] | "set" | "agent" | "template";
 
-/** A text that is no value of its option. */
+/** A text that is not a valid value of its option. */
 export interface WrongOption {
   readonly name: string;
   readonly text: string;
-  /** What it must be. */
+  /** The expected form. */
   readonly expected: string;
 }
 

@@ -3,12 +3,12 @@ import { editDistance } from "../model/index.ts";
 
 export { quote } from "../base/index.ts";
 
-/** Most names of a list that is shown whole; of a longer list only close names are shown. */
+/** Longest list of names that is shown whole; from a longer one only close names are shown. */
 export const NAMES_SHOWN_MAX = 12;
 
 const NAMES_NEAR = 6;
 const NAMES_SUGGESTED = 2;
-/** Least length of a part of a name; a shorter one says little about the name that was meant. */
+/** Minimum length of a part of a name; a shorter one says little about the name that was meant. */
 const PART_LENGTH_MIN = 3;
 /** Longest part of what was typed that is compared, in UTF-16 units. */
 const COMPARED_LENGTH_MAX = 80;

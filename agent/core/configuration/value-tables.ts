@@ -275,7 +275,7 @@ export function storedName(table: ValueTable, name: string): string {
   return table.definitions.find(({ otherNames }) => otherNames?.includes(name))?.name ?? name;
 }
 
-/** Whether only clones have a use for a meta attribute, under this or an older name. */
+/** True when only clones use a meta attribute, under this or an older name. */
 export function isCloneAttribute(name: string): boolean {
   return CLONE_ATTRIBUTES.includes(storedName(TABLES.meta, name));
 }

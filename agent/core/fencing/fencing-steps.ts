@@ -6,7 +6,7 @@
  *      └────────────────────────────────────────────────────┘
  *
  * Levels are tried one after the other; all devices of one must succeed. It goes on until it
- * succeeds or nobody needs it any more: without it nothing of that node may be taken over.
+ * succeeds or is no longer needed: without it nothing of that node may be taken over.
  */
 import type { Instant } from "../base/index.ts";
 import type { FenceOrder, FenceOutcome, FencingMethod, FencingRecord } from "../model/index.ts";
@@ -52,7 +52,7 @@ export interface OpenFencing extends FencingWish {
   readonly steps: readonly Step[];
   readonly usedDevices: readonly string[];
   readonly callId: number | null;
-  /** The life of the node when a device was told to end it; null: it was no member. */
+  /** The life of the node when a device was told to end it; null: it was not a member. */
   readonly life: string | null;
   readonly failedAttempts: number;
   /** Reason why the last attempt failed; "": none has. */
@@ -112,7 +112,7 @@ export function beginFencing(fencing: Fencing, wish: FencingWish, now: Instant):
   return { ...fencing, open: { ...wish, ...begun, ...fresh, failedAttempts: 0, problem: "" } };
 }
 
-/** Nobody needs it any more. What a device does already cannot be taken back. */
+/** The fencing is no longer needed. What a device has already begun cannot be undone. */
 export function cancelFencing(fencing: Fencing): Fencing {
   return fencing.open === null ? fencing : { ...fencing, open: null };
 }

@@ -10,9 +10,9 @@ import { TOKENS_PER_TIMEOUT } from "../model/index.ts";
 const PING_AFTER_MS = 990;
 /** Longest wait for that; then a timer wakes it. */
 const PING_SLACK_MS = 30;
-/** Least time that an agent has to answer a ping. */
+/** Minimum time that an agent gets to answer a ping. */
 const ANSWER_MIN_MS = 1500;
-/** Least gap between two looks at the agent that counts as a standstill of this process. */
+/** Smallest gap between two looks at the agent that counts as a standstill of this process. */
 const STANDSTILL_MIN_MS = 500;
 
 /** The agent's recent answers to pings. */

@@ -148,7 +148,7 @@ export type RemovalCause =
   | { readonly kind: "asked"; readonly requestId: number }
   /** A lease that was wanted has ended by itself. */
   | { readonly kind: "lost"; readonly reason: string; readonly wasRemoved?: true }
-  /** All of them have to go. `reason` null: nobody needs to hear of it. */
+  /** All of them have to go. `reason` null: it need not be reported. */
   | { readonly kind: "all"; readonly reason: string | null }
   /** It was added too late, or perhaps not at all: the request is answered with the problem. */
   | { readonly kind: "addedInVain"; readonly requestId: number; readonly problem: string };
@@ -184,7 +184,7 @@ export interface Guard {
   readonly isUnwellUntold: boolean;
   /** Goodbye to say once all addresses are removed, or extended, as intended; null: none. */
   readonly farewell: Farewell | null;
-  /** Addresses that nobody manages, in their canonical form. */
+  /** Unmanaged addresses, in their canonical form. */
   readonly kept: readonly string[];
   /** Time at which all managed addresses go, if the agent has not seen to it; null: never. */
   readonly boundAt: Instant | null;
@@ -221,7 +221,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
   };
 }
 
-/** True for an address that nobody manages: it stays here whatever becomes of the agent. */
+/** True for an unmanaged address: it stays here whatever becomes of the agent. */
 export function isKept({ kept }: Guard, { address }: AddressPlace): boolean {
   return kept.includes(address);
 }
@@ -236,7 +236,7 @@ export function lifetimeMs({ settings }: Guard): number {
   return leaseLifetimeSec(settings.tokenTimeoutMs) * 1000;
 }
 
-/** Shortest time that was left of a lease of late when it was renewed; null: none was. */
+/** Shortest time that was left of a lease at a recent renewal; null: there was none. */
 export function leaseMarginMs(state: Guard, now: Instant): number | null {
   const ageMs = readPeak(state.renewedAges, now);
   return ageMs === 0 ? null : lifetimeMs(state) - ageMs;

@@ -81,7 +81,7 @@ export function refuseUse(
   });
 }
 
-/** Facts of a use that nobody asked for and that cannot be late. */
+/** Facts of a use that was not requested and cannot be late. */
 export const FRESH = { askedIn: null, askedAgoMs: 0, renewedAgoMs: 0, gapMs: 0 } as const;
 
 /** Reason why the task of a turn must not be told to the kernel any more; null: it may. */

@@ -24,7 +24,7 @@ const TAKES_BACK: ReadonlyMap<string, string> = new Map([
   [IN_MAINTENANCE, "unmaintenance"],
 ]);
 
-/** Of more differences the number is enough: "lbctl drift" lists all. */
+/** With more differences only their number is given: "lbctl drift" lists all. */
 const DIFFERENCES_NAMED = 3;
 
 /** A status without its findings. */
@@ -49,7 +49,7 @@ export function listSwitchedOff(status: StatusFacts): readonly ClusterFinding[] 
   ];
 }
 
-/** One resource may be left disabled for long; with all of them nobody is served. */
+/** One resource may be left disabled for long; with all of them disabled no client is served. */
 function listDisabled({ resources }: StatusFacts): readonly ClusterFinding[] {
   const wanted = resources.filter(({ isOrphan }) => !isOrphan);
   const [first] = wanted;
@@ -91,8 +91,8 @@ function tellMaintenance({ name }: NodeStatus): ClusterFinding {
 }
 
 /**
- * True for what somebody took out of the cluster's hands. What a lost node may still run is in
- * nobody's hands either, but no command changes that.
+ * True for a resource that a person took out of the cluster's control. What a lost node may still
+ * run is unmanaged too, but no command changes that.
  */
 export function isLoose(
   { isManaged, nodes: activeOn }: ResourceStatus,
@@ -197,7 +197,7 @@ function tellReadiness(one: ReadinessStatus, status: StatusFacts): readonly Clus
   const { node, state, reason, checkedAtWallMs, findings } = one;
   const { nodes, resources } = status;
   if (nodes.some(({ name, isOnline }) => name === node && !isOnline)) return [];
-  // Resources that nobody manages are told as such.
+  // Unmanaged resources are reported as such.
   const loose = resources.filter((each) => isLoose(each, nodes)).map(({ id }) => withoutNumber(id));
   const problems = findings
     .filter(({ resource, severity }) => severity === "warns" || !loose.includes(resource))
@@ -236,7 +236,7 @@ function tellProblem(
   }
   const isRunning = state === "active";
   const { fix, lookAt } = told(node);
-  // A witness or a watchdog is started by nobody, and keeps everything from starting.
+  // A witness or a watchdog is not a resource to start, but it can block every start.
   const isResource = status.resources.some(({ id }) => withoutNumber(id) === resource);
   const cannot = isResource
     ? `start ${resource}${isRunning ? " again" : ""}`

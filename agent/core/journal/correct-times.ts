@@ -1,11 +1,14 @@
 import type { ClusterEvent } from "../model/index.ts";
 
-/** Times of the other node are known to some milliseconds: less is no change of a clock. */
+/**
+ * Times of the other node are known to some milliseconds: a smaller difference is not a change of
+ * the clock.
+ */
 const SET_BACK_MIN_MS = 1000;
 
 /**
  * Corrects the times of one node's events, in their own order, where its clock was wrong and has
- * been set since: by its monotonic clock, which nobody sets and which begins again at a boot.
+ * been set since: by its monotonic clock, which is never set and which begins again at a boot.
  * Otherwise a single event from a clock that was two hours ahead would hold back all that follow.
  */
 export function correctTimes(events: readonly ClusterEvent[]): readonly ClusterEvent[] {

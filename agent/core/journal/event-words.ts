@@ -1,11 +1,11 @@
-/** What happened, in a few plain words; the node is named beside them. */
+/** Events in a few plain words; the node is named beside them. */
 import type { ClusterEvent, EventCode } from "../model/index.ts";
 import { numberOf, readOperation } from "./operation-end.ts";
 
-/** Shorter times of operations are no news. */
+/** Shorter times of operations are not news. */
 const SHOWN_MIN_MS = 95;
 
-/** The author of changes and fencings that nobody asked for. */
+/** The author of changes and fencings that no person asked for. */
 export const CLUSTER = "the cluster";
 
 type Fields = ClusterEvent["fields"];
@@ -14,7 +14,7 @@ type Words = (fields: Fields, event: ClusterEvent) => string | null;
 /** Says nothing: the event is a detail of another one. */
 const DETAIL: Words = () => null;
 
-/** Why a node stands alone, after the name of the other one. */
+/** Reasons why a node stands alone, worded to follow the name of the other one. */
 const LOSS_WORDS: Readonly<Record<string, string>> = {
   goodbye: "left the cluster",
   peerRestarted: "restarted its agent",
@@ -126,7 +126,7 @@ export function personOf({ by = "", terminal }: Fields): string {
   return terminal === undefined ? user : `${user} (${terminal})`;
 }
 
-/** What somebody did, as a sentence: `root typed "lbctl …"`. The cluster itself types nothing. */
+/** A person's action, as a sentence: `root typed "lbctl …"`. The cluster itself types nothing. */
 export function deedOf(fields: Fields): string {
   const { command = "a change of the configuration" } = fields;
   const who = personOf(fields);
@@ -148,7 +148,7 @@ function tellDrillEnd({ scenario = "", outageMs, problem = "", staysFor }: Field
 }
 
 function tellPerson(fields: Fields): string {
-  // A stop of the unit, by hand or with the host, comes as a signal and names nobody.
+  // A stop of the unit, by hand or with the host, comes as a signal and names no user.
   if (fields["by"] === "signal") return "lb-agent was stopped, by systemctl or with the host";
   const { command, what = "change of the configuration" } = fields;
   return `${personOf(fields)}: ${command ?? what}`;

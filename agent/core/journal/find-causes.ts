@@ -1,8 +1,8 @@
-/** The event behind each event, where both nodes' events show it. */
+/** The cause of each event, where the events of both nodes show it. */
 import type { ClusterEvent, EventCode } from "../model/index.ts";
 import { readOperation } from "./operation-end.ts";
 
-/** Events that may be behind another one, and the longest time between both. */
+/** Events that may cause another one, and the longest time between the two. */
 interface Rule {
   readonly codes: readonly EventCode[];
   readonly withinMs: number;
@@ -15,10 +15,10 @@ const SOON_MS = 5000;
 const LONG_MS = 3_600_000;
 /** Clocks are known to some milliseconds: a cause on the other node may seem to come later. */
 const CLOCK_ERROR_MS = 50;
-/** Events that are behind others on their own node alone, whatever the rule. */
+/** Events that can only cause others on their own node, whatever the rule. */
 const OWN_ONLY: readonly EventCode[] = ["resourcesDropped"];
 
-/** What parts nodes; once they see each other again, it is over. */
+/** Events that separate the nodes; their effect ends once the nodes see each other again. */
 const PARTING: readonly EventCode[] = ["stopping", "restarting", "paused", "linkChanged"];
 
 const OF_RING: Rule = { codes: ["ringChanged"], withinMs: LONG_MS, isOwn: true };
@@ -54,17 +54,20 @@ const RULES: Partial<Record<EventCode, Rule>> = {
   },
 };
 
-/** An event that may be behind those that follow it. */
+/** An event that may cause those that follow it. */
 interface Candidate {
   readonly event: ClusterEvent;
-  /** It is behind nothing that comes later. */
+  /** It causes nothing that comes later. */
   readonly untilWallMs: number;
 }
 
 /** By code, the last one of each node. */
 type Candidates = Map<EventCode, readonly Candidate[]>;
 
-/** Finds the id of the event behind each one, by its id; those without a known cause are absent. */
+/**
+ * Finds the id of each event's cause, by the id of the event; those without a known cause are
+ * absent.
+ */
 export function findCauses(events: readonly ClusterEvent[]): ReadonlyMap<string, string> {
   const causes = new Map<string, string>();
   const last: Candidates = new Map();
@@ -81,7 +84,7 @@ export function findCauses(events: readonly ClusterEvent[]): ReadonlyMap<string,
   return causes;
 }
 
-/** Nothing in the cluster is behind a failure that a monitor finds. */
+/** A failure that a monitor finds has no cause within the cluster. */
 function hasCause(event: ClusterEvent): boolean {
   const end = readOperation(event);
   return end === null || !(end.isRecurring && end.isFailure);
@@ -93,7 +96,9 @@ function mayCause(event: ClusterEvent): boolean {
   return event.code !== "operationFinished" || readOperation(event)?.isFailure === true;
 }
 
-/** A plan that was carried out is not behind what an agent finds when it starts an hour later. */
+/**
+ * A plan that was carried out is not the cause of what an agent finds when it starts an hour later.
+ */
 function endPlan(last: Candidates, { node, atWallMs }: ClusterEvent): void {
   const untilWallMs = atWallMs + CLOCK_ERROR_MS;
   const plans = (last.get("transitionStarted") ?? []).map((plan) =>

@@ -42,7 +42,7 @@ export function listFailovers(
   return groupOutages(events, outages).map((group) => describe(group, known));
 }
 
-/** What clients missed; while an interruption lasts, only what they still miss. */
+/** The outages that clients saw; while an interruption lasts, only those that are still open. */
 export function listMissed({ outages }: Pick<Failover, "outages">): readonly ResourceId[] {
   const open = outages.filter(({ untilWallMs }) => untilWallMs === null);
   return [...new Set((open.length > 0 ? open : outages).map(({ resource }) => resource))];
@@ -99,7 +99,7 @@ function chainOf(outages: readonly Outage[], { events, causes }: Known): readonl
       }
     }
   }
-  // What held a takeover back is behind nothing, and explains the most.
+  // An event that held a takeover back is the cause of no other, but explains the most.
   const isReason = ({ id, code, fields }: ClusterEvent): boolean =>
     code === "takeoverWithheld" && fields["isOver"] !== "true" && wanted.has(causes.get(id) ?? "");
   const tried = findFailedStart(outages, events);

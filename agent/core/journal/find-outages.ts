@@ -39,16 +39,16 @@ export interface OutageFacts {
   readonly activeNow: ReadonlyMap<ResourceId, readonly NodeName[]>;
 }
 
-/** Where each resource is active, and the outages that are open; changed event by event. */
+/** The nodes on which each resource is active, and the open outages; updated event by event. */
 interface Picture {
   readonly facts: OutageFacts;
   readonly active: Map<ResourceId, Set<NodeName>>;
   /** By resource, and for a clone by node too. */
   readonly open: Map<string, Outage>;
   readonly outages: Outage[];
-  /** Nodes that were lost, for as long as nobody has seen what became of them. */
+  /** Nodes that were lost, for as long as their fate is unknown. */
   readonly lost: Map<NodeName, Loss>;
-  /** Since when clients have waited for a server, by resource and node. */
+  /** Time since which clients have waited for a server, by resource and node. */
   readonly waiting: Map<string, number>;
 }
 
@@ -164,14 +164,16 @@ function lossOf({ lost }: Picture, { resource, node, atWallMs }: Change): Loss |
 }
 
 /**
- * What may run only once has left the other node when it comes to this one. A host that was
- * replaced has taken the events of its last stops with it.
+ * A resource that may run only once has left the other node when it comes to this one. A host that
+ * was replaced has taken the events of its last stops with it.
  */
 function leaveOthers({ active, facts }: Picture, resource: ResourceId): void {
   if (facts.topLevelOf(resource)?.isClone === false) active.delete(resource);
 }
 
-/** What is active on a node that was lost has survived, or runs again; the rest may not. */
+/**
+ * A resource that is active on a node that was lost has survived, or runs again; the rest may not.
+ */
 function findAgain({ lost }: Picture, { resource, node }: Pick<Change, "resource" | "node">): void {
   const loss = lost.get(node);
   if (loss === undefined) return;

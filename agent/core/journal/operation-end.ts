@@ -1,6 +1,6 @@
 import type { ClusterEvent, ResourceId } from "../model/index.ts";
 
-/** What an operation has shown of its resource. */
+/** The state of a resource as an operation has shown it. */
 export interface OperationEnd {
   readonly resource: ResourceId;
   readonly operation: string;
@@ -45,8 +45,8 @@ export function readState(event: ClusterEvent): OperationEnd | null {
 }
 
 /**
- * True for a look that finds something stopped which nobody has stopped, as after all nodes were
- * off: it may have been so for long.
+ * True for a monitor that finds a resource stopped although no stop was run, as after all nodes
+ * were off: it may have been stopped for a long time.
  */
 export function isFoundStopped(event: ClusterEvent): boolean {
   const end = readOperation(event);

@@ -1,7 +1,7 @@
 import { type Cib, type ClusterStatus, primitivesOf, type ResourceId } from "../model/index.ts";
 import type { OutageFacts, TopLevel } from "./find-outages.ts";
 
-/** What a status and the configuration tell of outages beside the events. */
+/** Facts about outages that come from the status and the configuration, not from events. */
 export function outageFacts(cib: Cib, resources: ClusterStatus["resources"]): OutageFacts {
   const tops = topLevels(cib);
   return {

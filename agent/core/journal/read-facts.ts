@@ -1,6 +1,6 @@
 /**
- * What executables learn of an event, by the names and with the meaning that Pacemaker gives to
- * them. Source: Pacemaker Explained, "Writing an Alert Agent".
+ * The facts of an event that executables get, with Pacemaker's names and meanings. Source:
+ * Pacemaker Explained, "Writing an Alert Agent".
  */
 import { OCF_STATUS } from "../base/index.ts";
 import {
@@ -73,7 +73,7 @@ function readOperationFacts(event: ClusterEvent): readonly NameValues[] {
   const isProbe = operation === "monitor" && intervalMs === "0";
   const target = isProbe ? OCF_STATUS.notRunning : OCF_STATUS.ok;
   const rc = outcome.kind === "exited" ? outcome.status : OCF_STATUS.error;
-  // A probe that finds nothing is no news.
+  // A probe that finds nothing is not news.
   if (isProbe && rc === target) return [];
   const ends = { exited: DONE, timedOut: TIMED_OUT, notSpawned: FAILED, pending: DONE };
   return [

@@ -1,4 +1,4 @@
-// A token proves two things apart: it came, so this node hears the peer; it echoes this node, so
+// A token proves two separate things: it came, so this node hears the peer; it echoes this node, so
 // the peer hears it. Here is what follows from the first alone (docs/decisions/0021).
 
 import { andThen, type Instant, unchanged } from "../base/index.ts";

@@ -2,7 +2,7 @@ import type { Instant } from "../base/index.ts";
 import type { Token } from "../model/index.ts";
 import type { Membership } from "./membership.ts";
 
-/** What a token shows of the way between the nodes. */
+/** Measurements of the path between the nodes, taken from one token. */
 export interface TokenMeasure {
   /** Tokens that were sent before it on this link, and have not come. */
   readonly lostCount: number;

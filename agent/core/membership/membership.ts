@@ -81,7 +81,10 @@ export type MembershipReport = Extract<
 export type MembershipEffect =
   | { readonly kind: "sendToken"; readonly token: Token }
   | { readonly kind: "report"; readonly report: MembershipReport }
-  /** A well sealed token that is no life: of an incarnation that is over, or not of the peer. */
+  /**
+   * A correctly sealed token that is not a sign of life: from an incarnation that is over, or not
+   * from the peer.
+   */
   | { readonly kind: "tokenRefused"; readonly cause: "stale" | "malformed" }
   /** The last farewell was sent: the process may end. */
   | { readonly kind: "finished" };
@@ -153,7 +156,7 @@ export interface Membership {
   readonly word: Word | null;
   /** Date of the latest round of tokens that the peer has said to have heard; null: none. */
   readonly heardByPeerAt: Instant | null;
-  /** The voice of a peer that is no member, as the agent was told last. */
+  /** The voice of a peer that is not a member, as the agent was told last. */
   readonly peerVoice: PeerVoice;
   /** The peer takes over: all that is held here has to go at once, and nothing may come. */
   readonly hasGivenWay: boolean;
@@ -169,8 +172,9 @@ export interface Membership {
 }
 
 /**
- * The state at the time of a step. All members stand here, because Node.js 20 makes a copy by `...`
- * of another such copy forty times as slowly: so each step begins anew.
+ * The state at the time of a step. Every member is listed, because Node.js 20 is forty times slower
+ * at spreading an object that was itself made by spreading: so each step starts from a fresh
+ * object.
  */
 export function atStep(state: Membership, lastStepAt: Instant): Membership {
   return {
@@ -285,7 +289,7 @@ export function hurryToken(state: Membership, now: Instant): Membership {
   return { ...state, nextTokenAt: Math.min(state.nextTokenAt, soonest) };
 }
 
-/** True when both say the same. Asked for every token, so it takes no detour over text. */
+/** True when both say the same. Asked for every token, so it avoids converting them to text. */
 export function isSameFacts(a: TokenFacts, b: TokenFacts): boolean {
   return (
     a === b ||

@@ -11,7 +11,7 @@ export interface News {
   readonly text: string;
 }
 
-/** What one call of an alert agent is about. */
+/** The subject of one call of an alert agent. */
 export type AlertMessage =
   /** For an executable: facts by the names that Pacemaker has for them, without their prefix. */
   | { readonly kind: "facts"; readonly atWallMs: number; readonly facts: NameValues }
@@ -27,7 +27,7 @@ export interface AlertCall {
   readonly joined: number;
 }
 
-/** What an agent that this release brings reads from its standard input, as JSON. */
+/** The JSON that a built-in alert agent reads from its standard input. */
 export interface NewsLetter {
   readonly cluster: string;
   /** The node that sends it. */

@@ -41,7 +41,7 @@ export interface FencingRecord {
   readonly isOk: boolean;
   /** Devices, or a person, that fenced it or failed to. */
   readonly by: readonly string[];
-  /** The one who asked for it: `the cluster`, or a person and a program. */
+  /** The requester: `the cluster`, or a person and a program. */
   readonly client: string;
   readonly endedAtWallMs: number;
   readonly tookMs: number;

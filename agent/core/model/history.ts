@@ -128,7 +128,7 @@ export type FailedRun = Pick<
   "outcome" | "callId" | "ranForMs" | "reason" | "definition"
 >;
 
-/** All that one node has done and suffered since its agent started. Owned by that node. */
+/** All operations and failures of one node since its agent started. Owned by that node. */
 export interface NodeHistory {
   readonly node: NodeName;
   readonly resources: readonly ResourceHistory[];

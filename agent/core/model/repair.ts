@@ -20,8 +20,8 @@ export function isRepairable(order: OperationOrder, found: OperationOutcome): bo
 }
 
 /**
- * The repairs of a resource that count, with one of this moment; null: it was put right so often
- * that the failure has to be told (docs/decisions/0006).
+ * The repairs of a resource that count, including this one; null: it was repaired so often that the
+ * failure has to be reported (docs/decisions/0006).
  */
 export function countRepair(
   repairedAt: readonly Instant[],

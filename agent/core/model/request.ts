@@ -105,9 +105,9 @@ export type ApiReply =
       readonly notes: readonly string[];
       /** Nodes that have the change on disk; one name when the peer is away. */
       readonly savedOn: readonly NodeName[];
-      /** With a dry run: what would be done. */
+      /** With a dry run: the decisions that would be carried out. */
       readonly decisions: readonly Decision[];
-      /** With a dry run: what that was decided from, with wall-clock times for all instants. */
+      /** With a dry run: the input of those decisions, with wall-clock times for all instants. */
       readonly input?: SchedulerInput;
       /** With a dry run of changes: their effect on running resources. */
       readonly forecast?: Forecast;

@@ -26,7 +26,7 @@ export interface Quorum {
 
 /**
  * Counts votes as votequorum does (votequorum(5), `two_node` and `wait_for_all`). With `two_node`
- * one vote is enough, but a node that has just started first waits for its peer: for ever with
+ * one vote is enough, but a node that has just started first waits for its peer: forever with
  * `wait_for_all`, otherwise for `aloneAfterMs`.
  */
 export function decideQuorum(evidence: QuorumEvidence, now: Instant): Quorum {

@@ -68,5 +68,5 @@ export function decideOwnership(a: Side, b: Side): Ownership {
   return { shared: names, keeper };
 }
 
-/** Sorts what was found by a probe of a fresh agent after everything that was started knowingly. */
+/** Sorts what a fresh agent's probe found after everything that was started on purpose. */
 const AGE_UNKNOWN = Number.MAX_SAFE_INTEGER;

@@ -13,7 +13,7 @@ const HANDOVER_ENDS: ReadonlySet<string> = new Set(["migrate_from", "stop"]);
 export interface Walk {
   readonly transitionId: number;
   readonly actions: readonly Action[];
-  /** When each of them began. */
+  /** Time at which each of them began. */
   readonly begun: ReadonlyMap<number, Instant>;
   readonly done: ReadonlySet<number>;
   /** Those of the done ones that have failed. */
@@ -67,7 +67,7 @@ export interface ActionBehind {
 }
 
 /**
- * Actions that wait only for these, which begin now, or for each other: the one who carries them
+ * Actions that wait only for these, which begin now, or for each other: the node that carries them
  * out can keep their order, without coming back after each. `canKeepOrder` says of which actions
  * that holds. In id order.
  */
@@ -113,7 +113,7 @@ export function abortWalk(walk: Walk): Walk {
 }
 
 /**
- * True when nothing is under way and nothing more will begin. A fencing may take for ever, and goes
+ * True when nothing is under way and nothing more will begin. A fencing may take forever, and goes
  * on by itself: a new plan does not wait for it.
  */
 export function isWalkOver(walk: Walk): boolean {

@@ -3,7 +3,7 @@ import { leaseEndMaxMs } from "../model/index.ts";
 /** Clocks of two hosts may differ in speed by this much, in percent; a bad one is off by 0.02. */
 const DRIFT_PERCENT = 1;
 
-/** The least time for which a renewal counts, in milliseconds: a store may elect a new leader. */
+/** The minimum time for which a renewal counts, in milliseconds: a store may elect a new leader. */
 const HOLD_MIN_MS = 1500;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * A third party that both nodes reach decides which of them may serve when they hear nothing of
+ * A third party that both nodes reach decides which of them may serve when they hear nothing from
  * each other. It keeps one record of each node (docs/decisions/0028).
  *
  *   together ──peer lost──▶ apart: keeps what it has ──lease not renewed──▶ apart: has let go
@@ -71,7 +71,7 @@ export interface Witness {
   readonly node: NodeName;
   readonly peer: NodeName;
   readonly times: WitnessTimes;
-  /** False for a gateway: what was won by it has to be renewed for ever. */
+  /** False for a gateway: what was won by it has to be renewed forever. */
   readonly keepsRecords: boolean;
   /** Null: never read. */
   readonly records: WitnessRecords | null;
@@ -144,7 +144,7 @@ export function initialWitness(
   return part(first, { how: "started", afterRing: -1 }, now);
 }
 
-/** The nodes are members of one ring: from here on their word to each other counts alone. */
+/** The nodes are members of one ring: from here on only what they tell each other counts. */
 export function noteTogether(state: Witness): Witness {
   return { ...state, separation: null, askedAt: null };
 }
@@ -192,7 +192,7 @@ function part(
   return { ...state, separation: same, askedAt: null };
 }
 
-/** The peer was heard until now, although it is no member: its time to let go begins again. */
+/** The peer was heard until now, although it is not a member: its time to let go begins again. */
 export function notePeerWord(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
   if (separation === null) return state;
@@ -211,7 +211,7 @@ export function noteFound(state: Witness, now: Instant): Witness {
   return { ...state, separation: { ...separation, keepsUntilAt }, askedAt: null };
 }
 
-/** A person says that the peer is off: this node needs nobody's leave until they meet again. */
+/** A person says that the peer is off: this node needs no permission until they meet again. */
 export function overrule(state: Witness): Witness {
   if (state.separation === null) return state;
   return { ...state, separation: { ...state.separation, isOverruled: true }, askedAt: null };

@@ -20,7 +20,7 @@ import { RecentSilences } from "./recent-silences.ts";
 import { NIC_NAME } from "./shown-addresses.ts";
 import { type PeerPorts, ThirdMachines } from "./third-machines.ts";
 
-/** A question with a short answer, for lines whose answer nobody reads. */
+/** A question with a short answer, for lines whose own answer is not needed. */
 const SHOW_LOOPBACK = "address show dev lo";
 
 /** Flags of an interface: loopback, point to point, no ARP. */

@@ -2,7 +2,7 @@ import { type Place, placeKey } from "./address-place.ts";
 
 /**
  * Time for which the silence of an address is still evidence, in milliseconds. It must cover the
- * starts of many addresses one after the other, which a take-over on that evidence leads to.
+ * starts of many addresses one after the other, which a takeover on that evidence leads to.
  */
 export const SILENCE_FRESH_MS = 500;
 const SILENCES_MAX = 512;

@@ -49,7 +49,7 @@ export interface ResourceAgentCatalogue {
   find(name: string): Promise<ResourceAgent | string>;
   /** Runs the agent's own check of the parameters on this node. */
   validate(agent: ResourceAgent, call: ValidateCall): Promise<ResourceAgentResult>;
-  /** What would make a start on this node fail now, though the parameters are good. */
+  /** Reasons why a start on this node would fail now, although the parameters are valid. */
   findObstacles(agent: ResourceAgent, call: ValidateCall): Promise<readonly string[]>;
 }
 

@@ -9,11 +9,11 @@ export interface AlertTest {
   /** `ops@example.com (mail)`. */
   readonly to: string;
   readonly isOk: boolean;
-  /** What the agent has said, in one line. */
+  /** The agent's output, in one line. */
   readonly said: string;
 }
 
-/** What the socket for readers needs of its own. */
+/** The parts that only the socket for readers needs. */
 export interface ReaderParts {
   /** As `handle` of the whole, without secrets. */
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;

@@ -1,7 +1,7 @@
 /**
- * The gRPC servers on the agent's two unix sockets: one for who may do everything, one for readers.
- * The kernel lets a user connect or not, because Node.js cannot tell who has connected.
- * States: listening, closed; see `openApiServer`.
+ * The gRPC servers on the agent's two unix sockets: one for full access, one for readers. The
+ * kernel lets a user connect or not, because Node.js cannot tell who has connected. States:
+ * listening, closed; see `openApiServer`.
  */
 import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server as Listener, type Socket } from "node:net";
@@ -88,7 +88,7 @@ async function openDoor(
       refuse: () => refused.noteRefused("notGrpc"),
     });
   });
-  // Between listening and chmod nobody else may connect.
+  // No other user may connect between listening and chmod.
   const umask = process.umask(0o077);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
@@ -112,12 +112,12 @@ function listen(listener: Listener, socketPath: string): Promise<void> {
   });
 }
 
-/** The library ends a connection that is not of gRPC and tells nobody: its first bytes do. */
+/** The library silently ends a connection that is not gRPC: its first bytes reveal it. */
 function receive(
   socket: Socket,
   { accept, refuse }: { readonly accept: () => void; readonly refuse: () => void },
 ): void {
-  // Whoever leaves before the answer is no trouble of this agent.
+  // A client that leaves before the answer is not an error of this agent.
   socket.on("error", () => {});
   socket.once("readable", () => {
     const bytes: unknown = socket.read();

@@ -3,7 +3,7 @@ import { type ClusterStatus, findingOf, renderFinding } from "../../core/model/i
 /** An hour: long enough to be found, and so short that a time of day needs no date. */
 const SHOWN_FOR_MS = 3_600_000;
 
-/** Why a call on the agent's socket was refused, with the words for people. */
+/** Causes for refusing a call on the agent's socket, with the words for people. */
 const CAUSES = {
   wrongVersion: "of an lbctl that speaks another protocol",
   notGrpc: "not in the format of lbctl",

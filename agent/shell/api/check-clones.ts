@@ -21,7 +21,7 @@ async function askAgent(
   if (typeof agent === "string") return [];
   const refusal = refusalOf(await agents.validate(agent, call));
   if (refusal === null) return [];
-  // What the agent refuses without a clone too was there before, and is not the clone's fault.
+  // A problem that the agent also reports without a clone is not the clone's fault.
   const { resource, parameters } = call;
   const alone = refusalOf(await agents.validate(agent, { resource, parameters }));
   if (alone === refusal) return [];

@@ -96,7 +96,7 @@ interface PlannedTrial extends MonitorTrial {
 }
 
 /**
- * Whether a load balancer works is told by the page that its monitor has asked so far: with a wrong
+ * The page that its monitor has fetched so far shows whether a load balancer works: with a wrong
  * page in its place it would be restarted, and fail on both nodes. Monitors of other agents may
  * need the restart to pass, so before one only deep ones are tried; none: not this one.
  */

@@ -60,7 +60,7 @@ export type CheckedChanges =
       readonly changes: readonly Change[];
       /** Problems that were overridden by force, or that a start on this node would meet now. */
       readonly tolerated: readonly Problem[];
-      /** Values in them that nobody should read, such as in the command that made them. */
+      /** Values in them that must stay secret, such as in the command that made them. */
       readonly secrets: readonly string[];
     }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -303,7 +303,7 @@ function checkParameters(
 
 /**
  * Two resources with one address, say, would each take what the other has for its own. Defaults are
- * not looked at: values that nobody wrote are the agent's own business.
+ * not looked at: values that were not set explicitly are the agent's own business.
  */
 async function checkUnique(
   { metadata }: ResourceAgent,

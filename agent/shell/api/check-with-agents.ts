@@ -13,11 +13,11 @@ import { checkArrivals } from "./check-arrivals.ts";
 import { checkClones } from "./check-clones.ts";
 import { checkMonitors, type MonitorCheckPorts } from "./check-monitors.ts";
 
-/** What is settled before the agents are asked. */
+/** Choices that are made before the agents are asked. */
 export interface Settled {
-  /** What the agents refuse is accepted. */
+  /** Accepts changes that the agents refuse. */
   readonly isForced: boolean;
-  /** What runs may move to a node that is not ready. */
+  /** Allows running resources to move to a node that is not ready. */
   readonly mayMove: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** What a client on the socket for readers may ask. All else is refused there, and logged. */
+/**
+ * The calls that a client on the socket for readers may make. All others are refused there, and
+ * logged.
+ */
 import { isForAgents, parseReportPart } from "../../core/model/index.ts";
 import { type ApiMessage, decodeChange } from "../../wire/index.ts";
 

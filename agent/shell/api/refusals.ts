@@ -1,4 +1,4 @@
-/** Keeps who was refused what, so that a loop of refused commands fills no journal. */
+/** Records refused requests, at a limited rate so that a loop of them cannot fill the journal. */
 import type { ApiMessage } from "../../wire/index.ts";
 import { hideSecrets, type WriteLog } from "../log/index.ts";
 

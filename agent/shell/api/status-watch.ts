@@ -16,7 +16,7 @@ const INTERVAL_MAX_MS = 60_000;
 
 type Call = ServerWritableStream<ApiMessage, ApiMessage>;
 
-/** What changes, for the clients that wait for it. Without any, nothing is done. */
+/** Notices of changes, for the clients that wait for them. Without clients, nothing is done. */
 export class StatusWatch {
   readonly #calls = new Set<Call>();
   readonly #isBusy: () => boolean;

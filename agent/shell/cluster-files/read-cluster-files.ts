@@ -14,7 +14,7 @@ import {
   readYaml,
 } from "../../wire/index.ts";
 
-/** Larger files are no cluster.yaml. */
+/** A larger file cannot be a cluster.yaml. */
 const FILE_MAX_BYTES = 64 * 1024;
 
 const MISSING = "does not exist";

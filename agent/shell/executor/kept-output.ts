@@ -6,7 +6,7 @@ export class KeptOutput {
   readonly #hide: (text: string) => string;
   #text = "";
 
-  /** `hide` takes out of each text what nobody should read. */
+  /** `hide` removes secrets from each text. */
   constructor(hide: (text: string) => string) {
     this.#hide = hide;
   }

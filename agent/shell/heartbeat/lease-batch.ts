@@ -48,7 +48,7 @@ interface WrittenRun {
   readonly resolve: (answer: IpAnswer) => void;
 }
 
-/** Runs that share their questions. What is shown up to the answer to the last one is theirs. */
+/** Runs that share their questions. All output up to the answer to the last one belongs to them. */
 interface WrittenBlock {
   readonly runs: readonly WrittenRun[];
   readonly shown: KernelAddress[];

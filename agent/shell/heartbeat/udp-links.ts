@@ -32,7 +32,7 @@ export interface UdpLinks {
 }
 
 const RETRY_MS = 1000;
-/** Errors of the configuration or of the host that no waiting mends. */
+/** Errors of the configuration or of the host that waiting cannot fix. */
 const FATAL: Readonly<Record<string, string>> = {
   EADDRINUSE: "in use by another program; expected it to be free",
   EACCES: "not permitted; expected to be allowed to open it",

@@ -120,8 +120,8 @@ export function stopWatchdog(device: string): void {
 }
 
 /**
- * Sets the timeout with `wdctl` of util-linux, because Node.js has no ioctl; it works as long as
- * nobody has the device open. Returns the reason why it could not be done; "": it has the wanted
+ * Sets the timeout with `wdctl` of util-linux, because Node.js has no ioctl; it works as long as no
+ * process has the device open. Returns the reason why it could not be done; "": it has the wanted
  * timeout.
  */
 async function setTimeoutOf({ device, timeoutMs: wantedMs }: WatchdogConfig): Promise<string> {

@@ -15,7 +15,7 @@ interface Server {
   readonly pids: readonly number[];
   /** Sockets that it listens on, by inode; null until the next look. */
   sockets: ReadonlySet<string> | null;
-  /** Since when these processes are watched, or their sockets looked for once more. */
+  /** Time since which these processes are watched, or their sockets were last looked up again. */
   readonly sinceMs: number;
   /** The last time at which no connection waited. */
   emptyAtMs: number;

@@ -5,8 +5,8 @@ const COUNTERS = /^Tcp: (.*)\nTcp: (.*)$/m;
 const FILE_BYTES_MAX = 8192;
 
 /**
- * How many connections of clients the kernel has completed, over IPv4 and IPv6 together. To read
- * that takes a small part of the time that a table of sockets takes. The file stays open.
+ * Number of client connections that the kernel has completed, over IPv4 and IPv6 together. Reading
+ * it takes a small part of the time that a table of sockets takes. The file stays open.
  */
 export class ConnectionCount {
   readonly #file: number | null;

@@ -5,7 +5,7 @@ export interface ShownAddress {
   readonly ip: string;
   readonly prefixLength: number;
   readonly nic: string;
-  /** It has no lifetime, so it is no lease. */
+  /** It has no lifetime, so it is not a lease. */
   readonly isPermanent: boolean;
 }
 

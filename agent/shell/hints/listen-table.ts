@@ -3,7 +3,7 @@ import { readListenRows } from "../../../resource-agents/host-checks/index.ts";
 
 /** Local and remote address, state LISTEN, two queues, two timers, two counters, the inode. */
 const ROW = /: \S+ \S+ 0A [0-9A-F]{8}:([0-9A-F]{8}) \S+ \S+ +[0-9]+ +[0-9]+ ([0-9]+) /;
-/** A socket that listens, and has connections that nobody has accepted yet. */
+/** A listening socket with connections that have not been accepted yet. */
 const ANY_WAITING = / 0A [0-9A-F]{8}:0*[1-9A-F]/;
 
 /** The sockets that listen, by /proc/net/tcp or tcp6. The file stays open. */

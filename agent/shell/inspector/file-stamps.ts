@@ -22,7 +22,7 @@ export class FileStamps {
   async #look(paths: readonly string[]): Promise<void> {
     const stamps: string[] = [];
     for (const path of paths) {
-      const found = await stat(path).catch(() => null); // What is missing may come back.
+      const found = await stat(path).catch(() => null); // A missing file may come back.
       stamps.push(found === null ? "none" : `${found.ctimeMs} ${found.ino}`);
     }
     this.#last = stamps.join();

@@ -9,7 +9,7 @@ import type { FileDigests } from "./file-digests.ts";
  * Looks from one check to the next for an agent that knows nothing of readiness: it costs a shell.
  */
 const VALIDATED_EACH = 10;
-/** Limits for what one resource may say; an agent that says more has gone wild. */
+/** Limits for what one resource may say; an agent that says more is broken. */
 const FINDINGS_MAX = 50;
 const FACTS_MAX = 1000;
 const REMEDY_MAX_CHARACTERS = 200;

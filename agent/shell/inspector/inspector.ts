@@ -53,7 +53,9 @@ export interface InspectorPorts extends ActionPorts {
   readonly resources: () => readonly OperationOrder[] | null;
   /** True while operations run, or are about to: they must not wait for a look. */
   readonly isBusy: () => boolean;
-  /** Changes with all that makes a look worth while: the configuration, the end of operations. */
+  /**
+   * Changes with everything that makes a look worthwhile: the configuration, the end of operations.
+   */
   readonly occasion: () => string;
   /** `askId`: the last that was asked for when it began; 0: none. */
   readonly onInspected: (inspection: Inspection, askId: number, hostFacts?: HostFacts) => void;
@@ -61,7 +63,7 @@ export interface InspectorPorts extends ActionPorts {
   readonly isStoppedHere: (resource: ResourceId) => boolean;
   /** True for a resource that has a copy on each node, wherever the others are. */
   readonly runsEverywhere: (resource: ResourceId) => boolean;
-  /** Those of the ports at which the other node lets nothing in from here; null: not known. */
+  /** Those of the ports at which the other node accepts nothing from here; null: not known. */
   readonly findClosedPorts?: (ports: readonly number[]) => Promise<readonly number[] | null>;
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
@@ -216,7 +218,7 @@ class RunningInspector {
         turn.map((order) => this.#inspect(order, isCopied(order) ? coming.copied : coming.all)),
       );
       if (this.#abort.signal.aborted) return null;
-      // What has changed for these may have changed for those that rest.
+      // A change that affects these may also affect those that rest.
       if (resting.length > 0 && !isDeepStrictEqual(found, before)) this.#dueAtMs = 0;
       resources.push(...found);
     }

@@ -12,7 +12,7 @@ export interface LookTurns {
   readonly resting: readonly OperationOrder[];
 }
 
-/** What is known before a look. */
+/** The facts that are known before a look. */
 export interface LookHistory {
   /** Number of looks before this one. */
   readonly pass: number;
@@ -22,8 +22,8 @@ export interface LookHistory {
 
 /**
  * Puts addresses last: to ask who else has one takes a second. If they came first, a takeover right
- * after the agent's start would find the servers' configuration unread, and read it while nobody
- * serves.
+ * after the agent's start would find the servers' configuration unread, and read it during the
+ * outage.
  */
 export function planTurns(
   orders: readonly OperationOrder[],

@@ -1,6 +1,6 @@
 /**
- * Tries the way that clients take to a server on the other host. A firewall that lets nobody in is
- * seen from outside alone: the server answers on its own host.
+ * Tries the way that clients take to a server on the other host. A firewall that blocks everything
+ * shows only from outside: the server answers on its own host.
  */
 import { BlockList, connect, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
@@ -19,7 +19,7 @@ const TRY_MS = 1000;
 /** Answers of a host that lets packets in, whether somebody listens there or not. */
 const LETS_IN: ReadonlySet<string> = new Set(["ECONNREFUSED", "ECONNRESET"]);
 
-/** Lists the ports at which the host at this address lets nothing in from here. */
+/** Lists the ports at which the host at this address accepts nothing from here. */
 export async function listClosedPorts(
   ip: string,
   ports: readonly number[],

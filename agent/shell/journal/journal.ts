@@ -1,4 +1,4 @@
-/** What happened on both nodes, kept over restarts, for whoever asks on the morning after. */
+/** The events of both nodes, kept across restarts, for whoever asks the morning after. */
 import { join } from "node:path";
 import { messageOf } from "../../core/base/index.ts";
 import {
@@ -19,7 +19,7 @@ const FILE_MAX_BYTES = 1024 * 1024;
 const QUIET_MS = 300;
 /** A takeover comes first, for so long at most. */
 const BUSY_MAX_MS = 5000;
-/** Events that wait for a disk that hangs or is full; of more the newest. */
+/** Most events that wait for a disk that hangs or is full; the newest are kept. */
 const WAITING_MAX = 5000;
 /** Longest time for the last events at the end of the process. */
 const CLOSE_MAX_MS = 500;

@@ -129,7 +129,7 @@ function readAnswer(text: string, waitedMs: number): readonly ClusterEvent[] | n
   const back = times.answeredAtWallMs - nowWallMs;
   const clockAheadMs = Math.round((there + back) / 2);
   const events = lines.map(decodeEvent).filter((event) => event !== null);
-  // What cannot be read now cannot be read the next time either.
+  // A line that cannot be read now will not be readable next time either.
   if (events.length < lines.length) return null;
   return events.map((event) => {
     return { ...event, atWallMs: event.atWallMs - clockAheadMs, clockAheadMs };

@@ -55,7 +55,9 @@ export interface EventLog {
   readonly close: () => Promise<void>;
 }
 
-/** Opens the log. A file that cannot be written is no failure of the agent: the lines are lost. */
+/**
+ * Opens the log. A file that cannot be written is not a failure of the agent: the lines are lost.
+ */
 export function openLog(options: LogOptions): EventLog {
   const log = new BoundedLog(options);
   return {
@@ -110,7 +112,7 @@ class BoundedLog {
     await Promise.all(this.#sinks.map(endOf));
   }
 
-  /** Somebody may have cleaned up: an open file that was deleted takes lines that nobody sees. */
+  /** Somebody may have cleaned up: lines written to a deleted file would never be seen. */
   #lookForFile(nowMs: number): void {
     this.#lookedAtMs = nowMs;
     const { file } = this.#options;
@@ -251,7 +253,7 @@ function writeAll(descriptor: number, chunk: Buffer, done: (error?: Error | null
     if (error?.code === "EAGAIN") {
       setTimeout(() => writeAll(descriptor, chunk, done), STANDARD_ERROR_RETRY_MS).unref();
     } else if (error !== null || written >= chunk.length) {
-      done(); // Nobody is left to be told: the lines are lost, the agent goes on.
+      done(); // There is nowhere left to report it: the lines are lost, the agent goes on.
     } else {
       writeAll(descriptor, chunk.subarray(written), done);
     }

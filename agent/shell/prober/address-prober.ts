@@ -9,7 +9,7 @@ import { askHost } from "./ask-host.ts";
 export interface ProberPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
   /**
-   * Asks who has an address, as long and as often as `how` says. Resolves to the one who answers;
+   * Asks who has an address, as long and as often as `how` says. Resolves to the host that answers;
    * null: no answer.
    */
   readonly ask: (place: ProbeTarget, how: Asking) => Promise<string | null>;

@@ -124,7 +124,7 @@ class Files {
   async close(): Promise<void> {
     const file = this.#file;
     this.#file = null;
-    await file?.close().catch(() => {}); // What was written stays, as far as it got.
+    await file?.close().catch(() => {}); // The lines written so far stay.
   }
 
   async #removeOldest(): Promise<void> {

@@ -10,7 +10,7 @@ export interface OpenRequests extends Replies {
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
 }
 
-/** Numbers the requests and keeps who waits for which. */
+/** Numbers the requests and remembers which client waits for which. */
 export function openRequests(post: (event: AgentEvent) => void): OpenRequests {
   const open = new Map<number, (reply: ApiReply) => void>();
   let nextId = 1;

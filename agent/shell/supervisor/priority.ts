@@ -11,8 +11,8 @@ const SESSION_NICENESS = "-10";
 
 /**
  * Puts this process before others that want the processor. What it starts does not inherit that: a
- * server, which has a session of its own, shall not take the time of its neighbours. Returns
- * whether it could: an older `chrt` refuses, and then only the session comes first.
+ * server, which has a session of its own, must not take the time of its neighbours. Returns whether
+ * it could: an older `chrt` refuses, and then only the session comes first.
  */
 export async function raisePriority(): Promise<boolean> {
   // Not every kernel has it; without it all processes are compared with each other.

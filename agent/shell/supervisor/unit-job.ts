@@ -37,8 +37,8 @@ export async function endsInRestart(agent: EndingAgent): Promise<boolean> {
 }
 
 /**
- * True while systemd restarts this unit: it has said that it will start it again. False for
- * everything else, and when systemd does not say.
+ * True while systemd restarts this unit: it has said that it will start it again. False
+ * for everything else, and when systemd does not say.
  */
 export async function isBeingRestarted(environment: UnitEnvironment): Promise<boolean> {
   const unit = environment["LB_AGENT_UNIT"] ?? "";

@@ -10,7 +10,7 @@ import {
   type WitnessKeys,
 } from "../../wire/index.ts";
 
-/** Answers are a few hundred bytes; who sends more is no etcd. */
+/** Answers are a few hundred bytes; a server that sends more is not etcd. */
 const ANSWER_BYTES_MAX = 64 * 1024;
 const STATUS_OK = 200;
 const FILE_MAX_BYTES = 64 * 1024;

@@ -116,7 +116,7 @@ export function parseClusterFile(document: unknown): ClusterFile {
   };
 }
 
-/** What a YAML parser has made of a text. */
+/** The result of parsing a text as YAML. */
 export interface YamlDocument {
   readonly errors: readonly { readonly message: string }[];
   /** Throws a ReferenceError for an alias that names nothing. */
@@ -233,7 +233,7 @@ function isLinkCount(count: number): boolean {
   return count >= 1 && count <= CLUSTER_LIMITS.linksMax;
 }
 
-/** What stands where a list of another length belongs. */
+/** Describes the value that was found where a list of another length is expected. */
 function showList(value: unknown): string {
   return Array.isArray(value) ? `${value.length} entries` : showFound(value);
 }

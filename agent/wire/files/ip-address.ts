@@ -1,4 +1,6 @@
-/** The family of a literal address, 4 or 6; null: it is no address. No zone index, no prefix. */
+/**
+ * The family of a literal address, 4 or 6; null: it is not an address. No zone index, no prefix.
+ */
 export function addressFamily(text: string): 4 | 6 | null {
   if (isIpv4(text)) return 4;
   return isIpv6(text) ? 6 : null;

@@ -66,8 +66,8 @@ function findTakenPorts(
 }
 
 /**
- * A given status page at a place of this host where neither the server nor anybody else listens. A
- * start waits for that page in vain, and fails when its time is over.
+ * A given status page at a place of this host where no process listens. A start waits for that page
+ * in vain, and fails when its time is over.
  */
 export function findPageFault(config: RunConfig, settings: ApacheSettings): ReadinessFinding[] {
   const { statusUrl } = settings;

@@ -8,7 +8,7 @@ import { nameOnDevice } from "./node-names.ts";
 
 const ATTEMPTS_DEFAULT = 2;
 const ATTEMPTS_MAX = 10;
-/** Least time for a further attempt: with less it would mean nothing. */
+/** Minimum time for a further attempt: with less it would mean nothing. */
 const ATTEMPT_LEAST_MS = 1000;
 /** Exit status of `status` for a node that is off. */
 export const POWERED_OFF = 2;

@@ -60,7 +60,7 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
     return resultOf(await tell(wish.method));
   }
   const failure = await tell("off");
-  // It is off, which is what counts: nobody has to wait until it is on again.
+  // It is off, which is what counts: there is no need to wait until it is on again.
   if (failure === null) {
     void tell("on").then((reason) => (reason === null ? undefined : ports.onLeftOff(reason)));
   }

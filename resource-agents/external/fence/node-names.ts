@@ -39,8 +39,8 @@ export function hostCheckOf(parameters: Parameters, able: ReadonlySet<string>): 
 }
 
 /**
- * True where nobody has said which node the device is for, and it has no list. The device of a
- * single host answers whichever node it is asked for, and then switches off its own.
+ * True where the configuration does not say which node the device is for, and it has no list. The
+ * device of a single host answers whichever node it is asked for, and then switches off its own.
  */
 export function isForAnyNode(parameters: Parameters, able: ReadonlySet<string>): boolean {
   const isChosen = (parameters["pcmk_host_check"] ?? "") !== "";

@@ -63,7 +63,7 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
   }
 }
 
-/** True when any process of that id is alive, whosever it is. */
+/** True when any process of that id is alive, whoever owns it. */
 export function isLiveId(pid: number): boolean {
   try {
     return parseStat(readFileSync(`/proc/${pid}/stat`, "utf8")) !== null;

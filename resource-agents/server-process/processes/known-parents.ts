@@ -21,10 +21,10 @@ export interface ParentSearch {
 }
 
 /**
- * The live parent process, or without one what it left behind, told by the same look. Where it was
- * last time, it is found in microseconds, and no others are looked for; otherwise all processes of
- * the host are looked at. The PID file is not needed: it may be deleted, foreign, or elsewhere
- * since the configuration was changed.
+ * The live parent process, or without one what it left behind, told by the same look. If it is
+ * where it was last time, it is found in microseconds, and no others are looked for; otherwise all
+ * processes of the host are looked at. The PID file is not needed: it may be deleted, foreign, or
+ * elsewhere since the configuration was changed.
  */
 export function findKnownParent({ key, binary, isOwn, search }: ParentSearch): ServerProcesses {
   const known = parents.get(key);

@@ -1,4 +1,4 @@
-/** What people want to be told of, by the events of both nodes. */
+/** News for people, derived from the events of both nodes. */
 import type { Instant } from "../../base/index.ts";
 import {
   findDrill,
@@ -34,7 +34,7 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   takeoverWithheld: "nodes",
 };
 
-/** First causes of interruptions that somebody wanted. */
+/** Root causes of interruptions that were intended. */
 const WANTED: readonly EventCode[] = ["cibCommitted", "commandGiven", "restarting", "stopping"];
 
 /** The news in events that this node has just written. */
@@ -43,7 +43,7 @@ export function readNews(state: AgentState, event: ClusterEvent): readonly Subje
   const text = wordsOf(event);
   if (subject === undefined || text === null) return [];
   if (event.code === "operationFinished" && readOperation(event)?.isFailure !== true) return [];
-  // Both nodes see that they meet: the DC tells it.
+  // Both nodes see the meeting: only the DC reports it.
   const isShared = event.code === "ringChanged" && event.fields["reason"] === "joined";
   if (isShared && state.dc !== state.identity.local.name) return [];
   const { atWallMs, node, code } = event;
@@ -52,7 +52,7 @@ export function readNews(state: AgentState, event: ClusterEvent): readonly Subje
 
 /**
  * Interruptions of the service that ended on this node and are not in `settled` (ids of the events
- * that ended them), but not those that somebody wanted; with the ids that are settled after it.
+ * that ended them), but not intended ones; with the ids that are settled after it.
  */
 export function findEndedOutages(
   state: AgentState,

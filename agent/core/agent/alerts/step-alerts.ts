@@ -2,7 +2,7 @@
  * Decides which alerts go out, from events that the agent has kept anyway. Every recipient has a
  * line of its own:
  *
- *   waiting ──nobody is called for it, it is not too soon──▶ called ──▶ ended
+ *   waiting ──no call is running, it is not too soon───────▶ called ──▶ ended
  *      ▲                                                                  │
  *      └────────────── news that did not arrive: again, later ────────────┘
  *
@@ -30,17 +30,17 @@ import { findEndedOutages, readNews, type SubjectNews, tellOutages } from "./fin
 const RECENT_MAX = 1000;
 /** Calls that run at once, of all recipients together. */
 const CALLS_MAX = 4;
-/** Messages that wait for one recipient, and news in one of them; of more the newest. */
+/** Most messages that wait for one recipient, and most news items in one; the newest are kept. */
 const WAITING_MAX = 50;
-/** Calls for one recipient in a time; what comes meanwhile waits. Nobody reads a mail a minute. */
+/** Most calls to one recipient in a period; later news waits. A mail a minute would go unread. */
 const PACES = {
   facts: { most: 100, withinMs: 60_000 },
   news: { most: 6, withinMs: 600_000 },
 } as const;
-/** News that did not arrive are sent again, after a time that doubles with each failure. */
+/** News that did not arrive is sent again, after a delay that doubles with each failure. */
 const RETRY_MS = { first: 30_000, last: 3_600_000 } as const;
 
-/** Calls that fail one after the other before it is a finding. */
+/** Number of consecutive failed calls that make a finding. */
 const SILENT_AFTER = 3;
 
 /** A recipient's line. */
@@ -48,7 +48,7 @@ interface Line {
   readonly waiting: readonly AlertMessage[];
   /** Messages that were left out since the last call. */
   readonly joined: number;
-  /** Null: nobody is called for it. */
+  /** Null: no call is running. */
   readonly called: AlertCall | null;
   /** Times of the last calls. */
   readonly calledAt: readonly Instant[];
@@ -70,11 +70,11 @@ export interface AlertsState {
   readonly lines: ReadonlyMap<string, Line>;
 }
 
-/** What alerts are decided from. */
+/** The input from which alerts are decided. */
 export type AlertsEvent =
   /** Events of either node have been kept. */
   | { readonly kind: "happened"; readonly events: readonly ClusterEvent[] }
-  /** A call has ended; "": well. */
+  /** A call has ended; "": it succeeded. */
   | { readonly kind: "ended"; readonly line: string; readonly problem: string }
   | { readonly kind: "timePassed" };
 
@@ -120,7 +120,7 @@ export function stepAlerts(
   return makeCalls(taken, bearers, now);
 }
 
-/** The id of the line that a call is of. */
+/** The id of the line that a call belongs to. */
 export function lineOf({ alert, recipient }: Pick<AlertCall, "alert" | "recipient">): string {
   return recipient?.id ?? alert.id;
 }
@@ -130,7 +130,7 @@ interface Bearer {
   readonly recipient: AlertRecipient | null;
 }
 
-/** Everybody who is to be told; an alert without recipients is called all the same. */
+/** All recipients to notify; an alert without recipients is still called. */
 function listBearers(alerts: readonly Alert[]): readonly Bearer[] {
   return alerts.flatMap((alert) => {
     const recipients = alert.recipients.length === 0 ? [null] : alert.recipients;
@@ -141,7 +141,7 @@ function listBearers(alerts: readonly Alert[]): readonly Bearer[] {
   });
 }
 
-/** True for an agent that this release brings, which gets news. */
+/** True for a built-in alert agent, which receives news. */
 function isOwn({ path }: Alert): boolean {
   return ALERT_AGENTS.some((each) => each === path);
 }
@@ -257,7 +257,7 @@ function makeCalls(alerts: AlertsState, bearers: readonly Bearer[], now: Instant
   return { alerts: { ...alerts, lines }, calls, wakeAt: earliest(dues) };
 }
 
-/** The next message, and what waits after it; all news that wait go out together. */
+/** The next message, and what waits after it; all waiting news goes out together. */
 function takeNext(
   { waiting, joined }: Line,
   alert: Alert,
@@ -290,7 +290,7 @@ export function listCalls(agent: AgentState, id: string, wallMs: number): readon
   }));
 }
 
-/** Recipients that nothing reaches any more. */
+/** Recipients that can no longer be reached. */
 export function listSilent({ lines }: AlertsState): readonly ClusterFinding[] {
   return [...lines].flatMap(([id, { failures, problem }]) => {
     if (failures < SILENT_AFTER) return [];

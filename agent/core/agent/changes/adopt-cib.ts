@@ -67,7 +67,7 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
   return inTurn(adopted, [(next) => perform(next, line), stored]);
 }
 
-/** Nobody waits for the answer: a change that is refused is still named. */
+/** The answer goes to no client, but a refused change is still reported. */
 function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
   const { changes, by, command, at } = change;
   // Alerts are still here: the older release of the peer has no place for them.

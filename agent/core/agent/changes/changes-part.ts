@@ -30,7 +30,7 @@ export interface Commit {
   readonly by: string;
   readonly atWallMs: number;
   readonly asked?: Asked;
-  /** The cluster takes these changes back, because nobody has confirmed them. */
+  /** The cluster takes these changes back because they were not confirmed. */
   readonly takesBack?: Unconfirmed;
 }
 
@@ -58,12 +58,12 @@ export interface ReloadStep {
   readonly order: OperationOrder;
 }
 
-/** A reload that the DC leads: which turns have begun, and how those that have ended did. */
+/** A reload that the DC leads: which turns have begun, and the results of those that have ended. */
 export interface OpenReload {
   readonly asker: Asker;
   readonly resource: ResourceId;
   readonly transitionId: number;
-  /** In another ring nobody reports any more. */
+  /** No more reports arrive once the ring has changed. */
   readonly ring: RingState | null;
   readonly steps: readonly ReloadStep[];
   readonly begun: number;
@@ -73,7 +73,7 @@ export interface OpenReload {
 /** The text of `Losses.here` when nothing was lost. */
 export const NONE_LOST = "[]";
 
-/** Changes that were lost in splits and that nobody has made again. */
+/** Changes that were lost in splits and have not been made again. */
 export interface Losses {
   /** The configuration and the copies from which `here` was found. */
   readonly cib: Cib | null;
@@ -103,7 +103,7 @@ export interface ChangesPart {
   /** The peer's CIB that is being written here before it is adopted. */
   readonly adopting: {
     readonly writeId: number;
-    /** Null: the ring in which it came has ended, nobody waits for it. */
+    /** Null: the ring in which it came has ended, so no answer is due. */
     readonly commitId: number | null;
     readonly cib: Cib;
     readonly cibNotes: CibNotes;
@@ -153,7 +153,7 @@ export function changesAfterRing({
   return {
     commits: commits.map(forget),
     openCommit: openCommit && { ...openCommit, commit: forget(openCommit.commit) },
-    // It may be on the disk any moment: then it is in force, although nobody waits for it.
+    // It may reach the disk at any moment, and is then in force even though no client waits for it.
     adopting: adopting && { ...adopting, commitId: null },
     reload: reload && { ...reload, asker: withoutPeer(reload.asker) },
   };

@@ -7,7 +7,7 @@ import { inTurn, log, nothing, perform } from "../effects.ts";
 import { forgetOn } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
 import { beginStopping } from "../operations/stopping.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import { unblockQuorum } from "../ring/settle-quorum.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -38,7 +38,7 @@ export function runCommand(
     case "setTransientAttributes":
       return setTransient(state, { asker, ...wanted }, now);
     case "unblockQuorum":
-      return inTurn(unblockQuorum(state), [planAnew, done([])]);
+      return inTurn(unblockQuorum(state), [planAgain, done([])]);
     case "stopNode":
       return inTurn(state, [
         (next) => (wanted.isWholeCluster ? send(next, { kind: "stopNode" }, now) : nothing(next)),

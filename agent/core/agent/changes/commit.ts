@@ -11,7 +11,7 @@ import { renderCibVersion } from "../../model/index.ts";
 import { answer } from "../asker.ts";
 import { warnOfUnusedEntries } from "../checks/inspect.ts";
 import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";

@@ -31,7 +31,7 @@ import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 import type { Commit } from "./changes-part.ts";
 
-/** Commands that are named; of more the newest. */
+/** Most commands that are named; the newest are kept. */
 const COMMANDS_MAX = 16;
 
 /** Time until a configuration that the disk did not take is written again. */
@@ -103,10 +103,13 @@ function beginWait(
   };
 }
 
-/** For a change that is made again after a split: its time begins again, the one told is over. */
+/**
+ * For a change that is made again after a split: its time starts again, because the original
+ * deadline has passed.
+ */
 export function waitAgain(change: Change): Change {
   if (change.kind !== "awaitConfirmation") return change;
-  // It is told after "at".
+  // The text follows the word "at".
   const until = `the latest ${renderSeconds(change.withinMs)} after the nodes met again`;
   return { ...change, until };
 }
@@ -166,7 +169,7 @@ export function takingBackDeadline(state: AgentState, now: Instant): Deadline {
     : null;
 }
 
-/** The commit that takes back what nobody has confirmed, when its time has come. */
+/** The commit that takes back unconfirmed changes once their time is up. */
 export function takeBack(state: AgentState, now: Instant): Commit | undefined {
   const dueAt = takingBackDeadline(state, now);
   const takesBack = state.cibNotes.unconfirmed;

@@ -1,4 +1,4 @@
-/** Foretells what a transition means for what runs: how long it is away, by the histories. */
+/** Predicts from the histories how long a transition interrupts what runs. */
 import { usualTimeMs } from "../../history/index.ts";
 import type {
   Absence,

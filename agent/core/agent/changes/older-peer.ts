@@ -1,4 +1,4 @@
-/** The configuration beside a node of a release that knows less, as during an upgrade. */
+/** The configuration while the peer runs an older release, as during an upgrade. */
 import { canonicalJson, digestText } from "../../base/index.ts";
 import { type ApiReply, type Change, type Cib, joinNewer, splitNewer } from "../../model/index.ts";
 import { hasPeer } from "../ring/ring-part.ts";
@@ -28,7 +28,7 @@ export function refuseForPeer(state: AgentState, changes: readonly Change[]): Ap
   return { kind: "failed", text: `${what}: ${name} runs a release without them; update it first` };
 }
 
-/** Before the first words of the peer nothing is sent to it, so that it does not matter. */
+/** Nothing is sent to the peer before its first message, so this does not matter yet. */
 function isAllKnown({ meeting }: AgentState): boolean {
   return meeting.peerHello === null || meeting.peerHello.newer !== undefined;
 }

@@ -77,8 +77,8 @@ export function settleReload(state: AgentState, now: Instant): AgentStep {
   const hasFailed = reload.ended.some(({ isOk }) => !isOk);
   if (reload.ended.length < reload.begun) return nothing(state);
   const step = reload.steps[reload.begun];
-  // All nodes are checked, even after one has failed: the person who mends it wants to know of all
-  // of them.
+  // All nodes are checked, even after one has failed: whoever fixes it needs to know about all of
+  // them.
   const mustEnd = hasFailed && step?.order.operation !== CHECK;
   if (mustEnd || step === undefined) return finish(state, reload, now);
   const begun = { ...state, reload: { ...reload, begun: reload.begun + 1 } };
@@ -173,8 +173,8 @@ interface Place {
 }
 
 /**
- * Lists where it runs: unpromoted before promoted, then nodes that hold less before those that hold
- * more.
+ * Lists the nodes where it runs: unpromoted before promoted, then nodes that hold less before those
+ * that hold more.
  */
 function listPlaces(state: AgentState, resource: ResourceId): readonly Place[] {
   const ids = new Set(expandResource(state.cib, resource));

@@ -31,13 +31,13 @@ import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { type Commit, type Losses, NONE_LOST } from "./changes-part.ts";
 
-/** Changes of one split that are remembered; of more the newest. */
+/** Most changes of one split that are remembered; the newest are kept. */
 export const UNSHARED_MAX = 16;
 
 /** Longer changes are named, but it is not found out whether they were made again. */
 const CHANGES_TEXT_MAX = 4000;
 
-/** Copies that are kept in mind; the files stay. */
+/** Most copies that are tracked; the files of the others stay. */
 const COPIES_MAX = 16;
 
 /** Losses that are named one by one; the files have the others. */
@@ -76,7 +76,7 @@ export function keepUnshared(state: AgentState): AgentStep {
   return perform(kept, { kind: "writeUnshared", changes: unshared });
 }
 
-/** What becomes of this node's configuration when that of the DC is adopted. */
+/** The fate of this node's configuration when that of the DC is adopted. */
 export interface GivenWay {
   readonly setAside: readonly SetAsideCopy[];
   /** Changes that the DC is asked to make again. */
@@ -133,7 +133,7 @@ function findMissing(state: AgentState, winner: Cib): readonly MissingChange[] {
   return missing.map((change) => ({ change, isClear: false }));
 }
 
-/** Notes the copies that lie on the disk; the same list again is no news. */
+/** Notes the copies that lie on the disk; the same list again is not news. */
 export function listSetAside(state: AgentState, copies: readonly SetAsideCopy[]): AgentState {
   const isSame = canonicalJson(copies) === canonicalJson(state.setAside);
   return isSame ? state : { ...state, setAside: copies };

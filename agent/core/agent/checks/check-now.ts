@@ -1,6 +1,6 @@
 /**
- * A look at what resources need that a person asks for. The node looks when it has no operation
- * under way, as it always does; the person is told when such a look has ended, or that none has.
+ * A readiness check that a person asks for. The node looks when it has no operation under way, as
+ * it always does; the person is told when such a look has ended, or that none has.
  */
 import type { Instant } from "../../base/index.ts";
 import { type Asker, answer } from "../asker.ts";

@@ -3,7 +3,7 @@
  * they would pass from there. A check that fails in the same way on both is not this node's fault,
  * and a move would not help: docs/decisions/0013.
  *
- *   reported ──nobody could take over──▶ degraded
+ *   reported ──no node could take over──▶ degraded
  *      ├──an older peer──▶ counts as reported
  *      └──asked──▶ ──fails there too──▶ degraded
  *             ├──passes there──▶ failed, where clients are served
@@ -210,7 +210,7 @@ function judge(
   const failed = undegradedStatus(report.outcome.status);
   const peer = state.identity.peer.name;
   if (verdict === "onlyHere") {
-    // Without clients here a restart would mend nothing and cost the standby.
+    // Without clients here a restart would fix nothing and cost the standby.
     if (!hasClients(state, order)) return report;
     const isGateway = failed !== report.outcome.status;
     const stays = isGateway && !canMove(state, order);

@@ -35,9 +35,9 @@ import { type Inspections, inspectionsAfterClockSet } from "./inspections.ts";
 
 /** Questions for files that may wait for the disk. */
 const QUESTIONS_MAX = 16;
-/** A message is this long on its way at most, unless it was lost and had to be sent again. */
+/** Longest time that a message takes to arrive, unless it was lost and had to be sent again. */
 const WAY_MAX_MS = 2000;
-/** Of more files that differ, somebody who fixes them will touch one of the first. */
+/** If more files differ, whoever fixes them will touch one of the first. */
 const FILES_WATCHED = 16;
 /** Names in one line of the log. */
 const NAMES_LOGGED = 5;

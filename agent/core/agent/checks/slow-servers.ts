@@ -40,7 +40,7 @@ export interface SlowServer {
   readonly toldAt: Instant;
   /** Time of the last call of its monitor; for a server of the peer, of the peer's last report. */
   readonly calledAt: Instant;
-  /** Nobody waits any more, as the server has failed and is being stopped. */
+  /** No client waits any more, because the server has failed and is being stopped. */
   readonly isBeingStopped: boolean;
 }
 
@@ -108,7 +108,7 @@ export function listSlow(
     });
 }
 
-/** Says it of each of them. */
+/** A finding for each of them. */
 export function explainSlow(state: AgentState, now: Instant): readonly ClusterFinding[] {
   return listSlow(state, now).map(({ resource, node, forMs }) => {
     const history = historyOf(state, node === state.identity.local.name);
@@ -125,7 +125,7 @@ export function explainSlow(state: AgentState, now: Instant): readonly ClusterFi
   });
 }
 
-/** Longest time that connections may wait, by the resource's own options; 0: for ever. */
+/** Longest time that connections may wait, by the resource's own options; 0: forever. */
 function answerWithinMs(cib: Cib, resource: ResourceId): number {
   if (findPrimitive(cib, resource) === null) return 0;
   const text = resourceOption(cib, resource, "answer-within") ?? "";
@@ -140,7 +140,10 @@ function findSlow(
   return slowServers.find((slow) => slow.resource === resource && slow.isHere === isHere);
 }
 
-/** Nobody waits any more: the server takes them again, or it has failed and is being stopped. */
+/**
+ * No client waits any more: the server accepts connections again, or it has failed and is being
+ * stopped.
+ */
 function withEnd(state: AgentState, resource: ResourceId, isHere: boolean): AgentState {
   const known = findSlow(state, resource, isHere);
   const rest = without(state, resource, isHere);

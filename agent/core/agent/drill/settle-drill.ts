@@ -1,6 +1,6 @@
 /**
- * Ends what a drill has done, whether or not anybody is left who waits for it. A node is in standby
- * only while the other one is there: if that fails meanwhile, this one takes over as ever.
+ * Ends what a drill has done, whether or not a client still waits for it. A node is in standby only
+ * while the other one is there: if that fails meanwhile, this one takes over as ever.
  */
 import type { Instant } from "../../base/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";

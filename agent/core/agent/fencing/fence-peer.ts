@@ -1,6 +1,6 @@
 /**
- * Fencing of the other node, as the agent sees it: who wants it, who hears of its end, and what it
- * frees. Devices and their order are the business of `core/fencing`.
+ * Fencing of the other node, as the agent sees it: who requests it, who is told the result, and
+ * what it frees. Devices and their order are the business of `core/fencing`.
  */
 import { decidePresence } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
@@ -25,7 +25,7 @@ import { endAction } from "../operations/end-action.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
 import type { Purpose } from "../operations/operations-part.ts";
 import { forgetGone } from "../operations/peer-history.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { forgetPeerFacts } from "../ring/own-facts.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -210,7 +210,7 @@ function tellPersons(state: AgentState, ended: FencingRecord, now: Instant): Age
     waiter.kind === "person" ? [waiter.asker] : [],
   );
   const left = { ...state, fencingWaiters: actions };
-  // Nobody but they wanted it.
+  // Only that person wanted it.
   const fencing = actions.length === 0 ? cancelFencing(state.fencing) : state.fencing;
   return inTurn(
     { ...left, fencing },
@@ -230,7 +230,7 @@ function factsOf(state: AgentState, now: Instant): FencingFacts {
   return {
     now,
     wallMs: now + state.wallAheadMs,
-    // Nobody confirms what a watchdog does: a lost node runs until it has had its time.
+    // Nothing confirms a watchdog's reset: a lost node counts as running until its time is up.
     targetLife: isDoubted ? (state.fencing.open?.life ?? DOUBTED) : life,
     isAwaited: isDoubted,
     noticedWithinMs: leastWaitMs(state.selfFencing.there?.timeoutMs ?? 0, tokenTimeoutMs),

@@ -7,7 +7,7 @@ import type { Purpose } from "../operations/operations-part.ts";
 import type { RingState } from "../ring/ring-part.ts";
 import { initialSelfFencing, type SelfFencing } from "./known-watchdogs.ts";
 
-/** The one who waits for the end of a fencing: an action, or a person. */
+/** The party that waits for the end of a fencing: an action, or a person. */
 export type FencingWaiter =
   | { readonly kind: "action"; readonly purpose: Purpose }
   | { readonly kind: "person"; readonly asker: Asker };
@@ -26,7 +26,7 @@ export interface FencingPart {
   readonly selfFencing: SelfFencing;
 }
 
-/** Nobody is to be fenced. */
+/** No node is to be fenced. */
 export function initialFencing(now: Instant): FencingPart {
   return {
     fencing: NO_FENCING,

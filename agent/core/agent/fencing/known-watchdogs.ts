@@ -24,17 +24,17 @@ export interface SelfFencing {
    * ring.
    */
   readonly peerResetsSince: Instant | null;
-  /** Time at which a peer that is no member was heard last, at the latest. */
+  /** Time at which a peer that is not a member was heard last, at the latest. */
   readonly heardUntil: Instant;
 }
 
-/** A sign of a peer that is no member: its token, or what it writes for the witness. */
+/** A sign of a peer that is not a member: its token, or what it writes for the witness. */
 export function notePeerSign(state: AgentState, now: Instant): AgentState {
   const { selfFencing } = state;
   return { ...state, selfFencing: { ...selfFencing, heardUntil: now, peerResetsSince: null } };
 }
 
-/** The peer is no member any more: it was heard until now. */
+/** The peer is no longer a member: it was heard until now. */
 export function noteSilence(state: AgentState, now: Instant): AgentState {
   return { ...state, selfFencing: { ...state.selfFencing, heardUntil: now } };
 }

@@ -75,7 +75,8 @@ export function leastWaitMs(timeoutMs: number, tokenTimeoutMs: number): number {
 }
 
 /**
- * Most by which two nodes may differ in noticing that they are apart, the last feeding included.
+ * Largest difference between the times at which two nodes notice that they are apart, including the
+ * last feeding.
  */
 export function noticeMs(tokenTimeoutMs: number): number {
   return 2 * tokenTimeoutMs + 1000;

@@ -6,7 +6,7 @@ import type { AgentState } from "../state.ts";
 import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
 import { usableLevels } from "./usable-devices.ts";
 
-/** One of them. `noDevice`: none is for it; `noAnswer`: those that are do not do their work. */
+/** One such node. `noDevice`: no device covers it; `noAnswer`: those that do are not working. */
 export interface Unfenceable {
   readonly node: NodeName;
   readonly why: "noDevice" | "noAnswer";

@@ -3,7 +3,7 @@ import type { Instant } from "../../base/index.ts";
 import type { OperationOrder, ResourceId } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { inTurn, log, nothing } from "../effects.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { findPrimitive, isForEveryNode } from "./clone-instances.ts";

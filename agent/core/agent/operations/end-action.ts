@@ -2,7 +2,7 @@
 import type { Instant } from "../../base/index.ts";
 import { noteTurnEnd } from "../changes/changes-part.ts";
 import { nothing } from "../effects.ts";
-import { noteInWalk, planAnew } from "../plan/plan-anew.ts";
+import { noteInWalk, planAgain } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import type { Purpose } from "./operations-part.ts";
@@ -13,7 +13,7 @@ export function endAction(
   purpose: Purpose,
   end: { readonly isOk: boolean; readonly reason?: string; readonly now: Instant },
 ): AgentStep {
-  if (purpose.kind !== "action") return planAnew(state);
+  if (purpose.kind !== "action") return planAgain(state);
   const { transitionId, actionId, from } = purpose;
   if (from === "peer") {
     const { isOk, reason = "" } = end;

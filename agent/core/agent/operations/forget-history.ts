@@ -9,7 +9,7 @@ import {
 } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { inTurn, nothing } from "../effects.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -64,7 +64,7 @@ export function forget(
     const isDue = what.what === "refresh" || hasFailed(next.localHistory, resource);
     return isDue ? forgetHere(next, resource, now) : nothing(next);
   });
-  return inTurn(state, [...parts, planAnew]);
+  return inTurn(state, [...parts, planAgain]);
 }
 
 /**
@@ -83,7 +83,7 @@ function forgetThere(
   const unlocked =
     wish.what === "refresh" ? ids.reduce(releaseLocks, state.peerHistory) : state.peerHistory;
   const peerHistory = wish.resource === null ? unlocked : ids.reduce(giveUpLeftActive, unlocked);
-  return planAnew(withPeerHistory(state, peerHistory));
+  return planAgain(withPeerHistory(state, peerHistory));
 }
 
 /** The lines that pcs prints after a cleanup: one for each resource and node. */

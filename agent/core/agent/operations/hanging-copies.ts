@@ -1,7 +1,7 @@
 /**
  * A server that runs on both nodes and hangs on one: the resources that depend on it go to the
  * other node first, and the copy that hangs is stopped and started again after that. A server that
- * hangs may take the whole timeout of a stop to end, and nobody has to wait for it where another
+ * hangs may take the whole timeout of a stop to end, and clients need not wait for that if another
  * copy answers.
  */
 import { OCF_STATUS } from "../../base/index.ts";

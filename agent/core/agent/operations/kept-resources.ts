@@ -1,6 +1,6 @@
 /**
  * Finds the resources that stay on this node whatever becomes of its agent: the configuration takes
- * them out of the cluster's hands, so nobody would start them again, and no peer takes them over.
+ * them out of the cluster's hands, so nothing would start them again, and no peer takes them over.
  */
 import type { Instant } from "../../base/index.ts";
 import { nothing, perform } from "../effects.ts";

@@ -152,8 +152,8 @@ function recordReport(
 }
 
 /**
- * True when the operation did what was expected of it. A probe may find any state, and nobody waits
- * for what an agent answers to a notification.
+ * True when the operation did what was expected of it. A probe may find any state, and the result
+ * of a notification is ignored.
  */
 export function isExpected(order: OperationOrder, { outcome }: OperationReport): boolean {
   return !isFailure({ ...order, outcome });
@@ -317,7 +317,7 @@ function describeReport({ order }: OpenOrder, report: OperationReport): AgentEff
 
 /**
  * A change of state or role ends the recurring monitors of its resource, and a recurring operation
- * replaces its like. The executor does both by itself.
+ * replaces one of the same name and interval. The executor does both by itself.
  */
 function isReplacedBy(open: OperationOrder, order: OperationOrder): boolean {
   if (open.resource !== order.resource || open.intervalMs === 0) return false;

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/index.ts";
 import type { NameValues, NodeName } from "../../model/index.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 

@@ -19,7 +19,7 @@ export type Purpose =
       readonly from: "here" | "peer";
     }
   | { readonly kind: "survey" }
-  /** Of an action of a former ring: nobody waits for its end, but it changes what is known. */
+  /** For an action of a former ring: its end is not awaited, but it changes what is known. */
   | { readonly kind: "former" }
   | { readonly kind: "drop" };
 
@@ -56,7 +56,7 @@ export interface KeptResources {
 /** At the start of the agent: everything is managed. */
 const NOTHING_KEPT: KeptResources = { cib: null, wasAgreed: false, ids: [] };
 
-/** What runs on the nodes, and what is being done about it here. */
+/** The resources that run on the nodes, and the operations under way here. */
 export interface OperationsPart {
   readonly localHistory: NodeHistory;
   readonly peerHistory: NodeHistory;
@@ -86,7 +86,7 @@ export function initialOperations({ local, peer }: Identity): OperationsPart {
   };
 }
 
-/** The ring has ended: its actions run on, and nobody waits for their end. */
+/** The ring has ended: its actions run on, but their end is no longer awaited. */
 export function operationsAfterRing({
   orders,
   stopping,

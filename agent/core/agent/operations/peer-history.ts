@@ -17,7 +17,7 @@ import {
   unpackResource,
 } from "../../replication/index.ts";
 import { nothing } from "../effects.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { isActive } from "./active.ts";
 
@@ -40,12 +40,12 @@ export function acceptHistory(
         taskResource(task) === resource,
     ) ?? false;
   const next = { ...state, peerHistory };
-  return isExpected ? nothing(next) : planAnew(next);
+  return isExpected ? nothing(next) : planAgain(next);
 }
 
 /** The peer's attributes that last until its agent restarts. */
 export function acceptAttributes(state: AgentState, attributes: NameValues): AgentStep {
-  return planAnew(withPeerHistory(state, { ...state.peerHistory, attributes }));
+  return planAgain(withPeerHistory(state, { ...state.peerHistory, attributes }));
 }
 
 /** The history in a hello. A node that is back knows nothing of what was kept for it. */

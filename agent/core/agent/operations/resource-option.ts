@@ -4,7 +4,7 @@ import { cloneOf, findPrimitive } from "./clone-instances.ts";
 
 /**
  * A meta attribute as it counts for a resource: its own value, or else that of its group, its clone
- * or the defaults; undefined: nobody sets it.
+ * or the defaults; undefined: it is not set anywhere.
  */
 export function resourceOption(cib: Cib, resource: ResourceId, name: string): string | undefined {
   const primitive = findPrimitive(cib, resource);

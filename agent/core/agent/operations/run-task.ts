@@ -4,7 +4,7 @@ import { clearFailures, forgetOperation, isFoundActive } from "../../history/ind
 import type { Action, OperationReport } from "../../model/index.ts";
 import { inTurn } from "../effects.ts";
 import { fenceForPlan } from "../fencing/fence-peer.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { endAction } from "./end-action.ts";
 import {
@@ -81,7 +81,7 @@ export function finishOperation(
   const accepted = (next: AgentState) => acceptReport(next, report, clock);
   if (open === undefined) return accepted(state);
   const isOk = isExpected(open.order, report);
-  if (open.hasReported) return inTurn(state, [accepted, planAnew]);
+  if (open.hasReported) return inTurn(state, [accepted, planAgain]);
   // A probe that finds a running resource is news that the plan did not count on.
   const isNews = open.order.expectedStatus === null && open.order.operation === "monitor";
   const { outcome } = report;

@@ -21,7 +21,7 @@ import { isWalkBusy } from "../../transition/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import { isStartDoubtful } from "../plan/settle-plan.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -49,7 +49,7 @@ export function beginStopping(state: AgentState, asker: Asker | null, now: Insta
   const marked = setAttributes(state, { standby: "on", shutdown });
   return inTurn({ ...marked, stopping: { ...under, askers } }, [
     (next) => shareAttributes(next, now),
-    planAnew,
+    planAgain,
   ]);
 }
 
@@ -172,8 +172,8 @@ function nameSome(ids: readonly ResourceId[], none: string): string {
 }
 
 /**
- * A node that cannot let go of a resource stays: a goodbye would free the peer to start it. What
- * has stopped already is kept for nobody, and may run anywhere.
+ * A node that cannot let go of a resource stays: a goodbye would free the peer to start it.
+ * Resources that have already stopped are not locked to it, and may run anywhere.
  */
 function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep {
   const { name } = state.identity.local;

@@ -4,7 +4,7 @@ import { listPrimitives, type OperationOrder } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { inTurn, nothing } from "../effects.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep, Part } from "../state.ts";
 import { noteOwnFound } from "../takeover/witness-events.ts";
 import { instanceIds } from "./clone-instances.ts";
@@ -15,7 +15,9 @@ import { beginOperation } from "./local-operations.ts";
  */
 const SURVEY_MAX_MS = 5000;
 
-/** At its start the node looks at what is already active on it, before it says hello to anybody. */
+/**
+ * At its start the node looks at what is already active on it, before it says hello to the peer.
+ */
 export function settleSurvey(state: AgentState, now: Instant): AgentStep {
   if (state.survey === "done") return nothing(state);
   if (state.survey === "running") return endSurvey(state, now);
@@ -47,5 +49,5 @@ function endSurvey(state: AgentState, now: Instant): AgentStep {
   const hasTime = state.surveyEndsAt !== null && now < state.surveyEndsAt;
   if (isUnderWay && hasTime) return nothing(state);
   const found: AgentState = { ...noteOwnFound(state, now), survey: "done", surveyEndsAt: null };
-  return planAnew(found);
+  return planAgain(found);
 }

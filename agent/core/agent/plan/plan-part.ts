@@ -17,7 +17,7 @@ export interface PlanPart {
   readonly walk: Walk | null;
   readonly plan: Transition | null;
   readonly isPlanDue: boolean;
-  /** Starts that nobody waits for any more. */
+  /** Starts that are no longer awaited. */
   readonly slowStarts: readonly SlowStart[];
   /** Plans in the present span of time, and the end of the rest that follows too many. */
   readonly planRate: {

@@ -2,8 +2,8 @@ import { type Action, withoutNumber } from "../../model/index.ts";
 
 /**
  * Lets promotions wait for the probes of the same resource on all nodes. The scheduler, as that of
- * Pacemaker, orders only starts after probes: what is running already would be promoted while
- * nobody has looked yet whether another copy is.
+ * Pacemaker, orders only starts after probes: a copy that already runs would be promoted before a
+ * probe has shown whether another one is promoted.
  */
 export function promoteAfterProbes(actions: readonly Action[]): readonly Action[] {
   return actions.map((action) => {

@@ -72,9 +72,9 @@ function mayPlan(state: AgentState, now: Instant): boolean {
 
 /**
  * True while a lone node that has just started, or was outside of the ring, must not act: it waits
- * for its peer, or an address of the configuration answers on the service network, because somebody
- * has it whom this node cannot hear. The same holds for a node that may keep nothing, as the
- * witness says.
+ * for its peer, or an address of the configuration answers on the service network, because it is
+ * held by a host that this node cannot hear. The same holds for a node that may keep nothing, as
+ * the witness says.
  */
 export function isStartDoubtful(state: AgentState, now: Instant): boolean {
   if (hasPeer(state)) return false;

@@ -38,8 +38,8 @@ export function slowStartDeadline(state: AgentState, now: Instant): Instant | nu
 }
 
 /**
- * The history without the starts that nobody waits for: as far as the next plan is concerned the
- * copy is stopped, or all that depends on it would wait until it is.
+ * The history without the starts that are no longer awaited: as far as the next plan is concerned
+ * the copy is stopped, or all that depends on it would wait until it is.
  */
 export function withoutSlowStarts(
   { slowStarts, identity }: Pick<AgentState, "slowStarts" | "identity">,

@@ -2,8 +2,8 @@ import type { Decision, ResourceState, Transition } from "../../model/index.ts";
 import { isProbeOf } from "./promote-after-probes.ts";
 
 /**
- * What a plan does, for the log and the timeline: `move virtual_ip, move webserver`. `before`
- * is what the plan before it knew of the resources.
+ * A summary of a plan, for the log and the timeline: `move virtual_ip, move webserver`. `before` is
+ * what the plan before it knew of the resources.
  */
 export function wordsOfDecisions(
   { actions, decisions }: Pick<Transition, "actions" | "decisions">,

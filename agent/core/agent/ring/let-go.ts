@@ -1,7 +1,7 @@
 /**
  * Addresses that this node has let go of by itself: it stood still for too long, its agent hung, or
- * it gave way to the peer. Their monitors then find them gone. That is no failure of the address,
- * and must not bar this node from it when the peer is lost as well.
+ * it gave way to the peer. Their monitors then find them gone. That is not a failure of the
+ * address, and must not bar this node from it when the peer is lost as well.
  */
 import { isAddressAgent, type OperationOrder } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";
@@ -18,7 +18,7 @@ export function wasLetGo({ letGo }: AgentState, { agent, parameters }: Called): 
   return isAddressAgent(agent) && letGo.includes(parameters["ip"] ?? "");
 }
 
-/** The address is here again: whatever befalls it next counts. */
+/** The address is back: its next failure counts. */
 export function noteHeldAgain(state: AgentState, called: Called): AgentState {
   if (!wasLetGo(state, called)) return state;
   return { ...state, letGo: state.letGo.filter((ip) => ip !== called.parameters["ip"]) };

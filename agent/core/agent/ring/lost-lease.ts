@@ -1,9 +1,9 @@
-/** The heartbeat process has let go of an address: `let-go.ts` says why that is no failure. */
+/** The heartbeat process has let go of an address: `let-go.ts` says why that is not a failure. */
 import type { Instant } from "../../base/index.ts";
 import { uncountMonitor } from "../../history/index.ts";
 import { inTurn, nothing } from "../effects.ts";
 import { changeHistory } from "../operations/local-operations.ts";
-import { planAnew } from "../plan/plan-anew.ts";
+import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { noteLetGo, wasLetGo } from "./let-go.ts";
 
@@ -22,6 +22,6 @@ export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentS
   if (history === state.localHistory) return nothing(noted);
   return inTurn(noted, [
     (next) => changeHistory(next, entry.resource, { change: () => history, now }),
-    planAnew,
+    planAgain,
   ]);
 }

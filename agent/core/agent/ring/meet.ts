@@ -20,7 +20,7 @@ import { inTurn, log, nothing, perform } from "../effects.ts";
 import { isActive, listActive } from "../operations/active.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/peer-history.ts";
-import { planAnew, withPlanDue } from "../plan/plan-anew.ts";
+import { planAgain, withPlanDue } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "./ring-part.ts";
 import { send } from "./send-message.ts";
@@ -66,7 +66,7 @@ export function acceptHello(state: AgentState, hello: Hello, now: Instant): Agen
  */
 export function notePeerSynced(state: AgentState, problem: string | null): AgentStep {
   const shared = problem === null ? forgetUnshared(state) : state;
-  return planAnew({ ...shared, meeting: { ...state.meeting, awaitsCib: false } });
+  return planAgain({ ...shared, meeting: { ...state.meeting, awaitsCib: false } });
 }
 
 /** The DC says what it changed while it was alone; its configuration comes next. */

@@ -1,4 +1,4 @@
-/** What the nodes say of themselves in their tokens. */
+/** Facts that the nodes state about themselves in their tokens. */
 import type { Instant } from "../../base/index.ts";
 import { compareCibVersion, type TokenFacts } from "../../model/index.ts";
 import { nothing, perform } from "../effects.ts";

@@ -80,7 +80,7 @@ export interface RingPart {
   readonly addressNics: ReadonlyMap<ResourceId, string>;
   /** Addresses that this node has let go of by itself, and has not had again. */
   readonly letGo: readonly string[];
-  /** When the peer's agent ended without a word, the last few times. */
+  /** Times of the last few unannounced ends of the peer's agent. */
   readonly peerEnds: readonly Instant[];
   readonly wereBothSeen: boolean;
   readonly wasUnblocked: boolean;

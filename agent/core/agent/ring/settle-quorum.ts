@@ -1,7 +1,7 @@
-/** What follows when the votes of the ring change, or a person says that they need not count. */
+/** Reactions to a change of the votes, or to a person's order to go on without them. */
 import type { Instant } from "../../base/index.ts";
 import { log, nothing, perform } from "../effects.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { doubtPeer } from "../takeover/loss-of-peer.ts";
 import { overruleWitness } from "../takeover/witness-events.ts";

@@ -58,7 +58,7 @@ function isStray(state: AgentState, { resource, ip, nic }: SeenAddress, now: Ins
   if ([...state.orders.values()].some(({ order }) => order.resource === resource)) return false;
   const isMember = hasPeer(state);
   const isAnswered = !isMember && isAnsweredByPeer(state, ip);
-  // It reaches nobody now, and would answer beside the peer as soon as the link is back.
+  // It reaches no client now, and would answer alongside the peer as soon as the link is back.
   const isCutOff = !isMember && state.downNics.some((one) => one.nic === nic);
   const isStartedThere = isMember && isMeetingOver(state) && isSurelyStarted(state, resource);
   if (!isAnswered && !isCutOff && !isStartedThere) return false;
@@ -72,8 +72,9 @@ function isStray(state: AgentState, { resource, ip, nic }: SeenAddress, now: Ins
 }
 
 /**
- * The peer is no member, and still answers for this address. A node that has not met it since the
- * start knows neither its hardware addresses nor what it runs: whoever answers counts as the peer.
+ * The peer is not a member, and still answers for this address. A node that has not met it since
+ * the start knows neither its hardware addresses nor what it runs: whoever answers counts as the
+ * peer.
  */
 function isAnsweredByPeer(
   { arbitration, inspections, wereBothSeen }: AgentState,

@@ -1,7 +1,7 @@
 /**
- * A peer whose agent ends again and again, and is back each time: what runs there goes on, but
- * nobody looks after it for long enough to notice that it fails. So it leaves that node until the
- * agent has kept running for a while.
+ * A peer whose agent ends again and again, and is back each time: what runs there goes on, but is
+ * never monitored for long enough to notice that it fails. So it leaves that node until the agent
+ * has kept running for a while.
  */
 import type { Instant } from "../../base/index.ts";
 import {
@@ -12,11 +12,11 @@ import {
   ownConstraintId,
   type RingReason,
 } from "../../model/index.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import type { AgentState } from "../state.ts";
 import { hasPeer } from "./ring-part.ts";
 
-/** So many ends in that time are no accident. */
+/** This many ends within that time are not an accident. */
 const ENDS = 5;
 const WITHIN_MS = 10_000;
 /** Time without another one after which the node counts as steady again. */
@@ -43,8 +43,8 @@ export function settleSteadiness(state: AgentState, now: Instant): AgentState {
 }
 
 /**
- * What runs in one place only would rather be here. That is a wish for this node: a wish against
- * the peer would also forbid it there, where it has to be when it cannot run here.
+ * Resources that run in one place only prefer this node. A score against the peer would also forbid
+ * them there, where they have to go when they cannot run here.
  */
 export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
   if (avoidedUntil(state) === null) return [];

@@ -12,7 +12,7 @@ export function whyNotFenced(state: AgentState, node: NodeName, now: Instant): s
   return other === undefined ? null : summaryOf(other);
 }
 
-/** Names each node without a device. Of devices that do not answer readiness tells. */
+/** Names each node without a device. Readiness reports devices that do not answer. */
 export function explainUnfenceable(state: AgentState, now: Instant): readonly ClusterFinding[] {
   if (lacksFenceDevice(state)) return [];
   const lookAt =

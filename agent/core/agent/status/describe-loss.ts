@@ -2,7 +2,7 @@ import type { FencingRecord } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";
 import { isPeerRefused } from "./describe-refused.ts";
 
-/** Words for a peer that is no member, by the reason why it is none. */
+/** Words for a peer that is not a member, by the reason for that. */
 const LOSS_WORDS = {
   started: "has not been seen since this node started",
   joined: "is not a member",
@@ -28,7 +28,7 @@ export function findPeerFencing({
 }
 
 /**
- * Explains why the peer is no member, in words that follow its name; if packets get lost in one
+ * Explains why the peer is not a member, in words that follow its name; if packets get lost in one
  * direction only, it names that.
  */
 export function explainLoss(state: AgentState): string {

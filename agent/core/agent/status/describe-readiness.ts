@@ -96,7 +96,7 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   };
 }
 
-/** A copy on the standby that does not answer could serve nobody. */
+/** A copy on the standby that does not answer could not serve clients. */
 function findSlow(state: AgentState, node: string, now: Instant): ReadinessStatus["findings"] {
   return listSlow(state, now)
     .filter((slow) => slow.node === node)

@@ -182,7 +182,7 @@ function absentState(state: AgentState, now: Instant): string {
   if (decidePresence(state.arbitration) !== "held") return "OFFLINE";
   const isUnseen = state.arbitration.reason === "started";
   if (isStonithEnabled(state.cib)) return isUnseen ? "OFFLINE" : "UNCLEAN";
-  // Until the wait for it is over, nobody has asked whether its addresses answer.
+  // Until the wait for it is over, its addresses have not been probed.
   return isUnseen && countVotes(state, now).isWaiting ? "OFFLINE" : "held";
 }
 
@@ -219,7 +219,7 @@ function byResource<Entry extends { readonly resource: string | null }>(
   return (id) => lists.get(id) ?? [];
 }
 
-/** What configuration, plan and both nodes say of one resource. */
+/** The facts about one resource from the configuration, the plan and both nodes. */
 interface KnownResource {
   readonly id: string;
   readonly primitive: Primitive | null;

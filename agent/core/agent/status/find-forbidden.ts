@@ -57,7 +57,7 @@ interface Forbidden {
   readonly cause: PlaceCause;
 }
 
-/** What the agent itself keeps away for a while is no rule of anybody. */
+/** The agent's own temporary bans are not rules that a person wrote. */
 function listForbidden({ node, ids, plan }: Candidate): readonly Forbidden[] {
   return (plan.explanations ?? []).flatMap(({ baseId, places }) => {
     const place = places.find((one) => one.node === node);
@@ -113,7 +113,7 @@ function inputAlone(state: AgentState, node: NodeName, now: Instant): SchedulerI
   const input = schedulerInput(state, now);
   return {
     ...input,
-    // Without what the agent itself keeps away for a while.
+    // Without the agent's own temporary bans.
     cib: withWatchdog(state.identity, state.cib),
     isQuorate: countVotes(state, now).votesNeeded <= 1,
     dc: node,

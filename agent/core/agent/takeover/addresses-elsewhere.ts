@@ -49,7 +49,7 @@ function isToStayStopped({ cib }: AgentState, id: ResourceId): boolean {
 
 /**
  * True when the peer surely has an address, by its last words: only then does a silence mean that
- * it is gone. An address that nobody has is always silent.
+ * it is gone. An address that no host has is always silent.
  */
 export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
   const ids = new Set(listAddresses(cib).map(({ id }) => id));

@@ -1,5 +1,5 @@
 /**
- * The claim of a node that hears nothing of its peer: it says in its tokens that it takes over,
+ * The claim of a node that hears nothing from its peer: it says in its tokens that it takes over,
  * because the peer may hear them. The peer then lets go first (docs/decisions/0021).
  */
 import { decidePresence, isClaiming } from "../../arbitration/index.ts";
@@ -22,7 +22,7 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
 
 /**
  * True when anything that runs once would run here without the peer. A node in standby must not
- * claim: its peer would let go, and nobody would serve.
+ * claim: its peer would let go, and neither node would serve.
  */
 export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
   const arbitration = { ...state.arbitration, peer: "gone" as const };

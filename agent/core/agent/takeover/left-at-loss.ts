@@ -1,6 +1,6 @@
 /**
  * Resources that were not managed when the nodes lost each other. With a witness each of them has
- * let go of everything else when the other one takes over, but these stay where they are: nobody
+ * let go of everything else when the other one takes over, but these stay where they are: nothing
  * would start them again. Both found them in the same configuration, whatever is changed on either
  * side later.
  */

@@ -11,7 +11,7 @@ import type { AgentState } from "../state.ts";
 import { listOwn, NOTHING_OWN } from "./own-at-loss.ts";
 import type { Release } from "./takeover-part.ts";
 
-/** How the peer stopped being a member. */
+/** The way in which the peer stopped being a member. */
 interface Parting {
   readonly reason: RingReason;
   readonly hasPeerReleased: boolean;
@@ -29,7 +29,7 @@ function noteOwn(state: AgentState, now: Instant): AgentState {
   return { ...state, ownAtLoss: listOwn(state), unmanagedAtLoss };
 }
 
-/** The peer is no member any more: what it may have is asked for, and the witness is told. */
+/** The peer is no longer a member: what it may have is asked for, and the witness is told. */
 export function notePeerLost(
   state: AgentState,
   report: HeartbeatReport & { readonly kind: "ringChanged" },

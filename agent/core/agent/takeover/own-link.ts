@@ -1,6 +1,6 @@
 /**
- * An address on a link that is down reaches nobody, and the peer may have taken it over meanwhile.
- * So it is given up before the link comes back, when both would answer for it.
+ * An address on a link that is down reaches no client, and the peer may have taken it over
+ * meanwhile. So it is given up before the link comes back, when both would answer for it.
  */
 import { earliest, type Instant } from "../../base/index.ts";
 import { listPrimitives, type ResourceId } from "../../model/index.ts";

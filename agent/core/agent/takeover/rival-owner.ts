@@ -1,7 +1,7 @@
 /**
  * An address that both nodes have: while they were cut off from each other, each had to take the
  * other one for dead. Once the service network works again both answer, and without the heartbeat
- * nobody tells them: so one of them gives way to the answer alone.
+ * nothing tells them: so one of them gives way to the answer alone.
  */
 import type { Instant } from "../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";

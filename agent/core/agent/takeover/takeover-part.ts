@@ -29,7 +29,7 @@ export interface TakeoverPart {
   readonly lastRelease: Release | null;
   /** Null: no takeover is withheld. */
   readonly withheld: Withheld | null;
-  /** Null: nobody else can have announced the addresses of this node. */
+  /** Null: no other host can have announced the addresses of this node. */
   readonly announcing: Announcing | null;
 }
 

@@ -21,7 +21,7 @@ import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
 import { notePeerSign } from "../fencing/known-watchdogs.ts";
 import { mayPeerStillRun } from "../fencing/self-fencing.ts";
 import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { hasOtherFiles, hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeerAddress } from "./addresses-elsewhere.ts";

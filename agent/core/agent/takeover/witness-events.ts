@@ -18,7 +18,7 @@ import { dropEvent, inTurn, log, nothing, perform } from "../effects.ts";
 import { notePeerSign } from "../fencing/known-watchdogs.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { listTooMany } from "../operations/too-many.ts";
-import { withPlanDue } from "../plan/plan-anew.ts";
+import { withPlanDue } from "../plan/plan-again.ts";
 import { countVotes } from "../ring/count-votes.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -106,7 +106,7 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   if (isDone || state.isDropping || state.survey !== "done") return nothing(state);
   const active = listTooMany(state);
   if (active.length === 0) return nothing(state);
-  // Nobody would start unmanaged resources again, and no peer takes them over.
+  // Nothing would start unmanaged resources again, and no peer takes them over.
   const left = listLeftHere(state, now);
   const given = active.filter((id) => !left.has(id));
   if (given.length === 0) return nothing(state);
@@ -119,14 +119,15 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
   return {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
-    // What is restarted in place is this node's also between its stop and its start.
+    // A resource that is restarted in place belongs to this node between its stop and its start,
+    // too.
     hasOwn: listTooMany(state).length > 0 || state.walk !== null,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
   };
 }
 
-/** All but the witness lets this node take over. */
+/** Everything except the witness allows this node to take over. */
 function isTakeoverReady(state: AgentState, now: Instant): boolean {
   const { arbitration, ring, isDropping, survey } = state;
   if (ring === null || isDropping || survey !== "done" || countVotes(state, now).isWaiting) {

@@ -9,7 +9,7 @@ import { doubtPeer } from "./loss-of-peer.ts";
 import { NOTHING_OWN } from "./own-at-loss.ts";
 
 /**
- * Lists what is here and only one node may have. Unmanaged resources stay: nobody would start them
+ * Lists what is here and only one node may have. Unmanaged resources stay: nothing would start them
  * again, and no peer takes them over.
  */
 export function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {

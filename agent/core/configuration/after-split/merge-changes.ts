@@ -54,7 +54,7 @@ export function mergeSplit(
     const isKnown = one.changes.length > 0 && later.every(({ changes }) => changes.length > 0);
     const isOld = isKeptCut && later.length === kept.length;
     const isWhole = one.changes.some(({ kind }) => kind === "replaceConfiguration");
-    // What the other side did later has to be possible after this change, too.
+    // The later changes of the other side must still be possible after this change.
     const before = editCib(inForce, one.changes, nodes).cib;
     const after = editCib(before, again, nodes);
     // Made again, a change that waits for a confirmation would stay without one.

@@ -10,7 +10,7 @@ import { checkFreeValues, checkValues } from "../named-values.ts";
 import { quote, renderNearNames } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
 
-/** A form of texts, and what people are told who give another one. */
+/** A format of texts, and the message for a text that does not match it. */
 interface TextForm {
   readonly is: RegExp;
   readonly expected: string;

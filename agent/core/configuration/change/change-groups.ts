@@ -113,7 +113,7 @@ export function putIntoGroup(
   }));
 }
 
-/** The problem of a group's name that a resource or a clone bears already; none otherwise. */
+/** The problem of a group's name that a resource or a clone already has; none otherwise. */
 export function checkGroupName(cib: Cib, group: ResourceId): readonly Problem[] {
   const resource = findResource(cib, group);
   if (resource === null || resource.kind === "group") return [];

@@ -37,7 +37,7 @@ export function removeConstraints(cib: Cib, matches: (constraint: Constraint) =>
   return edited({ ...cib, constraints }, notes);
 }
 
-/** The problem of a resource that does not exist; `wanting` says what it was wanted for, or "". */
+/** The problem of a resource that does not exist; `wanting` names the use for it, or is "". */
 export function missingResource(cib: Cib, id: ResourceId, wanting = ""): Problem {
   const known = listResources(cib).map((resource) => resource.id);
   const rest =
@@ -52,9 +52,7 @@ export function missingResource(cib: Cib, id: ResourceId, wanting = ""): Problem
   };
 }
 
-/**
- * The problem of a node that is not in the cluster; `wanting` says what it was wanted for, or "".
- */
+/** The problem of a node that is not in the cluster; `wanting` names the use for it, or is "". */
 export function missingNode(nodes: readonly NodeName[], name: NodeName, wanting = ""): Problem {
   return {
     code: "no-such-node",

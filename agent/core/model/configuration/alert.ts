@@ -1,4 +1,4 @@
-/** Whom the cluster tells what happens. */
+/** Alerts: the recipients that the cluster notifies of events. */
 import { DESCRIPTION } from "./resource.ts";
 import { attribute, choice, list, object, optional, TEXT, VALUES, type ValueOf } from "./shape.ts";
 
@@ -8,7 +8,7 @@ export const ALERT_SUBJECTS = ["nodes", "fencing", "resources", "attributes"] as
 /** One of these groups. */
 export type AlertSubject = (typeof ALERT_SUBJECTS)[number];
 
-/** Agents that this release brings; every other path is that of an executable. */
+/** The built-in alert agents; every other path is that of an executable. */
 export const ALERT_AGENTS = ["mail", "webhook"] as const;
 
 const SETTINGS = {
@@ -22,7 +22,7 @@ const SETTINGS = {
 
 const RECIPIENT = object({ ...SETTINGS, value: attribute("value", TEXT) });
 
-/** One address that an alert goes to; its options and meta attributes count before the alert's. */
+/** One address that an alert goes to; its options and meta attributes override the alert's. */
 export interface AlertRecipient extends ValueOf<typeof RECIPIENT> {}
 
 /** The shape of alerts. */

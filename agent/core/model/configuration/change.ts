@@ -1,4 +1,4 @@
-/** What people may ask of the cluster: changes of its configuration, and commands. */
+/** Requests that people may make of the cluster: configuration changes and commands. */
 import { type Cib, FENCING_TARGET } from "./cib.ts";
 import { CONSTRAINT_OPTIONS, ORDER_ACTIONS } from "./constraint.ts";
 import { AGENT_NAME, OPERATION, type OperationDefinition } from "./resource.ts";

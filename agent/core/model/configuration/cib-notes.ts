@@ -1,4 +1,4 @@
-/** What is kept beside a configuration, on the disks and in messages. */
+/** Notes that are kept beside a configuration, on the disks and in messages. */
 import { CIB } from "./cib.ts";
 import { COUNT, list, nullable, object, TEXT, type ValueOf } from "./shape.ts";
 

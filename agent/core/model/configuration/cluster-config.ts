@@ -40,7 +40,7 @@ export interface QuorumConfig {
   readonly waitsForAll: boolean;
   /**
    * Time that a starting node waits for its peer before it may act alone; 0 as
-   * CMAN_QUORUM_TIMEOUT=0. Null: for ever.
+   * CMAN_QUORUM_TIMEOUT=0. Null: forever.
    */
   readonly aloneAfterMs: number | null;
 }

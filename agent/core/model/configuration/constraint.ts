@@ -48,7 +48,7 @@ export const RESOURCE_SET = object({
   resources: list(TEXT),
   isSequential: attribute("sequential", FLAG),
   /**
-   * False when `isSequential` is the default and nobody wrote it: an order between two sets then
+   * False when `isSequential` is the default and was not given: an order between two sets then
    * binds every member of one with every member of the other. Absent: true.
    */
   saysSequential: optional(FLAG),
@@ -68,7 +68,7 @@ export const RESOURCE_SET = object({
 export interface ResourceSet extends ValueOf<typeof RESOURCE_SET> {}
 
 const LOCATION_OPTIONS = {
-  /** Whether a node is probed for the resource. */
+  /** Setting that says whether a node is probed for the resource. */
   discovery: attribute("resource-discovery", optional(choice(DISCOVERIES))),
 };
 

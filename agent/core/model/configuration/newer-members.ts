@@ -1,6 +1,6 @@
 /**
- * Members of the configuration that the first release refuses. They travel and lie on the disk
- * beside the rest, so that such a node can still read the rest, also after a way back.
+ * Members of the configuration that the first release refuses. They are sent and stored beside the
+ * rest, so that such a node can still read the rest, also after a way back.
  */
 import type { Alert } from "./alert.ts";
 import type { Cib } from "./cib.ts";

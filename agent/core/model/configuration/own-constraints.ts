@@ -1,13 +1,13 @@
 /**
- * Constraints that an agent adds for itself, to keep something away from a node for a while. Nobody
- * has written them, so their names are not for people.
+ * Constraints that an agent adds for itself, to keep something away from a node for a while. They
+ * are generated, so their names are not meant for people.
  */
 import type { NodeName, ResourceId } from "../names.ts";
 
 interface Cause {
   /** Stands between the resource and the node in the name. */
   readonly mark: string;
-  /** What comes before and after the name of the node in the words for it. */
+  /** The words before and after the name of the node. */
   readonly words: readonly [before: string, after: string];
 }
 
@@ -37,7 +37,7 @@ export function isOwnConstraint(id: string): boolean {
   return ALL.some(({ mark }) => id.includes(mark));
 }
 
-/** What such a constraint means, in words; null: it is another one. */
+/** The meaning of such a constraint, in words; null: it is not one of them. */
 export function tellOwnConstraint(id: string): string | null {
   for (const { mark, words } of ALL) {
     const at = id.indexOf(mark);

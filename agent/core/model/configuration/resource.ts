@@ -1,4 +1,4 @@
-/** What the cluster runs: primitives, groups, clones and templates. */
+/** The things that the cluster runs: primitives, groups, clones and templates. */
 import { VALUE_SETS } from "./rule.ts";
 import {
   attribute,

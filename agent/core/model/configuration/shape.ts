@@ -25,7 +25,7 @@ export interface ObjectForm {
   readonly members: Members;
   /** The value of its member `kind`; null: it has none. */
   readonly kind: string | null;
-  /** How deep objects of this shape may be nested in each other. */
+  /** Greatest depth to which objects of this shape may be nested in each other. */
   readonly depthMax?: number;
 }
 

@@ -71,8 +71,8 @@ export type HeartbeatCommand =
       readonly nic: string;
     }
   /**
-   * Addresses that nobody manages; they replace those named before: while they are held they need
-   * no renewal, and stay when the agent or its host stands still or ends.
+   * Unmanaged addresses; they replace those named before: while they are held they need no renewal,
+   * and stay when the agent or its host stands still or ends.
    */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /**
@@ -84,7 +84,7 @@ export type HeartbeatCommand =
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
   /** For a drill: tokens of and to the peer are lost for so long. */
   | { readonly kind: "muteTokens"; readonly forMs: number }
-  // Say goodbye a few times, then exit. Held addresses stay for good: nobody manages them any more.
+  // Say goodbye a few times, then exit. Held addresses stay for good: they are no longer managed.
   | { readonly kind: "leave" }
   // Held addresses stay for this long, until the next agent of this host renews them.
   | { readonly kind: "leaveHolding"; readonly holdForSec: number };
@@ -117,8 +117,8 @@ export interface PacketCounters {
 }
 
 /**
- * How well the heartbeats go. Peaks are those of the last one to two minutes; counts are since the
- * start.
+ * Measures of the quality of the heartbeats. Peaks cover the last one to two minutes; counts run
+ * from the start.
  */
 export interface HeartbeatMeasures {
   /** Tokens of the peer that have not come. */
@@ -136,7 +136,7 @@ export interface HeartbeatMeasures {
 /** Everything that the heartbeat process counts and measures. */
 export type HeartbeatCounters = PacketCounters & Partial<HeartbeatMeasures>;
 
-/** Signs of life of a peer that is no member: nothing, its tokens, or tokens without an echo. */
+/** Signs of life of a peer that is not a member: nothing, its tokens, or tokens without an echo. */
 export type PeerVoice = "silent" | "heard" | "deaf";
 
 /** Packets of one sender that were refused for one cause, since the peer was last heard. */
@@ -180,8 +180,8 @@ export type HeartbeatReport =
   | { readonly kind: "peerSuspected" }
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
-   * The peer is no member, but its tokens come; `deaf`: it has not heard this node for most of the
-   * token timeout. Told on each change.
+   * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
+   * the token timeout. Told on each change.
    */
   | { readonly kind: "peerVoice"; readonly voice: PeerVoice }
   // Whenever they differ from the last.

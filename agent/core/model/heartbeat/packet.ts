@@ -1,7 +1,7 @@
 import type { TokenFacts } from "./heartbeat-protocol.ts";
 import type { RingId } from "./ring.ts";
 
-/** Proof of having heard somebody: their incarnation, the highest sequence heard on this link. */
+/** Proof of having heard a sender: its incarnation, and the highest sequence heard on this link. */
 export interface TokenEcho {
   readonly incarnation: string;
   readonly sequence: number;
@@ -34,7 +34,7 @@ export interface Token {
   /** The ring that the representative asks the other to install. */
   readonly proposal: RingId | null;
   /**
-   * The sender hears nothing of the peer, and takes over, or has taken over, what the peer had.
+   * The sender hears nothing from the peer, and takes over, or has taken over, what the peer had.
    * Null: its release does not say.
    */
   readonly claims: boolean | null;

@@ -1,4 +1,4 @@
-/** Least time between two questions for one address, in milliseconds. */
+/** Minimum time between two questions for one address, in milliseconds. */
 export const QUESTION_GAP_MIN_MS = 5;
 
 /** Most addresses at once that are asked for repeatedly before a start; more are asked for once. */

@@ -5,7 +5,7 @@ export interface ReadinessFinding {
   /** `blocks`: a start there would fail. `warns`: it would start, and something is still amiss. */
   readonly severity: "blocks" | "warns";
   readonly problem: string;
-  /** A command that mends it or shows more; "": none is known. */
+  /** A command that fixes it or shows more; "": none is known. */
   readonly remedy: string;
 }
 
@@ -71,7 +71,7 @@ export interface Inspection {
   readonly closedPorts?: readonly number[];
 }
 
-/** What a node needs to try the way that clients take to the other one. */
+/** The facts that a node needs to test the clients' path to the other one. */
 export interface ClientsWay {
   readonly peerAddresses: readonly string[];
   /** Addresses of the cluster's resources. */

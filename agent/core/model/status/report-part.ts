@@ -1,4 +1,6 @@
-/** Bytes of a report in one part: with a third more as text it is no burden between the nodes. */
+/**
+ * Bytes of a report in one part: even a third larger as text, it is no burden between the nodes.
+ */
 export const REPORT_PART_BYTES = 36 * 1024;
 
 /**

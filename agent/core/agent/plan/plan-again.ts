@@ -8,7 +8,7 @@ export function withPlanDue(state: AgentState): AgentState {
 }
 
 /** The same as a step. */
-export function planAnew(state: AgentState): AgentStep {
+export function planAgain(state: AgentState): AgentStep {
   return nothing(withPlanDue(state));
 }
 
@@ -23,7 +23,7 @@ export function noteInWalk(
   return { ...state, walk: markEnded(walk, end.actionId, end.isOk) };
 }
 
-/** A start that nobody waited for any more has ended after all. */
+/** A start that was no longer awaited has ended after all. */
 function withoutSlowStart(
   state: AgentState,
   end: { readonly transitionId: number; readonly actionId: number },
