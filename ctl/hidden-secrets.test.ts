@@ -100,7 +100,7 @@ suite("passwords in the configuration", () => {
 
   test("the help of an export does not say that root gets it without passwords", async () => {
     const { out } = await runWithAgent("cib export --help", {});
-    assert.doesNotMatch(out, /hidden otherwise/);
+    assert.doesNotMatch(out, /normally hidden/);
     assert.match(out, /--show-secrets +accepted/);
   });
 

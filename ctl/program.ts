@@ -116,7 +116,7 @@ export function buildProgram(given: Session, first?: string): Command {
     begin(options);
   });
   program
-    .description("Controls a two-node lb-cluster. The commands are those of pcs.")
+    .description("Controls a two-node lb-cluster. Its commands follow pcs.")
     .exitOverride()
     .configureHelp(HELP_LAYOUT)
     .configureOutput({
@@ -136,8 +136,8 @@ export function buildProgram(given: Session, first?: string): Command {
   if (one === undefined) {
     program.version(RELEASE, "-V, --version");
     // Both are taken out of the command line before it comes here.
-    program.option("--host <name>", "run the command on this host, by the ssh of this user");
-    program.option("-f <file>", "with a command: change this CIB file, and not the cluster");
+    program.option("--host <name>", "run the command on the named host, using your own ssh");
+    program.option("-f <file>", "apply the command to this CIB file instead of the cluster");
   }
   for (const add of one === undefined ? FAMILIES.values() : [one]) add(program, session);
   return program;

@@ -32,7 +32,7 @@ export const FORMAT = ["--output-format <format>", "text or json"] as const;
 /** The option of commands that show parameters of resources. */
 export const SHOW_SECRETS = [
   "--show-secrets",
-  "also print passwords, which are hidden otherwise; for root",
+  "also print passwords, which are normally hidden (root only)",
 ] as const;
 
 /** The option of commands that change something; `--plan` comes with it. */
@@ -49,7 +49,7 @@ export const PLAN = [
 /** Goes with `WAIT`. */
 const CONFIRM_WITHIN = [
   "--confirm-within <time>",
-  'take the change back after this time, such as 5m, unless "lbctl config confirm" is given',
+  'undo the change after this time, such as 5m, unless "lbctl config confirm" is run',
 ] as const;
 /** The option of commands whose values the agent checks before it accepts them. */
 export const FORCE = ["--force", "accept values that the agent or its metadata refuses"] as const;

@@ -33,8 +33,8 @@ import { addCapacityCommand } from "./resources/utilization-commands.ts";
 const SWITCHES = [
   ["standby", "run no resources on a node", { standby: "on" }],
   ["unstandby", "let a node run resources again", { standby: "" }],
-  ["maintenance", "start, stop and watch nothing on a node", { maintenance: "on" }],
-  ["unmaintenance", "look after a node again", { maintenance: "" }],
+  ["maintenance", "do not start, stop or monitor anything on a node", { maintenance: "on" }],
+  ["unmaintenance", "let the cluster manage a node again", { maintenance: "" }],
 ] as const;
 
 /** Adds `node` and its commands. */
@@ -46,7 +46,7 @@ export function addNodeCommands(program: Command, session: Session): void {
   for (const [verb, summary, values] of SWITCHES) {
     addCommand(node, {
       name: `${verb} [NODE...]`,
-      summary: `${summary}; without a name: this one`,
+      summary: `${summary}; by default this node`,
       options: [["--all", "both nodes"], WAIT],
       run: (words, options) => switchNodes(session, words, { values, options }),
     });
@@ -57,12 +57,9 @@ export function addNodeCommands(program: Command, session: Session): void {
     options: [
       FORMAT,
       WAIT,
-      [
-        "--transient",
-        "set until the agent of the node restarts, without changing the configuration",
-      ],
+      ["--transient", "set until the node's agent restarts, without changing the configuration"],
       ONE_NAME,
-      ["--force", "accepted, as with pcs"],
+      ["--force", "accepted for pcs compatibility"],
     ],
     run: (words, options) => attribute(session, words, options),
   });

@@ -22,13 +22,13 @@ import {
 
 /** Adds `property` and its commands. */
 export function addPropertyCommands(program: Command, session: Session): void {
-  const all = ["--all", "also those that are not set, with their defaults"] as const;
-  const shown = ["--defaults", "the defaults"] as const;
+  const all = ["--all", "also show unset properties, with their defaults"] as const;
+  const shown = ["--defaults", "show the defaults"] as const;
   const options = [all, shown, FORMAT];
   const run = (words: readonly string[], given: Options) => showProperties(session, words, given);
   const property = addFamily(program, {
     name: "property",
-    summary: "show and change settings of the whole cluster",
+    summary: "show and change cluster-wide settings",
     options,
     run,
   });
@@ -54,7 +54,7 @@ export function addPropertyCommands(program: Command, session: Session): void {
   addCommand(property, {
     name: "set NAME=[VALUE]...",
     summary: "set properties; an empty value removes one",
-    options: [["--force", "accepted, as with pcs"], WAIT],
+    options: [["--force", "accepted for pcs compatibility"], WAIT],
     run: (words, given) => {
       if (words.length === 0) throw refused("usage: lbctl property set NAME=[VALUE]...");
       const values = parseValues(words);

@@ -49,9 +49,9 @@ const WAIT_MAX_S = "3600";
 
 /** Adds `status` and its parts. */
 export function addStatusCommands(program: Command, session: Session): void {
-  const full = ["--full", "also hosts, links, counters, reasons, timing"] as const;
-  const hide = ["--hide-inactive", "leave out resources that do not run"] as const;
-  const follow = ["--follow", "show it again each time something has changed"] as const;
+  const full = ["--full", "also show hosts, links, counters, reasons and timing"] as const;
+  const hide = ["--hide-inactive", "hide inactive resources"] as const;
+  const follow = ["--follow", "show the status again whenever something changes"] as const;
   const status = addFamily(program, {
     name: "status",
     summary: "show the cluster as this node sees it",
@@ -150,7 +150,7 @@ export function addQuorumCommands(program: Command, session: Session): void {
     showPart(session, options, renderQuorum);
   const quorum = addFamily(program, {
     name: "quorum",
-    summary: "show votes, use a witness, go on alone",
+    summary: "show votes, manage the witness, or continue without the other node",
     options: [FORMAT],
     run,
   });
@@ -162,7 +162,7 @@ export function addQuorumCommands(program: Command, session: Session): void {
   });
   addCommand(quorum, {
     name: "config",
-    summary: "show how votes are counted, by cluster.yaml of this host",
+    summary: "show the quorum settings in this host's cluster.yaml",
     options: [FORMAT],
     run: async (_words, options) => {
       const { etc } = session.paths;
@@ -176,8 +176,8 @@ export function addQuorumCommands(program: Command, session: Session): void {
   addDeviceCommands(quorum, session);
   addCommand(quorum, {
     name: "unblock",
-    summary: "go on without a node that you know is off; do not wait for it, or for the witness",
-    options: [["--force", "accepted, as with pcs"], WAIT],
+    summary: "continue without a node that you know is off; do not wait for it, or for the witness",
+    options: [["--force", "accepted for pcs compatibility"], WAIT],
     run: (_words, options) =>
       session.withAgent(async (agent) => {
         const act = async (): Promise<void> => {
@@ -212,7 +212,7 @@ export function addConfigCommand(program: Command, session: Session): void {
     options,
     run,
   });
-  addCommand(config, { name: "show", summary: "the same", options, run });
+  addCommand(config, { name: "show", summary: "the same as lbctl config", options, run });
   addHistoryCommands(config, session);
   addConflictCommands(config, session);
 }

@@ -10,8 +10,10 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   "cluster setup": [["cluster setup webcluster ip1 ip2", "on the first host"]],
   "cluster join": [["cluster join -", "on the second host; asks for the secret line"]],
-  "cluster stop": [["cluster stop --plan", "what would move"]],
-  "cluster import": [["cluster import corosync.conf cib.xml --dry-run", "nothing is changed"]],
+  "cluster stop": [["cluster stop --plan", "show what would move"]],
+  "cluster import": [
+    ["cluster import corosync.conf cib.xml --dry-run", "preview the import; changes nothing"],
+  ],
   "resource create": [
     [
       "resource create virtual_ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24",
@@ -22,19 +24,28 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "httpd on both nodes",
     ],
   ],
-  "resource update": [["resource update virtual_ip ip=192.0.2.11", "another address"]],
-  "resource move": [["resource move virtual_ip ip2", "to ip2"]],
-  "resource ban": [["resource ban virtual_ip ip1 lifetime=PT1H", "not on ip1 for an hour"]],
-  "resource cleanup": [["resource cleanup webserver", "it may run on each node again"]],
-  "resource defaults": [["resource defaults update resource-stickiness=100", "what runs stays"]],
-  "resource describe": [["resource describe ocf:heartbeat:apache", "its parameters"]],
-  "constraint location": [["constraint location virtual_ip prefers ip1=50", "ip1 if possible"]],
-  "constraint colocation": [
-    ["constraint colocation add virtual_ip with webserver-clone", "where the server runs"],
+  "resource update": [["resource update virtual_ip ip=192.0.2.11", "change the address"]],
+  "resource move": [["resource move virtual_ip ip2", "move it to ip2"]],
+  "resource ban": [["resource ban virtual_ip ip1 lifetime=PT1H", "keep it off ip1 for an hour"]],
+  "resource cleanup": [["resource cleanup webserver", "let it run on every node again"]],
+  "resource defaults": [
+    ["resource defaults update resource-stickiness=100", "keep running resources where they are"],
   ],
-  "constraint order": [["constraint order webserver-clone then virtual_ip", "the server first"]],
+  "resource describe": [["resource describe ocf:heartbeat:apache", "list its parameters"]],
+  "constraint location": [
+    ["constraint location virtual_ip prefers ip1=50", "run it on ip1 if possible"],
+  ],
+  "constraint colocation": [
+    [
+      "constraint colocation add virtual_ip with webserver-clone",
+      "keep the address where the server runs",
+    ],
+  ],
+  "constraint order": [
+    ["constraint order webserver-clone then virtual_ip", "start the server first"],
+  ],
   "node standby": [["node standby ip1 --wait", "returns when everything has moved"]],
-  "node attribute": [["node attribute ip1 rack=7", "for rules"]],
+  "node attribute": [["node attribute ip1 rack=7", "set an attribute for use in rules"]],
   "property set": [["property set maintenance-mode=true", "start, stop and move nothing"]],
   "stonith create": [
     [
@@ -43,15 +54,20 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   "quorum device add": [
-    ["quorum device add model etcd host=https://192.0.2.30", "an etcd decides in a split"],
+    ["quorum device add model etcd host=https://192.0.2.30", "let etcd decide in a split"],
   ],
   "alert create": [
-    ["alert create id=mail path=mail options server=mail.example.com", "mail when something fails"],
+    [
+      "alert create id=mail path=mail options server=mail.example.com",
+      "send mail when something fails",
+    ],
   ],
-  "alert recipient add": [["alert recipient add mail value=ops@example.com", "who gets it"]],
+  "alert recipient add": [
+    ["alert recipient add mail value=ops@example.com", "add an address to send it to"],
+  ],
   simulate: [
     ["simulate --node-down ip1", "what would happen if ip1 failed"],
-    ["simulate cib.xml --standby ip1", "in a CIB file of Pacemaker"],
+    ["simulate cib.xml --standby ip1", "use a Pacemaker CIB file"],
   ],
   explain: [
     ["explain webserver --node ip2", "why it is not on ip2"],
@@ -63,18 +79,20 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   timeline: [["timeline --since 1h", "what happened in the last hour"]],
   "config restore": [
     ["config restore 41 --plan", "what would stop, start and move"],
-    ["config restore 41", "take back everything that was changed after it"],
+    ["config restore 41", "undo every change made after number 41"],
   ],
-  "config diff": [["config diff 40 41", "what the change with number 41 did"]],
-  "cib import": [["cib import cib.xml --dry-run", "what would become of each thing"]],
-  "cib export": [["cib export --format pcs", "a script that makes the same on Pacemaker"]],
+  "config diff": [["config diff 40 41", "show what change 41 did"]],
+  "cib import": [["cib import cib.xml --dry-run", "show what would happen to each item"]],
+  "cib export": [
+    ["cib export --format pcs", "write a script that recreates the configuration on Pacemaker"],
+  ],
   mon: [["mon -s", "one line for a monitoring system"]],
   doctor: [
-    ["doctor", "examine a pair that runs, or has its cluster.yaml"],
+    ["doctor", "examine a pair that is running or already has its cluster.yaml"],
     ["doctor --peer 192.0.2.19", "before there is a cluster, on both hosts"],
     ["doctor --here --fix", "offer fixes for this host"],
   ],
   "drill run": [["drill run switchover", "on the passive node; the service comes back"]],
   "drill probe": [["drill probe http://192.0.2.10/ --for 1m", "from any machine"]],
-  report: [["report --to problem.tar.gz", "for whoever looks into a problem"]],
+  report: [["report --to problem.tar.gz", "collect everything needed to investigate a problem"]],
 };

@@ -17,9 +17,9 @@ export const QUORUMTOOL: Tool = {
   options: [
     { flags: "-s", means: "votes and members" },
     { flags: "-l", means: "only the members" },
-    { flags: "-p", means: "with a column for the witness, as programs read it" },
+    { flags: "-p", means: "machine-readable, with a column for the witness" },
     { flags: "-i", means: "addresses instead of names" },
-    { flags: "-H", means: "ids of nodes in hexadecimal" },
+    { flags: "-H", means: "node ids in hexadecimal" },
     { flags: "-a", means: "accepted: each node has one name" },
     { flags: "-o <order>", means: "accepted: members are in the order of their ids" },
     { flags: "-m", instead: "use 'watch lbctl quorum'" },

@@ -20,13 +20,13 @@ import {
 const ATTRIBUTE_OPTIONS: readonly ToolOption[] = [
   { flags: "-n, --name <name>", means: "the attribute or option" },
   { flags: "--attr-name <name>", means: "the same" },
-  { flags: "-G, --query", means: "show its value; also without any command" },
+  { flags: "-G, --query", means: "show its value (the default)" },
   { flags: "--get-value", means: "the same" },
   { flags: "-v, --update <value>", means: "set it" },
   { flags: "--attr-value <value>", means: "the same" },
   { flags: "-D, --delete", means: "remove it" },
   { flags: "--delete-attr", means: "the same" },
-  { flags: "-N, --node <name>", means: "an attribute of this node, not an option of the cluster" },
+  { flags: "-N, --node <name>", means: "an attribute of this node instead of a cluster option" },
   { flags: "-U, --uname <name>", means: "the same" },
   { flags: "-l, --lifetime <time>", means: "forever, or reboot: until the agent restarts" },
   { flags: "-p, --promotion [resource]", means: "the promotion score of a resource" },
@@ -34,7 +34,7 @@ const ATTRIBUTE_OPTIONS: readonly ToolOption[] = [
     flags: "-t, --type <section>",
     means: "crm_config, nodes, status, rsc_defaults or op_defaults",
   },
-  { flags: "-d, --default <value>", means: "shown where there is no value" },
+  { flags: "-d, --default <value>", means: "the value to show if none is set" },
   { flags: "-q, --quiet", means: "only the value" },
   { flags: "-Q", means: "the same" },
   { flags: "-z, --utilization", instead: "use 'lbctl node utilization'" },
@@ -47,7 +47,7 @@ const ATTRIBUTE_OPTIONS: readonly ToolOption[] = [
 /** `crm_attribute`: attributes of nodes, and options of the cluster. */
 export const CRM_ATTRIBUTE: Tool = {
   name: "crm_attribute",
-  summary: "shows and sets attributes of nodes and options of the cluster",
+  summary: "shows and sets node attributes and cluster options",
   options: ATTRIBUTE_OPTIONS,
   run: (session, given) => attribute(session, given, null),
 };
@@ -63,7 +63,7 @@ export const CRM_MASTER: Tool = {
 /** `attrd_updater`: attributes that last until the agent restarts. */
 export const ATTRD_UPDATER: Tool = {
   name: "attrd_updater",
-  summary: "shows and sets attributes of nodes that last until the agent restarts",
+  summary: "shows and sets node attributes that last until the agent restarts",
   options: [
     { flags: "-n, --name <name>", means: "the attribute" },
     { flags: "-U, --update <value>", means: "set it" },

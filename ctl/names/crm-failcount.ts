@@ -8,7 +8,7 @@ export const CRM_FAILCOUNT: Tool = {
   summary: "shows or forgets how often a resource has failed on a node",
   helpFlags: "--help",
   options: [
-    { flags: "-G, --query", means: "show it; also without any command" },
+    { flags: "-G, --query", means: "show it (the default)" },
     { flags: "-D, --delete", as: "resource cleanup {resource} node={node}?" },
     { flags: "-r, --resource <id>", means: "the resource" },
     { flags: "-N, --node <name>", means: "the node; by default this one" },

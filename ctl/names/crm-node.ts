@@ -9,7 +9,7 @@ export const CRM_NODE: Tool = {
     { flags: "-n, --name", means: "the name of this node" },
     { flags: "-i, --cluster-id", means: "the id of this node" },
     { flags: "-l, --list", means: "all nodes" },
-    { flags: "-p, --partition", means: "the nodes that are members with this one" },
+    { flags: "-p, --partition", means: "the nodes in this node's partition" },
     { flags: "-q, --quorum", means: "1 with quorum, 0 without" },
     { flags: "-N, --name-for-id <id>", means: "the name of the node with this id" },
     { flags: "-R, --remove <name>", instead: "a cluster has two nodes; both stay" },

@@ -7,7 +7,7 @@ export const CRM_STANDBY: Tool = {
   summary: "shows and sets whether a node is in standby",
   helpFlags: "--help",
   options: [
-    { flags: "-G, --query", means: "show whether it is; also without any command" },
+    { flags: "-G, --query", means: "show whether it is (the default)" },
     { flags: "-v, --update <value>", means: "on or off" },
     { flags: "-D, --delete", means: "the same as off" },
     { flags: "-N, --node <name>", means: "the node; by default this one" },

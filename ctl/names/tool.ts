@@ -64,8 +64,8 @@ export interface Tool {
 
 /** Options of every tool of Pacemaker. */
 export const COMMON_OPTIONS: readonly ToolOption[] = [
-  { flags: "-V, --verbose", means: "accepted; nothing is added" },
-  { flags: "-$, --version", means: "show the release of Pacemaker that is answered for" },
+  { flags: "-V, --verbose", means: "accepted; has no effect" },
+  { flags: "-$, --version", means: "show the Pacemaker release that is emulated" },
 ];
 
 /** A moment as newer parts of Pacemaker write it: `2026-11-20 20:25:02Z`. */

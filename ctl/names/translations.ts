@@ -14,7 +14,7 @@ import {
 
 const LEVELS = "use 'lbctl stonith level'";
 const DEVICES = "use 'lbctl stonith create' and 'delete'";
-const ONLY_TEXT: ToolOption = { flags: "--output-as <format>", instead: "text alone" };
+const ONLY_TEXT: ToolOption = { flags: "--output-as <format>", instead: "text only" };
 
 /** `crm_verify`: mistakes in a configuration. */
 export const CRM_VERIFY: Tool = {
@@ -22,8 +22,8 @@ export const CRM_VERIFY: Tool = {
   summary: "finds mistakes in the configuration; exits with 78 if there is an error",
   options: [
     { flags: "-L, --live-check", means: "the configuration of the cluster" },
-    { flags: "-x, --xml-file <file>", means: "that of a CIB file" },
-    { flags: "-p, --xml-pipe", means: "that of standard input" },
+    { flags: "-x, --xml-file <file>", means: "the one in a CIB file" },
+    { flags: "-p, --xml-pipe", means: "the one on standard input" },
     { flags: "-X, --xml-text <xml>", instead: "use --xml-pipe" },
     { flags: "-S, --save-xml <file>", instead: "use 'lbctl cib export'" },
     ONLY_TEXT,
@@ -58,19 +58,25 @@ export const CRM_SIMULATE: Tool = {
   name: "crm_simulate",
   summary: "shows what the cluster would do; changes nothing",
   options: [
-    { flags: "-L, --live-check", means: "begin with the cluster; also without any file" },
-    { flags: "-x, --xml-file <file>", means: "begin with a CIB file" },
-    { flags: "-p, --xml-pipe", means: "begin with standard input" },
+    { flags: "-L, --live-check", means: "start from the live cluster (the default)" },
+    { flags: "-x, --xml-file <file>", means: "start from a CIB file" },
+    { flags: "-p, --xml-pipe", means: "start from standard input" },
     { flags: "-R, --run", means: "accepted: it always plans" },
     { flags: "-S, --simulate", means: "plan again until nothing is left to do" },
     { flags: "-s, --show-scores", means: "also show scores" },
-    { flags: "-u, --node-up <node>", means: "suppose that a node has joined" },
-    { flags: "-d, --node-down <node>", means: "suppose that a node has left" },
-    { flags: "-f, --node-fail <node>", means: "suppose that a node has disappeared" },
-    { flags: "-q, --quorum <value>", means: "suppose that there is quorum, or is none" },
-    { flags: "-i, --op-inject <fault>", means: "suppose that an operation has ended so" },
+    { flags: "-u, --node-up <node>", means: "assume that a node has joined" },
+    { flags: "-d, --node-down <node>", means: "assume that a node has left" },
+    { flags: "-f, --node-fail <node>", means: "assume that a node has disappeared" },
+    {
+      flags: "-q, --quorum <value>",
+      means: "assume that the cluster has, or does not have, quorum",
+    },
+    {
+      flags: "-i, --op-inject <fault>",
+      means: "assume that an operation has returned this result",
+    },
     { flags: "-F, --op-fail <fault>", means: "the same" },
-    { flags: "-t, --set-date <time>", means: "suppose another time" },
+    { flags: "-t, --set-date <time>", means: "assume a different time" },
     { flags: "-Q, --quiet", means: "accepted" },
     { flags: "-U, --show-utilization", instead: "use 'lbctl node utilization'" },
     { flags: "-D, --save-dotfile <file>", instead: "use 'lbctl simulate --output-format dot'" },
@@ -94,13 +100,13 @@ export const CRM_SIMULATE: Tool = {
 /** `stonith_admin`: fence devices and fencings. */
 export const STONITH_ADMIN: Tool = {
   name: "stonith_admin",
-  summary: "fences nodes, and shows devices and fencings",
+  summary: "fences nodes, and shows devices and the fencing history",
   helpFlags: "-?, --help",
   options: [
     { flags: "-F, --fence <node>", as: "stonith fence {fence} --off" },
     { flags: "-B, --reboot <node>", as: "stonith fence {reboot}" },
     { flags: "-C, --confirm <node>", as: "stonith confirm {confirm}" },
-    { flags: "-H, --history <node>", means: "fencings of a node; `*` is every node" },
+    { flags: "-H, --history <node>", means: "the fencing history of a node; `*` is every node" },
     { flags: "-h, --last <node>", means: "the last fencing of a node" },
     { flags: "-L, --list-registered", means: "all fence devices" },
     { flags: "-l, --list <node>", means: "the same: each device is asked for the nodes it knows" },
@@ -108,7 +114,7 @@ export const STONITH_ADMIN: Tool = {
     { flags: "-I, --list-installed", as: "stonith list" },
     { flags: "-M, --metadata", as: "stonith describe {agent}" },
     { flags: "-a, --agent <agent>", means: "the agent, with -M" },
-    { flags: "-U, --unfence <node>", instead: "a node that is back is unfenced by itself" },
+    { flags: "-U, --unfence <node>", instead: "a node that is back is unfenced automatically" },
     { flags: "-s, --list-targets <device>", instead: "use 'lbctl stonith config'" },
     { flags: "-K, --validate", instead: "'lbctl stonith create' checks the parameters" },
     { flags: "-R, --register <device>", instead: DEVICES },
@@ -117,7 +123,7 @@ export const STONITH_ADMIN: Tool = {
     { flags: "-d, --deregister-level <node>", instead: LEVELS },
     { flags: "-c, --cleanup", instead: "use 'lbctl stonith history cleanup'" },
     { flags: "-b, --broadcast", means: "accepted: both nodes share the history" },
-    { flags: "-t, --timeout <seconds>", means: "accepted: devices have theirs" },
+    { flags: "-t, --timeout <seconds>", means: "accepted: each device has its own" },
     { flags: "-T, --tag <tag>", means: "accepted" },
     { flags: "-q, --quiet", means: "accepted" },
     ONLY_TEXT,

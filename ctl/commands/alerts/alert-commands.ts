@@ -25,7 +25,7 @@ import {
   parseRecipientUpdate,
 } from "./parse-alert.ts";
 
-const TWICE = ["--force", "another recipient of the alert may have the same value"] as const;
+const TWICE = ["--force", "allow the same value as another recipient of the alert"] as const;
 
 /** Adds `alert` and its commands. */
 export function addAlertCommands(program: Command, session: Session): void {
@@ -51,7 +51,7 @@ export function addAlertCommands(program: Command, session: Session): void {
   });
   addChange(alert, session, {
     name: ALERT_USAGE.create,
-    summary: "call an agent for events: mail, webhook, or an alert agent of Pacemaker",
+    summary: "call an agent for events: mail, webhook, or a Pacemaker alert agent",
     parse: parseAlertCreate,
   });
   addChange(alert, session, {
@@ -88,7 +88,7 @@ export function addAlertCommands(program: Command, session: Session): void {
 function addRecipientCommands(alert: Command, session: Session): void {
   const recipient = addFamily(alert, {
     name: "recipient",
-    summary: "the addresses that an alert goes to",
+    summary: "manage the recipients of an alert",
   });
   addChange(recipient, session, {
     name: ALERT_USAGE.add,

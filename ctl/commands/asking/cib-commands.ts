@@ -53,14 +53,14 @@ const UNUSABLE: ReadonlySet<string> = new Set([
 export function addCibCommands(program: Command, session: Session): void {
   const cib = addFamily(program, {
     name: "cib",
-    summary: "import and export CIB files of Pacemaker",
+    summary: "import and export Pacemaker CIB files",
   });
   addCommand(cib, {
     name: "import FILE",
-    summary: "replace the configuration with that of a CIB file",
+    summary: "replace the configuration with the one in a CIB file",
     options: [
       ["--dry-run", "show what would happen to each item, and change nothing; needs no agent"],
-      ["--map <pairs...>", "OLD=NEW: the node OLD of the file is the node NEW of this cluster"],
+      ["--map <pairs...>", "OLD=NEW: rename node OLD in the file to NEW"],
       ["--against <file>", "only if the cluster still has the configuration of this CIB file"],
       FORCE,
       WAIT,
@@ -72,9 +72,9 @@ export function addCibCommands(program: Command, session: Session): void {
     summary: "write the configuration for another tool",
     options: [
       ["--format <format>", "xml (a CIB file), pcs (a script of pcs commands), json (default xml)"],
-      ["--from <file>", "the configuration of this file, CIB or JSON, instead of the cluster's"],
+      ["--from <file>", "read the configuration from this CIB or JSON file instead of the cluster"],
       ["--to <file>", "write it into this file, which only its owner can read"],
-      ["--show-secrets", "accepted: root gets passwords with or without it, nobody else does"],
+      ["--show-secrets", "accepted; passwords are always exported for root, and only for root"],
     ],
     run: (words, options) => exportCib(session, words, options),
   });

@@ -27,18 +27,22 @@ export function addDoctorCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "doctor",
     summary:
-      "find what will bite later on both hosts and between them, also before there is a cluster; " +
-      `exits with ${EXIT.amiss} when something does`,
+      "check both hosts and their links for latent problems, even before a cluster exists; " +
+      `exits with ${EXIT.amiss} if it finds any`,
     options: [
       [
         "--peer <addresses>",
-        "the other host, one address a link, with commas; typed on both hosts, in any order",
+        "the other host's addresses, one per link, comma-separated; run this on both hosts, " +
+          "in either order",
       ],
       ["--port <number>", `the first UDP port of the cluster (${CLUSTER_LIMITS.port})`],
-      ["--address <addresses>", "virtual addresses to come, with commas: who has them already?"],
+      [
+        "--address <addresses>",
+        "planned virtual addresses, comma-separated; checks that they are unused",
+      ],
       ["--timeout <seconds>", `how long to wait for the other host (${PATIENCE_DEFAULT_S})`],
-      ["--here", "this host alone"],
-      ["--fix", "offer the harmless fixes on this host, one by one; for root"],
+      ["--here", "examine only this host"],
+      ["--fix", "offer the harmless fixes on this host, one by one (root only)"],
       ["--yes", "with --fix: do not ask"],
       FORMAT,
     ],

@@ -20,12 +20,10 @@ const LINES_MAX = 200;
 export function addDriftCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "drift",
-    summary:
-      "show what differs between the hosts and should be the same; " +
-      `exits with ${EXIT.amiss} when something does`,
+    summary: `show unintended differences between the hosts; exits with ${EXIT.amiss} if it finds any`,
     options: [
       ["--names-only", "do not print differences within files"],
-      ["--now", "make both nodes look first"],
+      ["--now", "make both nodes check again first"],
       FORMAT,
     ],
     run: (_words, options) => showDrift(session, options),

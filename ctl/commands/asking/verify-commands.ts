@@ -19,9 +19,9 @@ import { type Facts, parseFile, readFacts } from "./read-facts.ts";
 export function addVerifyCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "verify [FILE]",
-    summary: "find what is wrong or dangerous in the configuration, or in that of a CIB file",
+    summary: "find errors and risks in the configuration, or in a CIB file",
     options: [
-      ["-V, --verbose", "accepted, as with crm_verify; everything is printed without it too"],
+      ["-V, --verbose", "accepted for crm_verify compatibility; the output is always complete"],
       FORMAT,
     ],
     run: (words, options) => verify(session, words, options),

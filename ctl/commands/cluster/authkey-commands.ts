@@ -32,7 +32,7 @@ export function addAuthkeyCommands(cluster: Command, session: Session): void {
   });
   addCommand(authkey, {
     name: "add [-]",
-    summary: "accept a second secret: a new one, or with - that of the other host's token",
+    summary: "accept a second secret: a new one or, with -, the one in the other host's token",
     run: (words) => add(session, words),
   });
   addCommand(authkey, {

@@ -52,7 +52,7 @@ const ALL = ["--all", "on both nodes"] as const;
 /** Options of the commands that write the files of a cluster. */
 const BEGIN = [
   ["--start", "then start lb-agent on this host"],
-  ["--enable", "then let it start with this host"],
+  ["--enable", "also start lb-agent at boot"],
 ] as const;
 
 /** Adds `cluster` and its commands. */
@@ -79,8 +79,8 @@ export function addClusterCommands(program: Command, session: Session): void {
     summary: "move resources to the other node, leave the cluster, stop lb-agent",
     options: [
       ALL,
-      ["--force", "accepted, as with pcs"],
-      ["--wait [seconds]", "accepted: it always returns when lb-agent has ended"],
+      ["--force", "accepted for pcs compatibility"],
+      ["--wait [seconds]", "accepted; the command always waits until lb-agent has exited"],
       PLAN,
       YES,
       PLAN_FORMAT,
@@ -96,11 +96,11 @@ export function addClusterCommands(program: Command, session: Session): void {
   addShowingCommands(cluster, session);
   addCommand(cluster, {
     name: "destroy",
-    summary: "stop the cluster and remove it from this host for good",
+    summary: "stop the cluster and permanently remove it from this host",
     options: [
       ["--force", "the same as --yes"],
       ALL,
-      ["--yes", "do not ask whether to remove it, whatever is stopped"],
+      ["--yes", "do not ask for confirmation, even if resources would stop"],
     ],
     run: (_words, options) => destroy(session, options),
   });
@@ -115,9 +115,9 @@ function addFoundingCommands(cluster: Command, session: Session): void {
       ["--transport <name>", "udpu (unicast, the default) or udp (multicast)"],
       ["--profile <name>", "fast, lan (the default) or vm: sets the token timeout"],
       ["--token <ms>", "token timeout in milliseconds"],
-      ["--port <n>", "UDP port of the tokens; messages use the next one"],
-      ["--wait-for-all [flag]", "a starting node waits for its peer forever"],
-      ["--quorum-timeout <ms>", "how long a lone starting node waits; 0: not at all"],
+      ["--port <n>", "UDP port for tokens; messages use the next port"],
+      ["--wait-for-all [flag]", "make a starting node wait for its peer indefinitely"],
+      ["--quorum-timeout <ms>", "how long a node that starts alone waits; 0 for no wait"],
       ["--force", "replace the files of another cluster"],
       ...BEGIN,
     ],
@@ -125,12 +125,12 @@ function addFoundingCommands(cluster: Command, session: Session): void {
   });
   addCommand(cluster, {
     name: "import FILE...",
-    summary: "make a pair from the files of cman, corosync and Pacemaker",
+    summary: "create a cluster from cman, corosync and Pacemaker files",
     options: [
       ["--dry-run", "show what would happen to each item, and change nothing; needs no agent"],
-      ["--map <pairs...>", "OLD=NEW: the node OLD of the files is the node NEW here"],
-      ["--addr <pairs...>", "NODE=ADDRESS[,ADDRESS]: where the name stands for no address"],
-      ["--to <folder>", "write the two files there, for two hosts that this one is not"],
+      ["--map <pairs...>", "OLD=NEW: rename node OLD in the files to NEW"],
+      ["--addr <pairs...>", "NODE=ADDRESS[,ADDRESS]: for a name that does not resolve"],
+      ["--to <folder>", "write the two files to this folder, for use on other hosts"],
       ["--force", "replace the files of another cluster"],
       WAIT,
     ],
@@ -158,7 +158,7 @@ function addShowingCommands(cluster: Command, session: Session): void {
   });
   addCommand(cluster, {
     name: "config",
-    summary: "show cluster.yaml of this host",
+    summary: "show this host's cluster.yaml",
     aliases: ["show"],
     run: () => session.terminal.out(readConfigText(session).trimEnd()),
   });
@@ -168,7 +168,7 @@ function addUnitCommands(cluster: Command, session: Session): void {
   for (const verb of ["enable", "disable"] as const) {
     addCommand(cluster, {
       name: `${verb} [NODE...]`,
-      summary: `${verb === "enable" ? "start" : "do not start"} lb-agent with the host`,
+      summary: `${verb === "enable" ? "start" : "do not start"} lb-agent at boot`,
       options: [ALL],
       run: (words, options) => {
         const here = async (how: Options): Promise<void> => {

@@ -26,7 +26,7 @@ const WAYS =
 export function addConflictCommands(config: Command, session: Session): void {
   const conflicts = addFamily(config, {
     name: "conflicts",
-    summary: "show the changes of one side of a split that are not in force",
+    summary: "show changes made on one side of a split that are not in force",
     options: [FORMAT],
     run: (_words, options) => list(session, options),
   });
@@ -43,8 +43,8 @@ export function addConflictCommands(config: Command, session: Session): void {
   });
   addCommand(conflicts, {
     name: "discard [FILE...]",
-    summary: "remove the copies with the missing changes",
-    options: [["--force", "do not ask although changes are lost"]],
+    summary: "remove the copies, and lose the missing changes",
+    options: [["--force", "do not ask, even though changes will be lost"]],
     run: (words, options) => discard(session, words, options),
   });
 }

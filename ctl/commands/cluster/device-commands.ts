@@ -30,24 +30,24 @@ export function addDeviceCommands(quorum: Command, session: Session): void {
   });
   addCommand(device, {
     name: "add model MODEL OPTION=VALUE...",
-    summary: "write a witness into cluster.yaml of this host; MODEL is etcd or gateway",
+    summary: "add a witness to this host's cluster.yaml; MODEL is etcd or gateway",
     run: (words) => add(session, words),
   });
   addCommand(device, {
     name: "remove",
-    summary: "remove it from cluster.yaml of this host",
+    summary: "remove the witness from this host's cluster.yaml",
     aliases: ["delete"],
     run: () => remove(session),
   });
   addCommand(device, {
     name: "status",
-    summary: "show whether it answers, and how long a takeover takes with it",
+    summary: "show whether the witness answers, and how long a takeover takes with it",
     options: [FORMAT],
     run: showStatus,
   });
   addCommand(device, {
     name: "config",
-    summary: "show its settings in cluster.yaml of this host",
+    summary: "show the witness settings in this host's cluster.yaml",
     options: [FORMAT],
     run: async (_words, options) => {
       const { witness } = await readClusterFile(session);

@@ -37,15 +37,13 @@ export function addReportCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "report",
     summary:
-      "pack logs, state and configuration of both nodes into one file, without passwords; for root",
+      "pack logs, state and configuration of both nodes into one file, without passwords " +
+      "(root only)",
     options: [
-      [
-        "--to <file>",
-        "the file to write, a tar.gz; by default one in this folder, named by the time",
-      ],
+      ["--to <file>", "the file to write, a tar.gz; by default a timestamped file in this folder"],
       ["--since <time>", "leave out older logs and recordings: 1h, 10:41 or '2026-12-23 10:41'"],
       ["--until <time>", "leave out newer ones"],
-      ["--here", "of this host alone, without asking its agent, which may hang"],
+      ["--here", "cover only this host, without asking its agent, which may hang"],
     ],
     run: (_words, options) => {
       const { since, until } = options;
@@ -67,8 +65,8 @@ export function addClusterReport(cluster: Command, session: Session): void {
     name: "report DEST",
     summary: "the same as 'lbctl report --to DEST.tar.gz', for the last 24 hours",
     options: [
-      ["--from <time>", "from then on: 'YYYY-M-D H:M:S'"],
-      ["--to <time>", "until then"],
+      ["--from <time>", "start time: 'YYYY-M-D H:M:S'"],
+      ["--to <time>", "end time"],
     ],
     run: (words, options) => writeReport(session, parsePcsWish(words, options)),
   });

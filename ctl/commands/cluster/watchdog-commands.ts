@@ -31,17 +31,17 @@ export function addWatchdogCommands(stonith: Command, session: Session): void {
   });
   addCommand(watchdog, {
     name: "enable [device=PATH] [timeout=SECONDS]",
-    summary: "write a watchdog into cluster.yaml of this host; /dev/watchdog by default",
+    summary: "add a watchdog to this host's cluster.yaml; /dev/watchdog by default",
     run: (words) => enable(session, words),
   });
   addCommand(watchdog, {
     name: "disable",
-    summary: "remove it from cluster.yaml of this host",
+    summary: "remove the watchdog from this host's cluster.yaml",
     run: () => disable(session),
   });
   addCommand(watchdog, {
     name: "status",
-    summary: "show whether both work, and when a lost node is taken over",
+    summary: "show whether both watchdogs work, and when a lost node is taken over",
     options: [FORMAT],
     run: showStatus,
   });

@@ -32,19 +32,19 @@ export function addHistoryCommands(config: Command, session: Session): void {
   });
   addCommand(config, {
     name: "diff [NUMBER] [NUMBER]",
-    summary: "show what differs: by default what the last change did",
+    summary: "compare two configurations; by default show the last change",
     run: (words) => showDifference(session, words),
   });
   addCommand(config, {
     name: "restore NUMBER|FILE",
-    summary: "bring back an earlier configuration, or on a stopped host a backup",
+    summary: "restore an earlier configuration, or a backup on a stopped host",
     options: [["--local", "accepted: a backup is always restored on this host only"], WAIT],
     run: (words, options) => restore(session, words, options),
   });
   addCommand(config, {
     name: "backup [FILE]",
     summary: "write the files and the configuration of the cluster into one file",
-    options: [["--force", "replace a file that is there"]],
+    options: [["--force", "overwrite an existing file"]],
     run: (words, options) => {
       expectWords(words, [0, 1], "config backup [FILE] [--force]");
       writeBackup(session, words[0], isGiven(options, "force"));

@@ -31,17 +31,17 @@ const PROBE_BOUNDS_MS = [1, 366 * 86_400_000] as const;
 export function addDrillCommands(program: Command, session: Session): void {
   const drill = addFamily(program, {
     name: "drill",
-    summary: "try a failover, measure what clients notice of it, show former ones",
+    summary: "test a failover, measure its effect on clients, and list past ones",
   });
   addCommand(drill, {
     name: `run ${DRILL_SCENARIOS.join("|")}`,
     summary:
-      "let something fail on the node that serves, measure from the other one, and undo it; " +
-      `exits with ${EXIT.amiss} if clients were without service for longer than promised`,
+      "cause a failure on the active node, measure from the passive one, then undo it; exits " +
+      `with ${EXIT.amiss} if clients were without service for longer than promised`,
     options: [
-      ["--url <page>", "what clients ask for; by default the first address of the cluster"],
+      ["--url <page>", "the page to request; by default the first address of the cluster"],
       ["--reset <node>", "with host-crash: the node that may be reset"],
-      ["--if-passive", "do nothing on the node that serves, for a timer on both hosts"],
+      ["--if-passive", "do nothing on the active node; useful for a timer on both hosts"],
       ["--plan", "say what would happen, and do nothing"],
       ["--yes", "do not ask"],
       FORMAT,
@@ -50,18 +50,18 @@ export function addDrillCommands(program: Command, session: Session): void {
   });
   addCommand(drill, {
     name: "history",
-    summary: "show former drills and real failovers, and how long clients were without service",
-    options: [["--since <time>", "from then on: 30d or 2026-12-23; by default 90d"], FORMAT],
+    summary: "show past drills and real failovers, and how long clients were without service",
+    options: [["--since <time>", "start time: 30d or 2026-12-23; by default 90d"], FORMAT],
     run: (_words, options) => showPast(session, options),
   });
   addCommand(drill, {
     name: "probe URL",
     summary:
-      "ask for a page again and again, from any machine, and print when it was not served; " +
-      `exits with ${EXIT.amiss} if a request was lost`,
+      "request a page repeatedly, from any machine, and report when it was not served; exits " +
+      `with ${EXIT.amiss} if a request was lost`,
     options: [
       ["--interval <time>", `time between two requests, with its unit (${INTERVAL_DEFAULT})`],
-      ["--for <time>", "end after so long, such as 1m; by default with Ctrl-C"],
+      ["--for <time>", "stop after this time, such as 1m; by default run until Ctrl-C"],
       FORMAT,
     ],
     run: (words, options) => probe(session, words, options),

@@ -39,7 +39,7 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
     summary: "create a fence device",
     options: [
       ["--disabled", "do not use it yet"],
-      ["--agent-validation", "accepted, as with pcs: the agent is always asked"],
+      ["--agent-validation", "accepted for pcs compatibility; the agent always validates"],
       FORCE,
       WAIT,
     ],
@@ -58,7 +58,7 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
   addCommand(stonith, {
     name: "delete ID...",
     summary: "remove fence devices, with their levels",
-    options: [["--force", "accepted, as with pcs"], WAIT],
+    options: [["--force", "accepted for pcs compatibility"], WAIT],
     aliases: ["remove"],
     run: async (words, options) => {
       await session.withAgent(async (agent) => refuseOthers(await agent.getCib(), words));
@@ -86,7 +86,7 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
   });
   addCommand(stonith, {
     name: "status [ID...]",
-    summary: "show fence devices, and which node watches each",
+    summary: "show fence devices, and which node monitors each",
     options: [FORMAT],
     run: (words, options) => showDevices(session, words, options),
   });

@@ -31,13 +31,13 @@ export function addFencingCommands(stonith: Command, session: Session): void {
   const run = (words: readonly string[], options: Options) => showHistory(session, words, options);
   const history = addFamily(stonith, {
     name: "history",
-    summary: "show what was fenced, or could not be",
+    summary: "show successful and failed fencing actions",
     options: [FORMAT],
     run,
   });
   addCommand(history, {
     name: "show [NODE]",
-    summary: "show that for one node",
+    summary: "show the history, optionally for one node",
     options: [FORMAT],
     run,
   });
@@ -51,7 +51,7 @@ export function addFencingCommands(stonith: Command, session: Session): void {
   });
   addCommand(history, {
     name: "update",
-    summary: "accepted, as with pcs; both nodes always share the history",
+    summary: "accepted for pcs compatibility; both nodes always share the history",
     run: () => {},
   });
 }

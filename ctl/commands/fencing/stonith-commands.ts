@@ -35,7 +35,7 @@ export function addStonithCommands(program: Command, session: Session): void {
   const changes = [
     [
       "add LEVEL NODE|regexp%PATTERN|attrib%NAME=VALUE DEVICE...",
-      "devices that are tried together; level 1 is tried first",
+      "add a level of devices that are used together; level 1 is tried first",
       parseLevelAdd,
       [],
     ],
@@ -62,7 +62,7 @@ export function addStonithCommands(program: Command, session: Session): void {
       name,
       summary,
       aliases,
-      options: [["--force", "accepted, as with pcs"], WAIT],
+      options: [["--force", "accepted for pcs compatibility"], WAIT],
       run: (words, options) => change(session, [parse(words)], options),
     });
   }

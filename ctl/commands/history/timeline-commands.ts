@@ -33,9 +33,9 @@ export function addTimelineCommand(program: Command, session: Session): void {
     name: "timeline",
     summary: "show what happened on both nodes, why, and how long clients were without service",
     options: [
-      ["--since <time>", "from then on: 1h, 10:41 or '2026-12-23 10:41'; by default the last day"],
-      ["--follow", "keep showing what happens"],
-      ["--full", "every event, with all that is known of it"],
+      ["--since <time>", "start time: 1h, 10:41 or '2026-12-23 10:41'; by default the last day"],
+      ["--follow", "keep showing new events"],
+      ["--full", "show every event in full detail"],
       FORMAT,
     ],
     run: (_words, options) => showTimeline(session, options),

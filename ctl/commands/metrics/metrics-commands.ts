@@ -15,8 +15,10 @@ const READABLE_MODE = 0o644;
 export function addMetricsCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "metrics",
-    summary: "print metrics of the cluster as this node sees it, for Prometheus",
-    options: [["--to <file>", "write them to this file for node_exporter; its name ends in .prom"]],
+    summary: "print Prometheus metrics for the cluster as this node sees it",
+    options: [
+      ["--to <file>", "write them to this file for node_exporter; the name must end in .prom"],
+    ],
     run: (_words, options) => runMetrics(session, optionText(options, "to")),
   });
 }

@@ -8,7 +8,7 @@ import type { Session } from "../../session.ts";
 import { addCommand, FORMAT, isGiven, type Options, show } from "../command-kit.ts";
 
 const NO_DESCRIPTIONS = ["--nodesc", "only the names, which is quicker"] as const;
-const FULL = ["--full", "also parameters for tracing, and deprecated ones"] as const;
+const FULL = ["--full", "also show tracing and deprecated parameters"] as const;
 
 /** Adds the commands. They need no daemon: this host's folders are looked at. */
 export function addAgentCommands(resource: Command, session: Session): void {
@@ -36,7 +36,7 @@ export function addAgentCommands(resource: Command, session: Session): void {
   });
   addCommand(resource, {
     name: "list [FILTER]",
-    summary: "list the full names of resource agents, or of those that contain FILTER",
+    summary: "list the full names of resource agents, optionally only those that contain FILTER",
     options: [NO_DESCRIPTIONS, FORMAT],
     run: (words, options) => {
       takeWords(words, 1, "list [FILTER] [--nodesc]");

@@ -25,8 +25,8 @@ export function addCheckCommand(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "check [ID...]",
     summary:
-      "check on both nodes now whether they could run resources; starts and stops nothing; " +
-      `exits with ${EXIT.amiss} when something would keep one from starting`,
+      "check now whether each node could run the resources; starts and stops nothing; exits " +
+      `with ${EXIT.amiss} when something would keep one from starting`,
     options: [FORMAT],
     run: (words, options) => check(session, words, options),
   });

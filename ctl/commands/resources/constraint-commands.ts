@@ -31,9 +31,12 @@ import {
   WAIT,
 } from "../command-kit.ts";
 
-const FULL = ["--full", "with ids"] as const;
-const ALL = ["--all", "accepted, as with pcs: expired ones are always shown"] as const;
-const FORCE = ["--force", "accepted, as with pcs"] as const;
+const FULL = ["--full", "also show ids"] as const;
+const ALL = [
+  "--all",
+  "accepted for pcs compatibility; expired constraints are always shown",
+] as const;
+const FORCE = ["--force", "accepted for pcs compatibility"] as const;
 const LISTING = ["config", "show", "list"];
 
 type Render = (constraints: readonly Constraint[], withIds: boolean) => readonly string[];
@@ -87,7 +90,8 @@ function addLocationCommand(constraint: Command, session: Session): void {
     name:
       "location ID|regexp%PATTERN prefers|avoids NODE[=SCORE]... | rule [OPTIONS] EXPRESSION | " +
       "add CONSTRAINT-ID ID NODE SCORE",
-    summary: "set which nodes a resource prefers or avoids; without words: show them",
+    summary:
+      "set which nodes a resource prefers or avoids; with no arguments, list these constraints",
     options: [FULL, ALL, FORMAT, FORCE, WAIT],
     run: (words, options) => {
       if (isListing(words))
@@ -107,7 +111,7 @@ function addColocationCommand(constraint: Command, session: Session): void {
     name:
       "colocation add [ROLE] ID with [ROLE] ID [SCORE] [OPTIONS] | " +
       "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID ID",
-    summary: "keep resources on the same node, or apart; without words: show them",
+    summary: "keep resources on the same node, or apart; with no arguments, list these constraints",
     options: [FULL, ALL, FORMAT, FORCE, WAIT],
     run: (words, options) => {
       if (isListing(words))
@@ -138,7 +142,7 @@ function addOrderCommand(constraint: Command, session: Session): void {
     name:
       "order [ACTION] ID then [ACTION] ID [OPTIONS] | " +
       "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID...",
-    summary: "set which resource starts first; without words: show them",
+    summary: "set which resource starts first; with no arguments, list these constraints",
     options: [FULL, ALL, FORMAT, FORCE, WAIT],
     run: (words, options) => {
       if (isListing(words))

@@ -21,11 +21,11 @@ import { unknownResource } from "../../unknown-name.ts";
 import { addCommand, isGiven, type Options } from "../command-kit.ts";
 
 const OPERATIONS: readonly (readonly [HandOperation, string])[] = [
-  ["start", "start a resource on this host, outside of the cluster"],
-  ["stop", "stop a resource on this host, outside of the cluster"],
+  ["start", "start a resource on this host, outside the cluster's control"],
+  ["stop", "stop a resource on this host, outside the cluster's control"],
   ["monitor", "ask the agent for the state of a resource on this host"],
-  ["promote", "promote a resource on this host, outside of the cluster"],
-  ["demote", "demote a resource on this host, outside of the cluster"],
+  ["promote", "promote a resource on this host, outside the cluster's control"],
+  ["demote", "demote a resource on this host, outside the cluster's control"],
 ];
 /** Statuses of a monitor that tell a state and no failure: running, not running, promoted. */
 const STATES: ReadonlySet<number> = new Set([0, 7, 8]);
@@ -40,8 +40,8 @@ export function addDebugCommands(resource: Command, session: Session): void {
       name: `debug-${operation} ID`,
       summary,
       options: [
-        ["--full", "all lines, every command that the agent runs, the trace of a shell agent"],
-        ["--force", "even when the cluster runs it somewhere"],
+        ["--full", "show all output, every command the agent runs, and a shell agent's trace"],
+        ["--force", "even if the cluster is running it somewhere"],
       ],
       run: (words, options) => debug(session, operation, { words, options }),
     });

@@ -20,9 +20,9 @@ export function addDefaultsCommand(
       "[rule EXPRESSION] | set update ID meta NAME=[VALUE]... | set delete ID...",
     summary,
     options: [
-      ["--full", "with ids"],
-      ["--all", "accepted, as with pcs: expired sets are always shown"],
-      ["--no-expire-check", "accepted, as with pcs"],
+      ["--full", "also show ids"],
+      ["--all", "accepted for pcs compatibility; expired sets are always shown"],
+      ["--no-expire-check", "accepted for pcs compatibility"],
       FORCE,
       FORMAT,
       WAIT,

@@ -26,7 +26,7 @@ import {
 import { parseWait, waitUntilStable } from "../wait-until-stable.ts";
 
 const RESTART_LIMIT_MS = 600_000;
-const ACCEPTED = "accepted, as with pcs";
+const ACCEPTED = "accepted for pcs compatibility";
 
 /** Adds the commands. */
 export function addFailureCommands(resource: Command, session: Session): void {
@@ -75,7 +75,7 @@ export function addCleanupCommands(family: Command, session: Session): void {
       summary:
         kind === "cleanup"
           ? "forget failures, so that a resource may run everywhere again"
-          : "forget all results, and probe what runs again",
+          : "forget all operation results and probe the resources again",
       options: [
         ...["--force", "--full", "--strict"].map((flag) => [flag, ACCEPTED] as const),
         WAIT,

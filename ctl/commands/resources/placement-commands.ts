@@ -30,7 +30,7 @@ const STRICT = [
   "--strict",
   "only if no other resource is stopped, started or moved by it",
 ] as const;
-const FORCE = ["--force", "try it even where the resource could not run afterwards"] as const;
+const FORCE = ["--force", "try even if the resource could not run afterwards"] as const;
 const WAITING = "Waiting for the cluster to apply configuration changes...";
 
 /** Adds the commands. */
@@ -38,8 +38,8 @@ export function addPlacementCommands(resource: Command, session: Session): void 
   addCommand(resource, {
     name: "move ID [NODE] [lifetime=LIFETIME]",
     summary:
-      "move a resource; its constraint is removed once the resource stays there without it " +
-      "(it stays with --promoted, and with lifetime=PT1H for that time)",
+      "move a resource; the constraint is removed once it is no longer needed (--promoted " +
+      "keeps it; lifetime=PT1H keeps it for that long)",
     options: [PROMOTED, STRICT, FORCE, WAIT],
     // A move of the promoted role is not waited for: its constraint stays until it is cleared.
     run: (words, options) =>
@@ -49,22 +49,22 @@ export function addPlacementCommands(resource: Command, session: Session): void 
   });
   addCommand(resource, {
     name: "move-with-constraint ID [NODE] [lifetime=LIFETIME]",
-    summary: "move a resource and keep the constraint, or keep it for a time such as PT1H",
+    summary: "move a resource and keep the constraint, permanently or for a time such as PT1H",
     options: [PROMOTED, STRICT, FORCE, WAIT],
     run: (words, options) => constrain(session, words, { options, kind: "moveResource" }),
   });
   addCommand(resource, {
     name: "ban ID [NODE] [lifetime=LIFETIME]",
     summary:
-      "keep a resource off a node (by default the one where it runs), for good or for a time " +
-      "such as PT1H",
+      "keep a resource off a node (by default the one where it runs), permanently or for a " +
+      "time such as PT1H",
     options: [PROMOTED, WAIT],
     run: (words, options) => constrain(session, words, { options, kind: "banResource" }),
   });
   addCommand(resource, {
     name: "clear ID [NODE]",
-    summary: "remove the constraints that move and ban have left",
-    options: [PROMOTED, ["--expired", "only those whose time is over"], WAIT],
+    summary: "remove the constraints left by move and ban",
+    options: [PROMOTED, ["--expired", "only expired constraints"], WAIT],
     run: (words, options) => clear(session, words, options),
   });
 }

@@ -40,13 +40,13 @@ export function addRelocateCommands(resource: Command, session: Session): void {
   });
   addCommand(relocate, {
     name: "show",
-    summary: "show what runs elsewhere than it would without resource-stickiness",
+    summary: "show the resources that would run elsewhere without resource-stickiness",
     options: [FORMAT],
     run: showMisplaced,
   });
   addCommand(relocate, {
     name: "dry-run [ID...]",
-    summary: "show what run would move",
+    summary: "show what 'relocate run' would move",
     options: [FORMAT],
     run: showMisplaced,
   });
@@ -59,7 +59,7 @@ export function addRelocateCommands(resource: Command, session: Session): void {
   });
   addCommand(relocate, {
     name: "clear",
-    summary: "remove the constraints that a run has left because it was interrupted",
+    summary: "remove the constraints left by an interrupted 'relocate run'",
     aliases: ["clean"],
     options: [WAIT],
     run: async (_words, options) => {

@@ -53,7 +53,7 @@ import { addPlacementCommands } from "./placement-commands.ts";
 import { addRelocateCommands } from "./relocate-commands.ts";
 import { addUtilizationCommand } from "./utilization-commands.ts";
 
-const ACTIVE = ["--hide-inactive", "only resources that run"] as const;
+const ACTIVE = ["--hide-inactive", "show only active resources"] as const;
 const NO_STRICT = ["--no-strict", "with --safe: others may move, but none may stop"] as const;
 const PLACE = [
   ["--before <id>", "in the group, before this resource"],
@@ -115,7 +115,7 @@ function addCreateCommands(add: Add, session: Session): void {
       ...PLACE,
       ["--disabled", "do not start it"],
       ["--no-default-ops", "leave out the operations that the agent recommends"],
-      ["--agent-validation", "accepted, as with pcs: the agent is always asked"],
+      ["--agent-validation", "accepted for pcs compatibility; the agent always validates"],
       FORCE,
       WAIT,
     ],
@@ -135,7 +135,7 @@ function addCreateCommands(add: Add, session: Session): void {
   add({
     name: "delete ID...",
     summary: "stop and remove resources, with their constraints",
-    options: [["--force", "accepted, as with pcs"], WAIT],
+    options: [["--force", "accepted for pcs compatibility"], WAIT],
     aliases: ["remove"],
     run: (words, options) => deleteResources(session, words, options),
   });
@@ -187,7 +187,7 @@ function addMetaCommands(add: Add, session: Session): void {
   add({
     name: "manage ID...",
     summary: "let the cluster start and stop resources",
-    options: [["--monitor", "switch their monitors on as well"], WAIT],
+    options: [["--monitor", "also enable their monitors"], WAIT],
     run: (words, options) => manageResources(session, parseIds(words, "manage"), options),
   });
   add({
@@ -199,7 +199,7 @@ function addMetaCommands(add: Add, session: Session): void {
   add({
     name: "unmanage ID...",
     summary: "leave resources as they are",
-    options: [["--monitor", "switch their monitors off as well"], WAIT],
+    options: [["--monitor", "also disable their monitors"], WAIT],
     run: (words, options) => unmanageResources(session, parseIds(words, "unmanage"), options),
   });
 }
@@ -211,7 +211,7 @@ function addDisableCommands(add: Add, session: Session): void {
     options: [
       ["--safe", "only if no other resource is stopped, started or moved by it"],
       ["--simulate", "the same as --plan"],
-      ["--brief", "accepted, as with pcs"],
+      ["--brief", "accepted for pcs compatibility"],
       NO_STRICT,
       WAIT,
     ],
@@ -225,7 +225,7 @@ function addDisableCommands(add: Add, session: Session): void {
     summary: "the same as disable --safe",
     options: [
       ["--simulate", "the same as --plan"],
-      ["--brief", "accepted, as with pcs"],
+      ["--brief", "accepted for pcs compatibility"],
       NO_STRICT,
       WAIT,
     ],
@@ -246,7 +246,7 @@ function addOperationCommands(resource: Command, session: Session): void {
   });
   addCommand(operation, {
     name: "remove ID ACTION [NAME=VALUE...]",
-    summary: "remove an operation, by its words or its id",
+    summary: "remove an operation, given its action and options or its id",
     aliases: ["delete"],
     options: [WAIT],
     run: (words, options) => removeOperation(session, words, options),
@@ -294,7 +294,7 @@ function addGroupCommands(resource: Command, session: Session): void {
   });
   addCommand(group, {
     name: "remove GROUP [ID...]",
-    summary: "take resources, or all of them, out of a group",
+    summary: "remove resources from a group; by default all of them",
     aliases: ["delete"],
     options: [WAIT],
     run: (words, options) => change(session, [parseGroup("remove", words)], options),

@@ -35,7 +35,7 @@ export function addTagCommands(program: Command, session: Session): void {
   addCommand(tag, {
     name: "create TAG ID...",
     summary: "create a tag",
-    options: [["--force", "accepted, as with pcs"], WAIT],
+    options: [["--force", "accepted for pcs compatibility"], WAIT],
     run: (words, options) => change(session, [parseTagCreate(words)], options),
   });
   addCommand(tag, {

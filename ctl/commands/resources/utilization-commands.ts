@@ -22,7 +22,7 @@ import {
 export function addUtilizationCommand(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "utilization [ID [NAME=[VALUE]...]]",
-    summary: "show or set what a resource needs of each capacity of a node",
+    summary: "show or set how much node capacity a resource needs",
     options: [FORMAT, WAIT],
     run: (words, options) => showOrSet(session, words, { options, ...OF_RESOURCES }),
   });
