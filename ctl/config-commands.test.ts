@@ -435,7 +435,10 @@ suite("commands of clones, rules, sets, defaults, tags and levels", () => {
     ["stonith level add 1 ip1", "usage: lbctl stonith level add LEVEL TARGET DEVICE..."],
     ["stonith level add 1 ip1 c", 'fencing level "fl-ip1-1": "c": is not a fence device'],
     ["stonith level add 0 ip9 c", 'fencing level "fl-ip9-0" index: 0: must be a whole number'],
-    ["stonith level add 1 attrib%x c", "'attrib%x' is no target, expected attrib%NAME=VALUE"],
+    [
+      "stonith level add 1 attrib%x c",
+      "'attrib%x' is not a valid target, expected attrib%NAME=VALUE",
+    ],
     ["stonith level remove 7", "fencing level 7: does not exist"],
     ["stonith level clear ip1", "expected: [target TARGET] [stonith DEVICE...]"],
   ] as const;

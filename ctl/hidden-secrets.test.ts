@@ -65,7 +65,7 @@ suite("passwords in the configuration", () => {
       assert.equal(err, "");
       const other = await asNobody(() => runWithAgent(`${line} --show-secrets`, AGENT));
       assert.deepEqual([other.exitCode, other.out], [3, ""]);
-      assert.match(other.err, /^Error: --show-secrets: .* root alone$/);
+      assert.match(other.err, /^Error: --show-secrets: .* only to root$/);
     });
   }
 
@@ -95,7 +95,7 @@ suite("passwords in the configuration", () => {
     assert.deepEqual((await asNobody(() => ask("site"))).out, "north");
     const { exitCode, out, err } = await asNobody(() => ask("db_password"));
     assert.deepEqual([exitCode, out], [3, ""]);
-    assert.match(err, /^Error: attribute 'db_password': shown to root alone$/);
+    assert.match(err, /^Error: attribute 'db_password': shown only to root$/);
   });
 
   test("the help of an export does not say that root gets it without passwords", async () => {

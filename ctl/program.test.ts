@@ -270,12 +270,12 @@ Ticket Constraints:
       ["resource status nosuch", /^Error: resource id 'nosuch' not found/],
       ["status --output-format xml", /^Error: 'xml' is not a valid output format/],
       ["resource config --output-format cmd", /'lbctl cib export --format pcs' prints commands/],
-      ["mon x", /^Error: mon takes no words/],
-      ["cluster destroy ip2", /^Error: cluster destroy takes no words, found 'ip2'; use --all/],
+      ["mon x", /^Error: mon takes no arguments/],
+      ["cluster destroy ip2", /^Error: cluster destroy takes no arguments, found 'ip2'; use --all/],
       ["cluster start x", /^Error: this host is not in a cluster/],
       ["cluster token", /^Error: this host is not in a cluster/],
       ["cluster setup c a b c", /^Error: a cluster has exactly two nodes/],
-      ["cluster join lbc1:abc", /^Error: a token on the command line can be seen/],
+      ["cluster join lbc1:abc", /^Error: a token on the command line is visible/],
     ];
     for (const [line, message] of rows) {
       const [exitCode, out, err] = await run(line);

@@ -110,7 +110,7 @@ export function buildProgram(given: Session, first?: string): Command {
   program.hook("preAction", (_program, command) => {
     const options = command.optsWithGlobals();
     if (isFormatIdle(command, options)) {
-      terminal.err("Warning: --output-format json: only a plan has it; --plan prints one");
+      terminal.err("Warning: --output-format json: only applies to a plan; add --plan");
     }
     if (given.file !== undefined) refuseForFile(given.file, wordsOf(command), options);
     begin(options);

@@ -52,7 +52,7 @@ function listNames(folder: string): readonly string[] {
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : "";
     if (code === "ENOENT") return [];
-    if (code === "EACCES") throw unreachable(`${folder}: not readable; expected to be run by root`);
+    if (code === "EACCES") throw unreachable(`${folder}: not readable; run as root`);
     throw error;
   }
 }

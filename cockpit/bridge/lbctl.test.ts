@@ -7,12 +7,13 @@ suite("lbctl behind the page", () => {
   const failure = { problem: null, exit_status: 3 };
 
   test("a user who may not ask the agent reads what to do", () => {
-    const message = "Error: no permission for /run/lb-cluster/agent.sock: be root or in a group\n";
+    const message =
+      "Error: no permission for /run/lb-cluster/agent.sock: run as root or join a group\n";
     const error = errorOf({ ...failure, message });
     assert.ok(error instanceof NoAccess);
     assert.match(
       error.message,
-      /^You may not see this pair: turn on administrative access .* haclient\.$/,
+      /^You do not have permission to view this pair: turn on administrative access .* haclient\.$/,
     );
   });
 
@@ -24,7 +25,7 @@ suite("lbctl behind the page", () => {
 
   test("a host without lbctl is told apart", () => {
     const gone = { message: "not found", problem: "not-found", exit_status: null };
-    assert.match(errorOf(gone).message, /install the package lb-cluster\.$/);
+    assert.match(errorOf(gone).message, /install the lb-cluster package\.$/);
   });
 
   test("documents are complete, wherever the stream was cut", () => {

@@ -50,13 +50,13 @@ export function lbctlOf(cockpit: Cockpit): Lbctl {
 /** What a failure says to the reader: the words of `lbctl`, unless Cockpit has a better remedy. */
 export function errorOf({ message, problem, exit_status: status }: SpawnFailure): Error {
   if (problem === "not-found") {
-    return new Error("lbctl is not on this host: install the package lb-cluster.");
+    return new Error("lbctl is not installed on this host: install the lb-cluster package.");
   }
   const said = message.trim();
   if (/^Error: no permission for \S+agent\.sock: /.test(said)) {
     return new NoAccess(
-      "You may not see this pair: turn on administrative access at the top of Cockpit, " +
-        "or log in as a member of the group haclient.",
+      "You do not have permission to view this pair: turn on administrative access at the top " +
+        "of Cockpit, or log in as a member of the group haclient.",
     );
   }
   return new Error(said === "" ? `lbctl ended with status ${status ?? "unknown"}.` : said);

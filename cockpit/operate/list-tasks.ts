@@ -14,16 +14,16 @@ export interface Task {
 /** Scenarios that leave every host running; `host-crash` is for a shell. */
 const SCENARIOS = [
   ["switchover", "Try a planned move"],
-  ["server-killed", "Try the end of the server"],
-  ["agent-killed", "Try the end of lb-agent"],
-  ["heartbeat-cut", "Try a cut between the hosts"],
+  ["server-killed", "Try killing the server"],
+  ["agent-killed", "Try killing lb-agent"],
+  ["heartbeat-cut", "Try cutting the heartbeat"],
 ] as const;
 
 /** Standby for each node, or its end. */
 export function listNodeTasks({ nodes }: ClusterStatus): readonly Task[] {
   return nodes.map(({ name, isStandby }) =>
     isStandby
-      ? taskOf(`End standby of ${name}`, ["node", "unstandby", name])
+      ? taskOf(`Take ${name} out of standby`, ["node", "unstandby", name])
       : taskOf(`Put ${name} into standby`, ["node", "standby", name]),
   );
 }

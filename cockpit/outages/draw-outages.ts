@@ -15,7 +15,7 @@ export interface PlotOptions {
 /** Draws drills and real failovers. */
 export function drawOutages(past: readonly PastFailover[], options: PlotOptions): JSX.Element {
   if (past.length === 0) {
-    return h("p", { class: "quiet" }, "No drill and no failover in the last 90 days.");
+    return h("p", { class: "quiet" }, "No drills or failovers in the last 90 days.");
   }
   const plot = layOutOutages(past, options);
   const { width, height } = plot;
@@ -28,7 +28,7 @@ export function drawOutages(past: readonly PastFailover[], options: PlotOptions)
     h("p", { class: "legend" }, [
       h("span", { class: "real" }, "● real"),
       h("span", { class: "drill" }, "◆ drill"),
-      h("span", { class: "promise" }, "― promised at most"),
+      h("span", { class: "promise" }, "― promised maximum"),
     ]),
     drawTable(past, options.clock),
   ]);

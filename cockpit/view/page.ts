@@ -62,7 +62,7 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, deeds: Deeds)
     h("section", { class: "card", "aria-labelledby": "timeline" }, [
       h("h2", { id: "timeline" }, "Last 24 hours"),
       pair.timeline === null ? renderReading(pair) : renderTimeline(pair.timeline, clock),
-      h("p", { class: "quiet" }, `Times are those of ${status.localNode} (${status.timeZone}).`),
+      h("p", { class: "quiet" }, `Times are local to ${status.localNode} (${status.timeZone}).`),
     ]),
     task === null ? null : renderDialog(task, deeds),
   ]);
@@ -87,7 +87,7 @@ function renderReading({ problem }: PairFacts): JSX.Element {
 
 function renderLost(time: string, lost: string): JSX.Element {
   return h("section", { class: "card verdict bad", role: "alert" }, [
-    h("p", {}, `No answer; what you see is of ${time}.`),
+    h("p", {}, `No answer; showing the state as of ${time}.`),
     h("p", { class: "quiet" }, lost),
   ]);
 }

@@ -4,11 +4,11 @@ import type { OpenTask } from "../operate/run-task.ts";
 import type { Deeds } from "./page.ts";
 
 const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
-  planning: "Looking what it would do…",
+  planning: "Checking what it would do…",
   asking: "This would happen:",
   running: "Under way…",
   done: "Done.",
-  refused: "It did not go well:",
+  refused: "It failed:",
 };
 
 /** Renders the open task; Escape closes it, unless its command runs. */
@@ -18,7 +18,7 @@ export function renderDialog(open: OpenTask, deeds: Deeds): JSX.Element {
     event.preventDefault();
     if (phase !== "running") deeds.close();
   };
-  const title = hasChanged ? "The pair has changed meanwhile. Now this would happen:" : null;
+  const title = hasChanged ? "The pair has changed in the meantime. Now this would happen:" : null;
   return h("dialog", { ref: showModal, tabIndex: -1, onCancel, "aria-labelledby": "task" }, [
     h("h2", { id: "task" }, task.name),
     h("p", { class: "command" }, [h("code", {}, ["lbctl", ...task.words].join(" "))]),

@@ -252,7 +252,7 @@ class Calls {
       stream.on("error", (error: ServiceError) => {
         if (error.code === GRPC.CANCELLED) resolve();
         else if (error.code !== GRPC.UNAVAILABLE) reject(this.#explain(error, 0));
-        else reject(unreachable("lb-agent on this host has ended, or hangs"));
+        else reject(unreachable("lb-agent on this host has exited or is not responding"));
       });
     });
     return watched.finally(() => client.close());
@@ -287,7 +287,7 @@ class Calls {
         return unreachable("lb-agent on this host ended before it had answered");
       case GRPC.UNIMPLEMENTED:
         return unreachable(
-          "lb-agent on this host is of another release and does not know this command",
+          "lb-agent on this host is a different release and does not support this command",
         );
       default:
         return failed(error.details);

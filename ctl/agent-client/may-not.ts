@@ -13,7 +13,7 @@ export function mayNotChange(): string {
 export function mayNotRead(socketPath: string): string {
   const groups = `${READING_GROUP} reads, ${CHANGING_GROUP} changes`;
   const how = howToJoin(READING_GROUP);
-  return `no permission for ${socketPath}: be root or in a group (${groups}); ${how}`;
+  return `no permission for ${socketPath}: run as root or join a group (${groups}); ${how}`;
 }
 
 function howToJoin(group: string): string {

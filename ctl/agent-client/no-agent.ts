@@ -16,7 +16,7 @@ export function noAgent({ etc, socket: socketPath }: Paths, state: string): CtlE
     case "ENOENT":
       return unreachable(`no lb-agent on this host: ${socketPath} does not exist; ${start}`);
     case "ECONNREFUSED":
-      return unreachable(`no lb-agent on this host: nobody answers on ${socketPath}; ${start}`);
+      return unreachable(`no lb-agent on this host: no answer on ${socketPath}; ${start}`);
     case "EACCES":
     case "EPERM":
       return unreachable(mayNotRead(socketPath));

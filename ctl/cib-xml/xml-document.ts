@@ -75,7 +75,7 @@ export function parseXml(text: string, elementsMax = ELEMENTS_MAX): ParsedXml {
     problem ??= findBareAmpersand(text.slice(begin, begin + parser.position));
     report(`is not XML: ${error.message.replace(/^[\d:]*\s*/, "").replace(/\.$/, "")}`);
   });
-  parser.on("doctype", () => report("has a document type, which must not be there"));
+  parser.on("doctype", () => report("has a document type declaration, which is not allowed"));
   parser.on("comment", () => {
     comments++;
   });

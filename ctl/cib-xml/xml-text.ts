@@ -56,7 +56,7 @@ function write(
     if (NOT_IN_XML.test(text)) {
       const path = `${name} ${attributes["id"] ?? ""} ${attribute}`;
       const found = JSON.stringify(text.slice(0, 80));
-      const expected = "holds a character that XML cannot hold";
+      const expected = "contains a character that XML cannot represent";
       out.problems.push({ code: "not-in-xml", path, found, expected });
     }
     return [` ${attribute}="${text.replace(/[&<>"\t\n\r]/g, (each) => ESCAPES[each] ?? each)}"`];

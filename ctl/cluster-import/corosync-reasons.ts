@@ -22,28 +22,28 @@ export const ONE_VOTE = "each node has one vote";
 
 /** Text for the port of the tokens. */
 export function renderPort(port: string): string {
-  return `port ${port}; lb-cluster takes the next port as well, not the one before`;
+  return `port ${port}; lb-cluster uses the next port as well, not the one before`;
 }
 
 const TIMER = "there is no such timer: tokens go both ways at a tenth of the token timeout";
-const SIZE = "packets of lb-cluster fit every link, and its ring queues nothing";
+const SIZE = "lb-cluster's packets fit every link, and its ring queues nothing";
 const KNET = "links are plain UDP, and all of them carry every token";
 const ADDRESS = "nodes have addresses here, from the list of nodes or by their names";
 const SEAL = "everything between the nodes is sealed here with a key of its own (authkey)";
 const VOTES = "there are two nodes with a vote each";
-const LOG = "lb-agent logs by its own settings";
+const LOG = "lb-agent has its own log settings";
 
 const TOTEM: ReadonlyMap<string, string> = new Map([
-  ["version", "the form of the file"],
-  ["config_version", "the form of the file"],
+  ["version", "only describes the file itself"],
+  ["config_version", "only describes the file itself"],
   ["cluster_uuid", "a cluster is known by its name and key"],
   ["clear_node_high_bit", "lb-cluster numbers its nodes 1 and 2"],
   ["nodeid", "lb-cluster numbers its nodes 1 and 2"],
   ["vsftype", "there are no such filters"],
-  ["threads", "needs none"],
-  ["autojoin", "the list of nodes is what it is"],
+  ["threads", "not needed"],
+  ["autojoin", "the list of nodes is fixed"],
   ["block_unlisted_ips", "a packet that is not sealed with the key is dropped anyway"],
-  ["ip_version", "the family is that of the addresses"],
+  ["ip_version", "the address family follows from the addresses"],
   ["token_coefficient", "matters only with three nodes or more"],
   ["token_warning", "lbctl status says when a node was not heard"],
   ["crypto_model", SEAL],
@@ -91,11 +91,11 @@ const QUORUM: ReadonlyMap<string, string> = new Map([
 /** Sections that are left out as a whole; `aisexec`, `amf`, `service` are those of corosync 1. */
 const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["logging", LOG],
-  ["service", "what corosync 1 loads; the resources are managed here"],
+  ["service", "loads services into corosync 1; lb-agent manages the resources itself"],
   ["aisexec", "lb-agent runs as root"],
   ["amf", NO_EQUIVALENT],
-  ["system", "lb-heartbeat asks for realtime scheduling by itself"],
-  ["resources", "the unit of lb-agent has a watchdog of its own"],
+  ["system", "lb-heartbeat requests realtime scheduling itself"],
+  ["resources", "the lb-agent unit has its own watchdog"],
   ["nozzle", "there are no such network devices"],
   ["uidgid", "root and the groups haclient and haadmin may use lbctl"],
   ["event", NO_EQUIVALENT],

@@ -144,7 +144,7 @@ function unnamed(nodes: readonly OldNode[]): readonly Problem[] {
 
 /** Problems with options about nodes that do not exist. */
 function unknownWords(names: readonly string[], { addresses, map }: NodeWords): readonly Problem[] {
-  const expected = `is none of the nodes ${names.join(", ")}`;
+  const expected = `is not one of the nodes ${names.join(", ")}`;
   const known = new Set([...names, ...names.map((name) => map.get(name) ?? name)]);
   const strange = [...addresses.keys()].filter((name) => !known.has(name));
   const unmapped = [...map].filter(([from]) => !names.includes(from));
@@ -177,7 +177,7 @@ function planToken(given: number | null, lines: ImportLines): number {
   }
   const within = Math.min(Math.max(given, tokenMinMs), tokenMaxMs);
   if (within !== given) {
-    const text = `${given} ms is outside of ${tokenMinMs} to ${tokenMaxMs}: ${within} ms`;
+    const text = `${given} ms is outside ${tokenMinMs} to ${tokenMaxMs}: ${within} ms`;
     lines.change("token timeout", text, null);
   }
   return within;

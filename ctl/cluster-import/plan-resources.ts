@@ -37,7 +37,7 @@ export function planResources(
     const plan = planImport(cib.document, { ...target, map });
     const own = new ImportLines();
     if (services !== null && hasServices(services.rm)) {
-      const text = `the resources are those of ${cib.file}`;
+      const text = `the resources come from ${cib.file}`;
       own.drop(`rm of ${services.file}`, text, services.rm.line);
     }
     const part = { file: cib.file, what: KIND_NAMES.cib, lines: [...plan.lines, ...own.lines] };

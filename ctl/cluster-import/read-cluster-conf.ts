@@ -24,9 +24,9 @@ import { LINKS_MAX, readCount, readPort, type Wrong } from "./read-numbers.ts";
 /** The agent that hands fencing to Pacemaker. */
 const REDIRECTION = "fence_pcmk";
 const REDIRECTED =
-  "hands fencing to Pacemaker, so what its CIB says holds: stonith-enabled and its devices";
+  "hands fencing to Pacemaker, so its CIB decides: stonith-enabled and its devices";
 const FENCED =
-  'fence devices of cman are not taken over: "lbctl stonith create" makes them again; without ' +
+  'cman\'s fence devices are not imported: recreate them with "lbctl stonith create"; without ' +
   "fencing a node takes over only if no host answers for the address";
 
 /** Sections that are left out as a whole. */
@@ -34,7 +34,7 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["fence_daemon", "lb-cluster has no fenced"],
   ["fence_xvmd", FENCED],
   ["quorumd", "lb-cluster has no quorum disk: a node asks the service network who answers"],
-  ["logging", "lb-agent logs by its own settings"],
+  ["logging", "lb-agent has its own log settings"],
   ["dlm", "lb-cluster has no lock manager"],
   ["gfs_controld", "lb-cluster has no cluster file systems"],
   ["group", "lb-cluster has no groupd"],
@@ -117,7 +117,7 @@ function dropFencing({ lines }: Reading, fence: XmlElement, subject: string): vo
     const methodName = attributeOf(method, "name") ?? "";
     for (const device of childrenOf(method, "device")) {
       const deviceName = attributeOf(device, "name") ?? "";
-      const text = "is not taken over, see fencedevices";
+      const text = "is not imported, see fencedevices";
       lines.drop(`${subject} fence ${methodName} device ${deviceName}`, text, device.line);
     }
   }
@@ -230,7 +230,7 @@ function dropSections({ lines }: Reading, root: XmlElement): void {
   const seen = new Set<string>();
   for (const { name, line } of root.children) {
     if (read.has(name) && !seen.has(name)) seen.add(name);
-    else if (read.has(name)) lines.drop(name, "is a second one, and is ignored", line);
+    else if (read.has(name)) lines.drop(name, "is a duplicate and is ignored", line);
     else lines.drop(name, SECTIONS.get(name) ?? UNKNOWN, line);
   }
 }

@@ -222,7 +222,7 @@ function readQuorum(reading: Reading, quorum: CorosyncSection): OldCluster["quor
     lines.drop(`quorum.${name}`, name === "device" ? text : UNKNOWN, line);
   }
   if (provider === null) {
-    lines.change("quorum", "no provider: two_node 1, a node goes on alone", null);
+    lines.change("quorum", "no provider: two_node 1, a node continues alone", null);
     return { isTwoNode: true, votesExpected: null, waitsForAll: false };
   }
   lines.carry(`quorum.${showPair("provider", provider.value)}`, "votes are counted", provider.line);

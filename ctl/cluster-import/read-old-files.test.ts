@@ -101,7 +101,7 @@ suite("the guide's own cluster of cman", () => {
     has(lines, "carried", ['CMAN_QUORUM_TIMEOUT="0"', /^quorum.quorum_timeout_ms 0 \(line 1\)$/]);
     has(lines, "carried", ['cman two_node="1"', /\(line 19\)$/]);
     has(lines, "dropped", ['fencedevice pcmk agent="fence_pcmk"', /hands fencing to Pacemaker/]);
-    has(lines, "dropped", ["clusternode ip2 fence pcmk-redirect device pcmk", /not taken over/]);
+    has(lines, "dropped", ["clusternode ip2 fence pcmk-redirect device pcmk", /not imported/]);
     has(lines, "changed", ["token timeout", /not given \(cman: 10000 ms.*1000 ms/]);
     has(lines, "changed", ["multicast_group", /derived from/]);
   });
@@ -243,7 +243,7 @@ suite("corosync.conf in its other forms", () => {
   test("a token outside of the bounds is brought within them, and a key is not shown", () => {
     const { config, lines } = planned(read(`totem {\n token: 90000\n key: geheim\n}\n${nodes}`));
     assert.equal(config.tokenTimeoutMs, 60_000);
-    has(lines, "changed", ["token timeout", /90000 ms is outside of 100 to 60000: 60000 ms/]);
+    has(lines, "changed", ["token timeout", /90000 ms is outside 100 to 60000: 60000 ms/]);
     has(lines, "dropped", ["totem.key=(not shown)", /sealed/]);
     assert.doesNotMatch(JSON.stringify(lines), /geheim/);
   });
@@ -366,7 +366,7 @@ suite("services of rgmanager", () => {
 
   test("what is left out has a line; secrets of fence devices are not shown", () => {
     has(lines, "dropped", ["rm vm guest", /no equivalent/]);
-    has(lines, "dropped", ["script unused", /in no service/]);
+    has(lines, "dropped", ["script unused", /not part of any service/]);
     has(lines, "changed", ["property stonith-enabled", /^false/]);
     const all = JSON.stringify(files.parts);
     assert.match(all, /fencedevice ilo1/);
@@ -396,7 +396,7 @@ suite("services of rgmanager", () => {
       plan.cib?.resources.map(({ id }) => id),
       ["virtual_ip", "webserver"],
     );
-    has(plan.part?.lines ?? [], "dropped", ["rm of file0", /are those of file1/]);
+    has(plan.part?.lines ?? [], "dropped", ["rm of file0", /come from file1/]);
   });
 
   test("services without an equivalent are no configuration, and each has its line", () => {
@@ -413,8 +413,8 @@ suite("services of rgmanager", () => {
       '<resources><script name="x" file="/etc/init.d/x"/></resources></rm></cluster>';
     const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
     assert.equal(plan.cib, null);
-    has(plan.part?.lines ?? [], "dropped", ["script x", /in no service/]);
-    has(plan.part?.lines ?? [], "dropped", ["failoverdomain d", /named by no service/]);
+    has(plan.part?.lines ?? [], "dropped", ["script x", /not part of any service/]);
+    has(plan.part?.lines ?? [], "dropped", ["failoverdomain d", /not used by any service/]);
   });
 
   test("more elements than a configuration has room for are refused", () => {

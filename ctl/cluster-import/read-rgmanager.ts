@@ -65,7 +65,7 @@ export function readServices(given: Omit<ServiceReading, "takeId" | "shared">): 
   const resources = read.flatMap(({ group }) => (group === null ? [] : [group]));
   const constraints = read.flatMap(({ constraints: own }) => own);
   if (resources.length > 0) {
-    lines.change("property stonith-enabled", "false: no fence device is taken over", null);
+    lines.change("property stonith-enabled", "false: no fence device is imported", null);
   }
   const properties = { "stonith-enabled": "false" };
   return { ...empty, properties, resources, constraints };
@@ -82,14 +82,14 @@ function dropUnused({ rm, lines }: ServiceReading): void {
   for (const each of childrenOf(childOf(rm, "failoverdomains"), "failoverdomain")) {
     const name = nameOf(each);
     if (!domains.has(name)) {
-      lines.drop(`failoverdomain ${name}`, "is named by no service", each.line);
+      lines.drop(`failoverdomain ${name}`, "is not used by any service", each.line);
     }
   }
   const used = new Set(childrenOf(rm, "service").flatMap(referencesIn));
   for (const each of childOf(rm, "resources")?.children ?? []) {
     const name = nameOf(each);
     if (!used.has(`${each.name} ${name}`)) {
-      lines.drop(`${each.name} ${name}`, "is in no service", each.line);
+      lines.drop(`${each.name} ${name}`, "is not part of any service", each.line);
     }
   }
 }

@@ -13,14 +13,14 @@ export type OldFile =
 
 /** Names of the kinds, for people. */
 export const KIND_NAMES: Readonly<Record<Exclude<OldFile["kind"], "refused">, string>> = {
-  cib: "CIB of Pacemaker",
+  cib: "Pacemaker CIB",
   clusterConf: "cluster.conf of cman",
   corosync: "corosync.conf",
   cmanSettings: "settings of cman's init script",
 };
 
 const EXPECTED =
-  "must be cluster.conf (cman), corosync.conf, a CIB of Pacemaker or /etc/sysconfig/cman";
+  "must be cluster.conf (cman), corosync.conf, a Pacemaker CIB or /etc/sysconfig/cman";
 
 /** Longest cluster.conf and settings file, in UTF-16 units. */
 const LENGTH_MAX = 1024 * 1024;

@@ -18,7 +18,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ["depend", "see lbctl constraint order and colocation"],
   ["depend_mode", "see lbctl constraint order and colocation"],
   ["nfslock", "lb-cluster has no NFS support"],
-  ["hardrecovery", "without fencing no node is ended for another"],
+  ["hardrecovery", "without fencing, one node never shuts down the other"],
 ]);
 
 const KNOWN = ["name", "domain", "autostart", "recovery", "max_restarts", "restart_expire_time"];
@@ -53,7 +53,7 @@ export function readPolicy(service: XmlElement, lines: ImportLines): ServicePoli
   const recovery = value("recovery");
   switch (recovery) {
     case "relocate": {
-      const text = "migration-threshold=1: after a failure the node is left until a cleanup";
+      const text = "migration-threshold=1: after a failure it stays off that node until a cleanup";
       lines.change(subject("recovery"), text, service.line);
       return { meta: { ...stopped, "migration-threshold": "1" }, onFail: null };
     }
@@ -78,7 +78,7 @@ function readRestarts(service: XmlElement, lines: ImportLines): NameValues {
   const restarts = Number(attributeOf(service, "max_restarts") ?? "0");
   const expiry = attributeOf(service, "restart_expire_time");
   if (!Number.isInteger(restarts) || restarts <= 0 || restarts >= INFINITY_SCORE) {
-    const text = "without max_restarts the service is restarted where it is, however often";
+    const text = "without max_restarts the service is restarted in place, any number of times";
     if (expiry !== null) lines.drop(`service ${nameOf(service)} restarts`, text, service.line);
     return {};
   }

@@ -37,7 +37,7 @@ const INIT_FOLDER = /^\/etc\/(?:rc\.d\/)?init\.d\/([A-Za-z0-9][A-Za-z0-9_.@-]*)$
 const REASONS: ReadonlyMap<string, string> = new Map([
   ["monitor_link", "IPaddr2 does not watch the link; readiness and ocf:pacemaker:ping do"],
   ["sleeptime", "the address is gone when the stop ends: nothing waits after it"],
-  ["family", "is that of the address"],
+  ["family", "follows from the address"],
   ["disable_rdisc", "routes are left alone"],
   ["nfslock", "lb-cluster has no NFS support"],
   ["shutdown_wait", "a stop waits for requests under way: graceful_stop_timeout"],
@@ -104,7 +104,7 @@ function translateIp({ attributes }: OldResource): Translation {
 function translateScript({ name, attributes }: OldResource): Translation {
   const type = INIT_FOLDER.exec(attributes["file"] ?? "")?.[1];
   if (type === undefined) {
-    const reason = `file="${attributes["file"] ?? ""}" is no init script below /etc/init.d`;
+    const reason = `file="${attributes["file"] ?? ""}" is not an init script in /etc/init.d`;
     return { kind: "none", reason };
   }
   const change =
@@ -137,8 +137,8 @@ function translateApache({ name, attributes }: OldResource): Translation {
     },
     monitorMs: SCRIPT_MONITOR_MS,
     changes: [
-      "httpd listens as its own file says (rgmanager put the service's addresses there), and its " +
-        "status page is asked for",
+      "httpd listens as its own file says (rgmanager put the service's addresses there), and " +
+        "its status page is checked",
     ],
     leftOut: leftOut(attributes, ["name", "server_root", "config_file", "httpd_options", "httpd"]),
   };

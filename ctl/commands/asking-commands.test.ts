@@ -147,7 +147,7 @@ State after:
 
   test("what comes after the failure is told apart from what waits for it", async () => {
     const { out } = await run("simulate FILE --standby ip1 --fail address_start_0@ip2=1");
-    assert.match(out, /start server on ip2: does not start, .* what it waits for was not done/);
+    assert.match(out, /start server on ip2: does not start, .* it depends on did not complete/);
     const parts = { resources: DUMMIES, status: nodeStatus("ip1", {}) + nodeStatus("ip2", {}) };
     const apart = await run("simulate FILE --fail a_start_0@ip1=1 --steps", parts);
     assert.match(
@@ -182,7 +182,10 @@ State after:
     for (const command of ["simulate", "verify", "cib import --dry-run"]) {
       const { status, err } = await run(`${command} ${file}`);
       assert.equal(status, 2);
-      assert.match(err, /is JSON, not a CIB file; "lbctl cib export --from .*cib\.json" makes one/);
+      assert.match(
+        err,
+        /is JSON, not a CIB file; "lbctl cib export --from .*cib\.json" converts an export/,
+      );
     }
   });
 

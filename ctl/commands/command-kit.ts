@@ -89,7 +89,7 @@ function refuseWords(command: Command, given: readonly string[]): void {
   if (given.length === 0) return;
   const isForAll = command.options.some(({ long }) => long === "--all");
   const hint = isForAll ? "; use --all for both nodes" : "";
-  throw refused(`${wordsOf(command)} takes no words, found '${given.join(" ")}'${hint}`);
+  throw refused(`${wordsOf(command)} takes no arguments, found '${given.join(" ")}'${hint}`);
 }
 
 /** Takes the value of an option and refuses a second one: one of them would be lost silently. */
@@ -236,7 +236,7 @@ export function isJson(options: Options): boolean {
 /** True when secrets are to be shown; throws for everybody but root. */
 export function isShowingSecrets(options: Options): boolean {
   if (!isGiven(options, "showSecrets")) return false;
-  if (!isRoot()) throw unreachable("--show-secrets: passwords are shown to root alone");
+  if (!isRoot()) throw unreachable("--show-secrets: passwords are shown only to root");
   return true;
 }
 

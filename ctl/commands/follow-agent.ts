@@ -29,7 +29,8 @@ export async function followAgent(
       // A restart of the agent is part of the story, and what it does then is the next one.
       const isLost = error instanceof CtlError && error.exitCode === EXIT.unreachable;
       if (!isLost || !isAnswered) throw error;
-      if (!isAway) session.terminal.err(`Warning: ${error.message}; goes on when it answers again`);
+      if (!isAway)
+        session.terminal.err(`Warning: ${error.message}; will resume when it answers again`);
       isAway = true;
     }
     await sleep(RETRY_MS, undefined, { signal }).catch(() => {});

@@ -6,32 +6,32 @@ const NO_TICKETS = "there are no tickets";
 const TWO_NODES = "a cluster has two nodes: 'lbctl cluster join' adds the second";
 const NO_DESCRIPTIONS = "resources have no descriptions";
 const NO_SHARED_DISK = "there is no fencing by a shared disk";
-const REWRITE = "'lbctl cluster setup --force' writes the files anew";
+const REWRITE = "'lbctl cluster setup --force' rewrites the files";
 const JOINING = "use 'lbctl cluster token' and 'lbctl cluster join'";
 
 /** By the words after `pcs` or `crm`. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster cib-upgrade", "the stored configuration needs no upgrade"],
   ["cluster edit", "use 'lbctl cib export', an editor and 'lbctl cib import FILE'"],
-  ["client", "nothing to do: lbctl asks the agent of this host as the user that you are"],
+  ["client", "nothing to do: lbctl talks to this host's agent as the current user"],
   ["cluster auth", JOINING],
   ["cluster authkey corosync", "to replace the key, begin with 'lbctl cluster authkey add'"],
   [
     "cluster certkey",
-    "the nodes have no certificates but a shared secret: 'lbctl cluster authkey'",
+    "the nodes use a shared secret instead of certificates: 'lbctl cluster authkey'",
   ],
   ["cluster config update", REWRITE],
   ["cluster config uuid", "a cluster has a name, and no UUID"],
   ["cluster corosync", "use 'lbctl cluster config'"],
   ["cluster kill", "stop the agent with 'lbctl cluster stop'"],
-  ["cluster link", "'lbctl cluster setup --force' writes the files anew, links included"],
+  ["cluster link", "'lbctl cluster setup --force' rewrites the files, links included"],
   ["cluster localnode", TWO_NODES],
   ["cluster node", TWO_NODES],
   ["cluster pcsd-status", "there is no pcsd; use 'lbctl status'"],
   ["cluster reload", "restart the agents one after the other: 'lbctl cluster stop' and 'start'"],
   ["cluster remote-node", "there are no remote nodes"],
   ["cluster rename", REWRITE],
-  ["cluster sync", "'lbctl cluster token' and 'join --force' bring the files to the other node"],
+  ["cluster sync", "'lbctl cluster token' and 'join --force' copy the files to the other node"],
   ["cluster uidgid", "members of the group haclient may read, those of haadmin may change"],
   ["host", JOINING],
   ["pcsd", `there is no pcsd; between the nodes ${JOINING}`],
@@ -50,7 +50,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["node ready", "use 'lbctl node unmaintenance NODE'"],
   ["node show", "use 'lbctl status nodes'"],
   ["stonith description", NO_DESCRIPTIONS],
-  ["stonith level verify", "each change of the configuration is checked, levels too"],
+  ["stonith level verify", "every configuration change is checked, including levels"],
   ["stonith sbd", NO_SHARED_DISK],
   ["stonith update-scsi-devices", NO_SHARED_DISK],
   ["config export", "use 'lbctl cib export --format pcs'"],

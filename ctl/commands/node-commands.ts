@@ -163,7 +163,7 @@ function attributeValue({ nodes }: ClusterStatus, node: string, name: string): s
   if (value === undefined) throw failed(`node '${node}' has no attribute '${name}'`);
   // No placeholder: a program would take it for the value.
   if (!isRoot() && hideSecrets({ [name]: value })[name] !== value) {
-    throw unreachable(`attribute '${name}': shown to root alone`);
+    throw unreachable(`attribute '${name}': shown only to root`);
   }
   return value;
 }

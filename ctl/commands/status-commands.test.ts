@@ -73,7 +73,7 @@ suite("lbctl status --follow", () => {
       };
       const { out, err } = await runWithAgent(part, { watchStatus });
       assert.equal(out, `${shown}\n\n${shown}`);
-      const lost = "Warning: lb-agent on this host has ended; goes on when it answers again";
+      const lost = "Warning: lb-agent on this host has ended; will resume when it answers again";
       assert.equal(err, `${lost}\n${lost}\nError: enough`);
     });
   }

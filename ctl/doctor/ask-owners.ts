@@ -18,7 +18,7 @@ async function askOwner(ip: string): Promise<readonly OwnFinding[]> {
   const host = hostname();
   const [route] = asList(parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? ""));
   if (route?.["type"] === "local") {
-    const text = `${ip} is on this host already; expected the cluster alone to add it`;
+    const text = `${ip} is already on this host; only the cluster should add it`;
     return [doctorFinding("address-taken", { host, text, fix: `ip address show to ${ip}` })];
   }
   const nic = route?.["dev"];
@@ -33,7 +33,7 @@ async function askOwner(ip: string): Promise<readonly OwnFinding[]> {
   if (result.kind === "notSpawned") return [];
   const macs = [...new Set([...result.stdout.matchAll(ANSWER)].map(([, mac = ""]) => mac))];
   if (macs.length === 0) return [];
-  const text = `${macs.join(" and ").toLowerCase()} on the link of ${nic} has ${ip} already`;
-  const fix = `find that machine; take ${ip} from it, unless it is a node that serves`;
+  const text = `${macs.join(" and ").toLowerCase()} on the link of ${nic} already has ${ip}`;
+  const fix = `find that machine; remove ${ip} from it, unless it is the active node`;
   return [doctorFinding("address-taken", { host, text, fix })];
 }

@@ -46,7 +46,7 @@ function checkServers({ name: host, enabledServers }: DoctorFacts): readonly Own
   return enabledServers.map((unit) =>
     doctorFinding("server-starts-itself", {
       host,
-      text: `${unit} is enabled in systemd; expected the cluster alone to start it`,
+      text: `${unit} is enabled in systemd; only the cluster should start it`,
       // Without --now: it may serve clients at this moment.
       steps: [{ words: ["systemctl", "disable", unit] }],
     }),
@@ -69,7 +69,7 @@ function checkArp({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
     .map((nic) =>
       doctorFinding("arp-silent", {
         host,
-        text: `${nic.name}: arp_ignore is ${nic.switches.arp_ignore}: no address is answered for`,
+        text: `${nic.name}: arp_ignore is ${nic.switches.arp_ignore}: ARP requests are ignored`,
         steps: setSwitch("all", "arp_ignore", 1).concat(setSwitch(nic.name, "arp_ignore", 1)),
       }),
     );
@@ -84,8 +84,8 @@ function checkNetworks({ name: host, nics }: DoctorFacts): readonly OwnFinding[]
     const names = both.map(({ name }) => name);
     const isMixed = both.some(({ switches }) => switches.arp_ignore === 0);
     const isStrict = both.some(({ switches }) => switches.rp_filter === 1);
-    const mixed = `${names.join(" and ")} are in one network, and each answers for both`;
-    const strict = `${names.join(" and ")} are in one network, and rp_filter is 1 (strict)`;
+    const mixed = `${names.join(" and ")} are on the same network, and each answers for both`;
+    const strict = `${names.join(" and ")} are on the same network, and rp_filter is 1 (strict)`;
     const announce = setSwitch("all", "arp_announce", 2);
     return [
       ...(isMixed
@@ -140,7 +140,7 @@ function checkSelinux({ name: host, selinux, versions }: DoctorFacts): readonly 
       : [
           doctorFinding("selinux-denials", {
             host,
-            text: `SELinux refused something today to ${refused.join(", ")}`,
+            text: `SELinux denied access today to ${refused.join(", ")}`,
             fix: "ausearch -m avc -ts today | audit2why",
           }),
         ]),
@@ -209,7 +209,7 @@ function checkLeases({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
         const words = ["ipv4.method", "manual", "ipv4.addresses", `${ip}/${length}`];
         return doctorFinding("leased-address", {
           host,
-          text: `${nic.name}: ${ip} is only lent (DHCP), and may change`,
+          text: `${nic.name}: ${ip} is only leased (DHCP), and may change`,
           fix:
             name === ""
               ? "give the interface a fixed address"
@@ -234,7 +234,7 @@ function checkConnections({ name: host, nics }: DoctorFacts): readonly OwnFindin
 function checkOwnName({ name: host, hostsLines }: DoctorFacts): readonly OwnFinding[] {
   const line = hostsLines.find(({ names }) => names.includes(host.toLowerCase()));
   if (line === undefined || !/^127\.|^::1$/.test(line.ip)) return [];
-  const text = `/etc/hosts gives the name ${host} the address ${line.ip}, which each host has`;
+  const text = `/etc/hosts gives the name ${host} the address ${line.ip}, which every host has`;
   const fix = `in /etc/hosts, give ${host} the address that the other host reaches`;
   return [doctorFinding("name-unclear", { host, text, fix })];
 }

@@ -130,7 +130,12 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly OwnF
   const { largest, tried } = heard;
   return [
     ...(loss > LOSS_MAX_PERCENT
-      ? [doctorFinding("packets-lost", { host: "", text: `${path}: ${loss} % are lost` })]
+      ? [
+          doctorFinding("packets-lost", {
+            host: "",
+            text: `${path}: ${loss} % of packets are lost`,
+          }),
+        ]
       : []),
     ...(largest < tried
       ? [
@@ -140,7 +145,7 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly OwnF
             affects: largest < PACKET_BYTES_MAX ? "failover" : "nothing",
             text:
               `packets of ${tried} bytes from ${from} to ${to} do not arrive on the link of ` +
-              `${way.local}, those of ${largest} do`,
+              `${way.local}, but packets of ${largest} bytes do`,
             fix: "compare the MTU on both hosts and on the switch: ip link",
           }),
         ]
@@ -159,7 +164,7 @@ function tellBlocked(path: string, { way, from, to, drops, error }: Direction): 
     return doctorFinding("way-blocked", { host: from, text, fix: "ip link; ip route" });
   }
   if (drops.returnPathDropCount >= DROPS_MIN) {
-    const text = `${path}: arrives, and ${to} drops it by rp_filter`;
+    const text = `${path}: arrives, but rp_filter on ${to} drops it`;
     const fix = "sysctl -w net.ipv4.conf.all.rp_filter=2, and the same for the interface";
     return doctorFinding("way-blocked", { host: to, text, fix });
   }
@@ -188,12 +193,12 @@ function tellSilence(met: Met, { here, there }: Names): OwnFinding {
   const open = way === undefined ? "" : openPorts(way);
   const said = errors.map(({ last }) => last);
   if (meeting.foreignCount > 0) {
-    const text = "sends other packets: lb-agent, or another release of lbctl, runs there";
-    const fix = 'type "lbctl doctor" there, without --peer, or start lb-agent here';
+    const text = "sends unexpected packets: lb-agent, or another release of lbctl, runs there";
+    const fix = 'run "lbctl doctor" there, without --peer, or start lb-agent here';
     return doctorFinding("peer-silent", { host: there, text, fix });
   }
   if (self.firewallDropCount >= DROPS_MIN || errors.some(({ wasOpen }) => wasOpen)) {
-    const text = `its firewall lets nothing in that ${there} sends`;
+    const text = `its firewall blocks everything that ${there} sends`;
     return doctorFinding("way-blocked", { host: here, text, fix: open });
   }
   if (said.includes("EPERM")) {
@@ -205,22 +210,21 @@ function tellSilence(met: Met, { here, there }: Names): OwnFinding {
     return doctorFinding("way-blocked", { host: here, text, fix: "ip link; ip address" });
   }
   if (said.includes("EHOSTUNREACH")) {
-    const text = `its firewall refuses the packets of ${here}`;
+    const text = `its firewall rejects packets from ${here}`;
     return doctorFinding("way-blocked", { host: there, text, fix: open });
   }
   if (said.includes("ECONNREFUSED")) {
-    const text = "answers, and no lbctl doctor listens there";
+    const text = "answers, but lbctl doctor is not listening there";
     return doctorFinding("peer-silent", { host: there, text, fix: peerCommand });
   }
-  const text =
-    "nothing comes from there: it is off, runs no lbctl doctor, or a firewall is between";
+  const text = "no answer: it is off, is not running lbctl doctor, or is behind a firewall";
   return doctorFinding("peer-silent", { host: there, text, fix: `${peerCommand}; ${open}` });
 }
 
 function checkStall(host: string, { stallMs }: SelfLook): readonly OwnFinding[] {
   if (stallMs <= STALL_MAX_MS) return [];
-  const text = `the host, or this program, stood still for ${stallMs} ms`;
-  const fix = "give it processors of its own, or set the cluster up with --profile vm";
+  const text = `the host, or this program, stalled for ${stallMs} ms`;
+  const fix = "give it dedicated processors, or set the cluster up with --profile vm";
   return [doctorFinding("host-stalls", { host, text, fix })];
 }
 
@@ -229,7 +233,7 @@ function checkTrips(met: Met): readonly OwnFinding[] {
     .filter(({ usualMs }) => usualMs > TRIP_MAX_MS)
     .map(({ peer, usualMs }) => {
       const text = `a packet to ${peer} and back takes ${Math.round(usualMs)} ms`;
-      const fix = "set the cluster up with --profile vm, or use a nearer link";
+      const fix = "set the cluster up with --profile vm, or use a lower-latency link";
       return doctorFinding("slow-link", { host: "", text, fix });
     });
 }
@@ -263,7 +267,7 @@ export function compareHosts(one: HostReport, other: HostReport): readonly OwnFi
       ? [
           doctorFinding("other-cluster-file", {
             host: "",
-            text: `cluster.yaml of ${names} differ`,
+            text: `cluster.yaml differs between ${names}`,
             fix,
           }),
         ]

@@ -22,8 +22,8 @@ test("doctor: a node of an older release, and a damaged answer, are told as such
   const older = agentWith(() => Promise.reject(failed("files x: none of them is among those")));
   const damaged = agentWith(async () => [{ name: "", text: "{", problem: "" }]);
   for (const [agent, says] of [
-    [older, /its release has no doctor/],
-    [damaged, /its release tells other things/],
+    [older, /its release does not have lbctl doctor/],
+    [damaged, /its release uses a different report format/],
   ] as const) {
     const { findings } = await examineByAgent(agent, OWN);
     assert.equal(findings[0]?.code, "peer-silent");

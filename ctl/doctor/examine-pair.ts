@@ -57,7 +57,7 @@ export async function examineByAgent(agent: Asked, own: HostReport): Promise<Bes
     const silent = doctorFinding("peer-silent", {
       host: "",
       text,
-      fix: "lbctl doctor, typed there",
+      fix: "run lbctl doctor there",
     });
     return { ...beside, findings: [...found, withoutSteps(silent)] };
   }
@@ -71,10 +71,12 @@ async function askPeer(agent: Asked, node: string): Promise<HostReport | string>
   try {
     const [file] = await agent.readFiles(node, [DOCTOR_FILE]);
     if (file === undefined || file.problem !== "") return file?.problem ?? "no answer";
-    return parseReport(file.text) ?? "its release tells other things";
+    return parseReport(file.text) ?? "its release uses a different report format";
   } catch (error) {
     if (!(error instanceof CtlError)) throw error;
-    return isUnknownThere(error) ? "its release has no doctor" : error.lines.join("; ");
+    return isUnknownThere(error)
+      ? "its release does not have lbctl doctor"
+      : error.lines.join("; ");
   }
 }
 

@@ -84,7 +84,7 @@ export function linksOf(config: ClusterConfig): readonly PeerLink[] | DoctorFind
 export async function linksTo(peers: readonly string[]): Promise<readonly PeerLink[]> {
   const { linksMax } = CLUSTER_LIMITS;
   if (peers.length > linksMax) {
-    throw refused(`--peer: ${peers.length} addresses; expected one a link, at most ${linksMax}`);
+    throw refused(`--peer: ${peers.length} addresses; expected one per link, at most ${linksMax}`);
   }
   const [node] = await resolveNodes(
     [{ name: peers[0] ?? "", addresses: peers }],
@@ -97,11 +97,11 @@ export async function linksTo(peers: readonly string[]): Promise<readonly PeerLi
     const isOwn = own.some(({ address }) => canonicalAddress(address) === wanted);
     const isNobody = isMulticast(peer) || /^(?:0\.|127\.|255\.)/.test(peer) || /^::1?$/.test(peer);
     if (isOwn || isNobody) {
-      const what = isOwn ? "is an address of this host" : "is the address of no host";
-      throw refused(`--peer ${peer}: ${what}; expected one of the other host`);
+      const what = isOwn ? "is an address of this host" : "is not a host address";
+      throw refused(`--peer ${peer}: ${what}; expected an address of the other host`);
     }
     if (links.some((link) => canonicalAddress(link.peer) === wanted)) {
-      throw refused(`--peer ${peer}: given twice; expected another address for each link`);
+      throw refused(`--peer ${peer}: given twice; expected a different address for each link`);
     }
     links.push({ local: await localAddressTo(peer), peer });
   }

@@ -273,7 +273,7 @@ function explain(error: Error, place: string): Error {
   const code = systemCode(error);
   if (code === "EADDRINUSE") {
     const what = "in use by another program, such as lb-agent or another lbctl doctor";
-    return new CtlError(EXIT.failed, `${place}: ${what}; expected it free`);
+    return new CtlError(EXIT.failed, `${place}: ${what}; free it first`);
   }
   if (LINK_DOWN.includes(code)) return error;
   return new CtlError(EXIT.failed, `${place}: ${error.message}`);

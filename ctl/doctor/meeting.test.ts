@@ -93,9 +93,15 @@ suite("doctor: two hosts meet", () => {
 
   test("losses are counted, and large packets are told from others", () => {
     const lossy = talk({ passes: ({ tick }) => tick % 10 !== 1 });
-    assert.match(findingsOf(lossy.a).join(), /packets-lost: UDP port 5405 .*: 1[0-9] % are lost/);
+    assert.match(
+      findingsOf(lossy.a).join(),
+      /packets-lost: UDP port 5405 .*: 1[0-9] % of packets are lost/,
+    );
     const narrow = talk({ passes: ({ size }) => size <= 1400 });
-    assert.match(findingsOf(narrow.a).join(), /^large-packets-lost: packets of 1472 .* 1400 do/);
+    assert.match(
+      findingsOf(narrow.a).join(),
+      /^large-packets-lost: packets of 1472 .* 1400 bytes do/,
+    );
   });
 
   test("clocks that are apart are told with the one that is ahead", () => {

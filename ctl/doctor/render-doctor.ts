@@ -33,7 +33,7 @@ export const NEEDLESS_WITH_FENCING = "no-watchdog";
 const TITLES = [
   ["service", "Endangers the service:"],
   ["failover", "Endangers a failover:"],
-  ["nothing", "Look when there is time:"],
+  ["nothing", "Not urgent:"],
 ] as const;
 
 /** What was measured, then the findings by what is at stake. */

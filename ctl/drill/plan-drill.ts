@@ -71,7 +71,7 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
   const serving = findings.filter(({ affects }) => affects === "service").map(({ text }) => text);
   if (serving.length > 0) return serving;
   const own = readiness.find(({ node }) => node === localNode);
-  if (own === undefined) return ["no resource is to run, so there is no failover to try"];
+  if (own === undefined) return ["no resource is meant to run, so there is no failover to try"];
   if (own.state !== "ready") {
     const blocking = own.findings.filter(({ severity }) => severity === "blocks");
     const why = blocking.map(({ resource, problem }) => `${resource}: ${problem}`);
@@ -81,7 +81,10 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
   const failed = status.failcounts.map(({ resource }) => resource);
   if (scenario === "server-killed" && failed.length > 0) {
     const names = [...new Set(failed)].join(", ");
-    return [`${names}: has failures already, which the drill would forget; lbctl resource cleanup`];
+    return [
+      `${names}: already has failures, which the drill would clear; first run: lbctl resource ` +
+        "cleanup",
+    ];
   }
   if (scenario === "heartbeat-cut" && status.isStonithEnabled) {
     return [
@@ -92,7 +95,7 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
     ({ failure, outageMs }) => failure === "host crash" && outageMs === WITHOUT_END_MS,
   );
   return scenario === "host-crash" && isOpen === true
-    ? ["after a host crash clients would wait for a person; look at: lbctl status --full"]
+    ? ["after a host crash clients would wait for an operator; look at: lbctl status --full"]
     : [];
 }
 

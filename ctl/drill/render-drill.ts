@@ -10,8 +10,8 @@ const DEEDS: Readonly<Record<DrillScenario, string>> = {
   switchover: "NODE goes into standby, so that everything moves to the other node",
   "server-killed": "every process of the servers on NODE is killed",
   "agent-killed": "lb-agent on NODE is killed",
-  "heartbeat-cut": "the nodes hear nothing of each other for some seconds",
-  "host-crash": "NODE is reset at once: nothing on it is stopped or saved before",
+  "heartbeat-cut": "the nodes cannot hear each other for a few seconds",
+  "host-crash": "NODE is reset at once: nothing on it is stopped or saved first",
 };
 
 const BAR_COLUMNS = 20;
@@ -87,7 +87,7 @@ export function joinPast(
 
 /** One line each, with a bar that shows how long clients were without service. */
 export function renderPast(past: readonly PastFailover[]): string {
-  if (past.length === 0) return "No drill and no failover is known; lbctl drill run switchover";
+  if (past.length === 0) return "No drills or failovers recorded; try: lbctl drill run switchover";
   const longestMs = Math.max(1, ...past.map(({ outageMs }) => outageMs ?? 0));
   const width = Math.max(...past.map(({ what }) => what.length));
   return past

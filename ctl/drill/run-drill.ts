@@ -79,11 +79,11 @@ async function strikeAndMeasure(
   const order = (to: string, wanted: DrillOrder): Promise<string> => give(agent, to, wanted);
   const beganAt = Date.now();
   await order(from, { kind: "begin", id, scenario, by, promisedMs });
-  let result: Readonly<Record<string, string>> = { problem: "it could not begin" };
+  let result: Readonly<Record<string, string>> = { problem: "it could not start" };
   let problem = "";
   try {
     await order(node, { kind: "strike", id, scenario });
-    tell(`Begun: ${scenario} of ${node}`);
+    tell(`Started: ${scenario} of ${node}`);
     problem = await untilOver(agent, { run, page, goOn: () => order(from, { kind: "goOn", id }) });
     result = resultOf(page.counted(), problem);
   } finally {
@@ -118,7 +118,7 @@ async function give(agent: DrillAgent, node: string, order: DrillOrder): Promise
     return await agent.drill(node, order);
   } catch (error) {
     if (error instanceof CtlError && /request drill: not/.test(error.message)) {
-      throw failed(`${node} runs an older release, which knows no drills; update it`);
+      throw failed(`${node} runs an older release, which does not support drills; update it`);
     }
     throw error;
   }
@@ -151,7 +151,7 @@ async function untilOver(agent: DrillAgent, { run, page, goOn }: Watched): Promi
     // A request that hangs is not counted yet, nor are those after it.
     const { open, servedAt } = page.counted();
     if (lastedMs >= leastMs && open === null && (servedAt ?? 0) > calmAt) return "";
-    if (lastedMs > limitMs) return `the cluster was not calm again within ${limitMs / 1000} s`;
+    if (lastedMs > limitMs) return `the cluster did not settle within ${limitMs / 1000} s`;
     await pause(LOOK_EVERY_MS);
   }
 }

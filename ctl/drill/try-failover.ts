@@ -43,12 +43,12 @@ export async function tryFailover(
   const drills = listDrills(events);
   const busy = describeOpen(drills.at(-1));
   const isServing = resources.some(({ nodes, clone }) => clone === "" && nodes.includes(localNode));
-  const serves = `${localNode} serves, and a drill is measured from the passive node`;
+  const serves = `${localNode} is active, and a drill is measured from the passive node`;
   if (wish.isIfPassive && (busy !== "" || isServing)) {
     tell(`Nothing to do: ${busy || serves}`);
     return null;
   }
-  if (isServing && busy === "") throw refused(`${serves}; type this on ${other}`);
+  if (isServing && busy === "") throw refused(`${serves}; run this on ${other}`);
   if (scenario === "host-crash" ? resets !== other : resets !== null) {
     throw refused(
       scenario === "host-crash"
@@ -63,7 +63,7 @@ export async function tryFailover(
     throw failed(...plan.map((problem) => (busy === "" ? problem : `${busy}: ${problem}`)));
   }
   const url = wish.url ?? firstPage(status, cib);
-  if (url === null) throw refused("the cluster has no address; expected --url with a page of it");
+  if (url === null) throw refused("the cluster has no address; use --url to name a page");
   const former = drills.findLast((one) => one.scenario === scenario);
   const text = renderPlan(plan, former ?? null);
   if (wish.showPlan !== null) {
@@ -73,9 +73,9 @@ export async function tryFailover(
   tell(text);
   if (!wish.isAgreed) {
     if (terminal.ask === undefined) {
-      throw refused("there is no terminal to answer on; expected --yes");
+      throw refused("there is no terminal to confirm on; use --yes");
     }
-    if (!(await terminal.ask("Begin? [y/N] "))) throw failed("not begun");
+    if (!(await terminal.ask("Begin? [y/N] "))) throw failed("not started");
   }
   const stop = new AbortController();
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

@@ -6,9 +6,9 @@ import { renderAskedFor } from "./render-impact.ts";
 suite("how long something is away", () => {
   const rows: readonly (readonly [Absence | null, string])[] = [
     [null, ""],
-    [{ ms: 1200, isWhole: true }, " (usually away for 1.2 s)"],
-    [{ ms: 40, isWhole: true }, " (usually away for under 0.1 s)"],
-    [{ ms: 1200, isWhole: false }, " (away for at least 1.2 s)"],
+    [{ ms: 1200, isWhole: true }, " (usually unavailable for 1.2 s)"],
+    [{ ms: 40, isWhole: true }, " (usually unavailable for under 0.1 s)"],
+    [{ ms: 1200, isWhole: false }, " (unavailable for at least 1.2 s)"],
     [{ ms: 40, isWhole: false }, ""],
     [{ ms: 0, isWhole: false }, ""],
   ];

@@ -69,5 +69,7 @@ function renderAbsence(blows: readonly Blow[], absence: Absence | null): string 
   if (!isBack || absence === null) return "";
   if (!absence.isWhole && absence.ms < LEAST_SHOWN_MS) return "";
   const time = renderSeconds(absence.ms);
-  return absence.isWhole ? ` (usually away for ${time})` : ` (away for at least ${time})`;
+  return absence.isWhole
+    ? ` (usually unavailable for ${time})`
+    : ` (unavailable for at least ${time})`;
 }

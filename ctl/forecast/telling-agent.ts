@@ -204,7 +204,7 @@ async function tellFirst(
     if (isHarmless || isAgreed) return isHazardAgreed;
     if (terminal.ask === undefined) {
       if (!isRefusedByHazards || hazards.length === 0) return isHazardAgreed;
-      throw failed("not done: nothing was changed (--yes does it all the same)");
+      throw failed("not done: nothing was changed (--yes does it anyway)");
     }
     if (!(await terminal.ask("Continue? [y/N] "))) {
       throw failed("not done: nothing was changed");

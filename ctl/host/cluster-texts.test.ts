@@ -65,7 +65,7 @@ test("a folder that cannot be made is refused at once", () => {
     timeout: 30_000,
     killSignal: "SIGKILL",
   });
-  assert.equal(stdout, "/proc/x/y cannot be made: /proc takes no new folders\n");
+  assert.equal(stdout, "/proc/x/y cannot be created: /proc does not allow new folders\n");
 });
 
 test("a file that has no room as a whole is not written, and the reason is told", () => {

@@ -38,7 +38,8 @@ const AUTHKEY_MODE = 0o400;
 const FOLDER_MODE = 0o755;
 /** How a host gets its secret back. */
 const AUTHKEY_WAY =
-  'get it from the other host: there "lbctl cluster token", here "lbctl cluster join - --force"';
+  'get it from the other host: run "lbctl cluster token" there and "lbctl cluster join - ' +
+  '--force" here';
 /** How a host gets into a cluster. */
 export const WAY_INTO_CLUSTER =
   'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other';
@@ -159,7 +160,7 @@ function makeFolder(folder: string): void {
       mkdirSync(path, { mode: FOLDER_MODE });
     } catch (error) {
       if (systemCode(error) !== "ENOENT") throw error;
-      throw failed(`${folder} cannot be made: ${nearest} takes no new folders`);
+      throw failed(`${folder} cannot be created: ${nearest} does not allow new folders`);
     }
   }
 }

@@ -67,7 +67,7 @@ export const CIBADMIN: Tool = {
   run: async (session, given) => {
     if (given.has("query")) return query(session, given);
     if (given.has("replace")) return replace(session, given);
-    throw badUsage("what to do? --query or --replace is missing");
+    throw badUsage("no command given; use --query or --replace");
   },
 };
 

@@ -30,11 +30,11 @@ async function showLinks({ terminal, withAgent }: Session, given: Given): Promis
   const id = given.text("a");
   if (id !== undefined) {
     const node = status.nodes.find((each) => String(each.id) === id);
-    if (node === undefined) throw notFound(`node with id ${id}: there is none`);
+    if (node === undefined) throw notFound(`there is no node with id ${id}`);
     terminal.out(node.addresses.join(" "));
     return;
   }
-  if (!given.has("s") && !given.has("n")) throw badUsage("what to show? -s, -n or -a is missing");
+  if (!given.has("s") && !given.has("n")) throw badUsage("no command given; use -s, -n or -a");
   const local = status.nodes.find(({ name }) => name === status.localNode);
   const title = `Local node ID ${local?.id ?? 0}, transport ${status.transport}`;
   const lines = given.has("n") ? linksToPeer(status) : linkStates(status, given);

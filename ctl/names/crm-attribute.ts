@@ -95,7 +95,7 @@ function firstText(given: Given, names: readonly string[]): string | undefined {
 
 function promotionOf(resource: string | undefined): string {
   const id = (resource ?? "") === "" ? (process.env["OCF_RESOURCE_INSTANCE"] ?? "") : resource;
-  if (id === "") throw badUsage("of which resource? OCF_RESOURCE_INSTANCE is not set");
+  if (id === "") throw badUsage("no resource given: OCF_RESOURCE_INSTANCE is not set");
   return `master-${id}`;
 }
 
@@ -108,7 +108,7 @@ async function attribute(
   const name = isPromotion
     ? (promotion ?? promotionOf(given.text("promotion")))
     : (firstText(given, ["name", "attr-name"]) ?? "");
-  if (name === "") throw badUsage("which attribute? --name or --promotion is missing");
+  if (name === "") throw badUsage("no attribute given; use --name or --promotion");
   const node = firstText(given, ["node", "uname"]);
   const lifetime = given.text("lifetime") ?? (isPromotion ? "reboot" : undefined);
   // Agents mean their node, whether they say so or not.
@@ -157,13 +157,13 @@ const OPTIONS: Readonly<
 
 async function updateAttribute(session: Session, given: Given): Promise<number | undefined> {
   const name = given.text("name") ?? "";
-  if (name === "") throw badUsage("which attribute? --name is missing");
+  if (name === "") throw badUsage("no attribute given; use --name");
   const node = given.text("node") ?? (await ownNode(session));
   const value = firstText(given, ["update", "v", "update-both"]);
   if (value !== undefined || given.has("delete")) {
     return setAttribute(session, { node, name, value: value ?? "", isTransient: true });
   }
-  if (!given.has("query")) throw badUsage("what to do? --update, --delete or --query is missing");
+  if (!given.has("query")) throw badUsage("no command given; use --update, --delete or --query");
   const found = await valueOn(session, node, name);
   if (found === null) throw notFound(`attribute ${name} of ${node}: not set`);
   const line = `name="${name}" host="${node}" value="${found}"`;
@@ -188,7 +188,8 @@ async function setAttribute(
   const { node, name, value, isTransient } = change;
   const failed = failcountOf(name);
   if (failed !== null) {
-    if (!/^0?$/.test(value)) throw badUsage(`${name}: the cluster counts, and 0 forgets`);
+    if (!/^0?$/.test(value))
+      throw badUsage(`${name}: is counted by the cluster; it can only be reset to 0`);
     await outputOf(["resource", "cleanup", failed, `node=${node}`], session);
     return;
   }

@@ -41,7 +41,7 @@ async function showNode({ terminal, withAgent }: Session, given: Given): Promise
   else if (given.has("quorum")) terminal.out(quorum.isQuorate ? "1" : "0");
   else if (id !== undefined) {
     const found = nodes.find((node) => String(node.id) === id);
-    if (found === undefined) throw notFound(`node with id ${id}: there is none`);
+    if (found === undefined) throw notFound(`there is no node with id ${id}`);
     terminal.out(found.name);
-  } else throw badUsage("what to show? --name, --list, --partition or --quorum is missing");
+  } else throw badUsage("no command given; use --name, --list, --partition or --quorum");
 }

@@ -23,7 +23,7 @@ async function standby(session: Session, given: Given): Promise<number | undefin
   const { localNode, nodes } = await session.withAgent((agent) => agent.getStatus());
   const name = given.text("node") ?? localNode;
   const node = nodes.find((each) => each.name === name);
-  if (node === undefined) throw notFound(`${name}: is no node of this cluster`);
+  if (node === undefined) throw notFound(`${name}: is not a node of this cluster`);
   const value = given.has("delete") ? "off" : given.text("update");
   if (value === undefined) {
     const found = node.isStandby ? "on" : "off";

@@ -42,7 +42,7 @@ async function showController({ terminal, withAgent }: Session, given: Given): P
     }
   } else if (asked !== undefined) {
     const node = nodes.find(({ name }) => name === asked);
-    if (node === undefined) throw notFound(`${asked}: is no node of this cluster`);
+    if (node === undefined) throw notFound(`${asked}: is not a node of this cluster`);
     if (!node.isOnline) throw notFound(`${asked}: is offline`);
     const atWork = pending.length > 0 ? "S_TRANSITION_ENGINE" : "S_IDLE";
     const state = asked === dc ? atWork : "S_NOT_DC";
@@ -50,5 +50,5 @@ async function showController({ terminal, withAgent }: Session, given: Given): P
   } else if (given.has("pacemakerd")) {
     const at = renderUtcTime(nowWallMs);
     say(`Status of pacemakerd: 'Pacemaker is running' (last updated ${at})`, "running");
-  } else throw badUsage("what to show? --dc_lookup, --nodes, --status or --pacemakerd is missing");
+  } else throw badUsage("no command given; use --dc_lookup, --nodes, --status or --pacemakerd");
 }

@@ -47,8 +47,8 @@ const SAID: readonly (readonly [line: string, said: string, status?: number])[] 
   ["crm_node -p", "p1 p2"],
   ["crm_node -q", "1"],
   ["crm_node -N 2", "p2"],
-  ["crm_node -N 3", "crm_node: node with id 3: there is none", 105],
-  ["crm_node", "crm_node: what to show? --name, --list, --partition or --quorum is missing", 64],
+  ["crm_node -N 3", "crm_node: there is no node with id 3", 105],
+  ["crm_node", "crm_node: no command given; use --name, --list, --partition or --quorum", 64],
   ["crm_node --remove p2", "crm_node: --remove: a cluster has two nodes; both stay", 64],
   ["crmadmin -D", "Designated Controller is: p2"],
   ["crmadmin -qD", "p2"],
@@ -92,7 +92,7 @@ const SAID: readonly (readonly [line: string, said: string, status?: number])[] 
   ["crm_attribute -t status -N p2 -n fail-count-webserver -G -d 0 -q", "0"],
   [
     "attrd_updater -N p1 -n fail-count-webserver -U 3",
-    "attrd_updater: fail-count-webserver: the cluster counts, and 0 forgets",
+    "attrd_updater: fail-count-webserver: is counted by the cluster; it can only be reset to 0",
     64,
   ],
   ["attrd_updater -n room -Q", 'name="room" host="p1" value="1"'],
@@ -101,7 +101,7 @@ const SAID: readonly (readonly [line: string, said: string, status?: number])[] 
   ["cibadmin -Q -o nodes -n", "<nodes/>"],
   ["cibadmin -Q -o nothing", "cibadmin: --scope nothing: there is no such section", 105],
   ["stonith_admin -H *", "0 events found"],
-  ["pcs quorum config extra", "Error: quorum config takes no words, found 'extra'", 2],
+  ["pcs quorum config extra", "Error: quorum config takes no arguments, found 'extra'", 2],
   ["pcs cluster cib scope=constraints", "<constraints/>"],
   ["pcs --version", "0.11.5"],
   ["pcs cluster pcsd-status", "  p1: Online\n  p2: Online"],
@@ -218,7 +218,7 @@ suite("names of other tools", () => {
     });
     assert.deepEqual([out, exitCode], ["", 0]);
     assert.deepEqual(err.split("\n"), [
-      "Warning: left out: constraint l: names nothing, which is not there",
+      "Warning: left out: constraint l: names nothing, which does not exist",
       "Warning: this stops webserver on p1",
     ]);
   });

@@ -117,7 +117,7 @@ export async function runTool(
       ({ flags, as }) => as !== undefined && given.has(nameOf(flags)),
     );
     if (asked?.as !== undefined) return await runAsWords(fillWords(asked.as, given), session);
-    if (tool.run === undefined) throw badUsage(`what to do? ${tool.name} --help lists it`);
+    if (tool.run === undefined) throw badUsage(`no command given; see ${tool.name} --help`);
     return (await tool.run(session, given)) ?? STATUS.ok;
   } catch (error) {
     if (error instanceof CommanderError) {

@@ -141,7 +141,7 @@ async function showFencing({ terminal, withAgent }: Session, given: Given): Prom
     return;
   }
   const node = given.text("history") ?? given.text("last");
-  if (node === undefined) throw badUsage("what to do? stonith_admin --help lists it");
+  if (node === undefined) throw badUsage("no command given; see stonith_admin --help");
   const { fencings = [] } = inLines(await withAgent((agent) => agent.getStatus()));
   const own = fencings.filter(({ target }) => node === "*" || target === node);
   const shown = given.has("last") ? own.filter(({ isOk }) => isOk).slice(0, 1) : own;

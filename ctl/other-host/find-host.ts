@@ -24,7 +24,7 @@ export function findHost(args: readonly string[]): ThereLine | null {
   const host = isJoined ? args[at]?.slice(OPTION.length + 1) : options[at + 1];
   if (host === undefined || !NAME.test(host)) {
     const found = host === undefined ? "none" : JSON.stringify(host);
-    throw refused(`${OPTION}: found ${found}, expected the name of a host as ssh takes it`);
+    throw refused(`${OPTION}: found ${found}, expected a host name that ssh accepts`);
   }
   const words = [...args.slice(0, at), ...args.slice(at + (isJoined ? 1 : 2))];
   const second = findHost(words);

@@ -24,7 +24,7 @@ export function refuseFiles(program: Command, { host, words }: ThereLine): void 
     throw refused(`as: call the tool itself there, such as ssh ${host} crm_mon`);
   const { file: changed } = takeFile(words).file;
   if (changed !== undefined) {
-    throw refused(`-f ${changed}: would be a file of ${host}; run the command there`);
+    throw refused(`-f ${changed}: would be a file on ${host}; run the command there`);
   }
   const arranged = arrangeWords(modernWords(words));
   const firstOption = arranged.findIndex((word) => word.startsWith("-") && word !== "-");
@@ -36,20 +36,20 @@ export function refuseFiles(program: Command, { host, words }: ThereLine): void 
   const path = wordsOf(command);
   if (path.startsWith(COPIES)) return;
   if (REPORTS.includes(path)) {
-    throw refused(`${path}: has both nodes in it wherever it is made; leave out --host`);
+    throw refused(`${path}: covers both nodes wherever it is run; leave out --host`);
   }
   const file = FILE_WORD.test(command.usage())
     ? rest.find((word) => word !== "-" && !/^\d+$/.test(word))
     : undefined;
   if (file !== undefined) {
     throw refused(
-      `${path} ${file}: would be a file of ${host}; use - and standard input or output`,
+      `${path} ${file}: would be a file on ${host}; use - and standard input or output`,
     );
   }
   for (const { long, flags } of command.options) {
     const option = options.find((word) => word === long || word.startsWith(`${long}=`));
     if (!FILE_OPTION.test(flags) || option === undefined || option === `${long}=-`) continue;
-    throw refused(`${path} ${option}: would be a file of ${host}; run the command there`);
+    throw refused(`${path} ${option}: would be a file on ${host}; run the command there`);
   }
 }
 

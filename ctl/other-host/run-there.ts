@@ -27,7 +27,7 @@ export async function runThere({ host, words }: ThereLine): Promise<number> {
     });
     if (status === SSH_FAILED) throw unreachable(`${host}: ${lastLine(log)}`);
     if (status === NOT_FOUND) {
-      throw unreachable(`${host}: has no lbctl, or not in the PATH of "ssh ${host}"`);
+      throw unreachable(`${host}: lbctl is not installed, or is not in the PATH of "ssh ${host}"`);
     }
     return status;
   } finally {
@@ -82,10 +82,10 @@ function lastLine(log: string): string {
       .at(-1)
       ?.replace(/^ssh: /, "")
       .trim();
-    if (line !== undefined && line !== "") return `no connection by ssh: ${line}`;
+    if (line !== undefined && line !== "") return `cannot connect with ssh: ${line}`;
   } catch (error) {
     // It ended before it had anything to say.
     if (systemCode(error) !== "ENOENT") throw error;
   }
-  return "no connection by ssh";
+  return "cannot connect with ssh";
 }

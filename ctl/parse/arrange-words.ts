@@ -70,7 +70,7 @@ export function arrangeWords(args: readonly string[]): readonly string[] {
     }
     if (arg === "--wait" && next !== undefined && /^\d+$/.test(next)) {
       throw refused(
-        `--wait ${next}: write --wait=${next}; a word of its own may mean something else`,
+        `--wait ${next}: write --wait=${next}; as a separate argument the number is ambiguous`,
       );
     }
     options.push(arg);

@@ -199,7 +199,7 @@ export function parseOrder(words: readonly string[]): Change {
   const at = plain.indexOf("then");
   const [, between = ""] = plain;
   if (at < 0 && plain.length === 3 && ORDER_ACTIONS.every((action) => !plain.includes(action))) {
-    throw refused(`'${between}' stands between two resources, expected 'then'`);
+    throw refused(`'${between}' found between two resources, expected 'then'`);
   }
   // The oldest form, `order add ID ID`, has no `then`.
   const sides =

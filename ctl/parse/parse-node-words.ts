@@ -10,9 +10,10 @@ export function parseNodeMap(given: unknown): ReadonlyMap<NodeName, NodeName> {
   for (const pair of pairs) {
     const [from = "", to = "", more] = pair.split("=");
     if (from === "" || to === "" || more !== undefined) {
-      throw refused(`--map ${pair}: must be OLD=NEW, two names of nodes`);
+      throw refused(`--map ${pair}: must be OLD=NEW, two node names`);
     }
-    if (map.has(from)) throw refused(`--map ${pair}: ${from} is ${map.get(from)} already`);
+    if (map.has(from))
+      throw refused(`--map ${pair}: ${from} is already mapped to ${map.get(from)}`);
     map.set(from, to);
   }
   return map;
@@ -32,7 +33,7 @@ export function parseNodeAddresses(given: unknown): ReadonlyMap<NodeName, readon
     if (node === "" || !isWhole) {
       throw refused(`--addr ${word}: must be NODE=ADDRESS, or NODE=ADDRESS,ADDRESS for two links`);
     }
-    if (byNode.has(node)) throw refused(`--addr ${word}: ${node} has addresses already`);
+    if (byNode.has(node)) throw refused(`--addr ${word}: ${node} already has addresses`);
     byNode.set(node, addresses);
   }
   return byNode;

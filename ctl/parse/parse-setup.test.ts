@@ -93,7 +93,7 @@ suite("words of lbctl cluster setup", () => {
     [
       "both ways to wait",
       () => makeClusterConfig(SETUP, { waitsForAll: true, quorumTimeout: "5" }),
-      /exclude each other/,
+      /are mutually exclusive/,
     ],
     [
       "one address twice",

@@ -101,7 +101,7 @@ export function makeClusterConfig(
       : parseWhole("token timeout in ms", options.token, [tokenMinMs, tokenMaxMs]);
   const family = addressFamily(setup.nodes[0]?.addresses[0] ?? "") ?? 4;
   if (options.waitsForAll && options.quorumTimeout !== undefined) {
-    throw refused("--wait-for-all and --quorum-timeout exclude each other");
+    throw refused("--wait-for-all and --quorum-timeout are mutually exclusive");
   }
   const timeout =
     options.quorumTimeout === undefined

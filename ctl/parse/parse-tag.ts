@@ -95,7 +95,7 @@ function parseLevelTarget(text: string): FencingLevel["target"] {
       return { kind: "pattern", pattern: rest };
     case "attrib": {
       const at = rest.indexOf("=");
-      if (at < 1) throw refused(`'${text}' is no target, expected attrib%NAME=VALUE`);
+      if (at < 1) throw refused(`'${text}' is not a valid target, expected attrib%NAME=VALUE`);
       return { kind: "attribute", attribute: rest.slice(0, at), value: rest.slice(at + 1) };
     }
     default:

@@ -22,7 +22,7 @@ export async function fetchReport(
       appendFileSync(path, Buffer.from(part.text, "base64"));
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
-      return isUnknownThere(error) ? "its release makes no reports" : error.lines.join("; ");
+      return isUnknownThere(error) ? "its release cannot create reports" : error.lines.join("; ");
     }
   }
   return `more than ${PARTS_MAX} parts`;

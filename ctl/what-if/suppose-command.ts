@@ -77,7 +77,7 @@ export function tellCommand(
     const isMeant =
       resource !== null && (ids.includes(resource) || ids.includes(withoutNumber(resource)));
     if (!isMeant || what !== "restart") return effect;
-    return { ...effect, reason: `restarts on ${from}: its restart was asked for` };
+    return { ...effect, reason: `restarts on ${from}: a restart was requested` };
   });
 }
 

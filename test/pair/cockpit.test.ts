@@ -93,7 +93,7 @@ suite("pair: the page in Cockpit", function () {
     await dialogSays(new RegExp(`moves virtual_ip from ${active.name} to ${passive.name}`));
     await must(active, "lbctl property set maintenance-mode=true");
     await dialog().getByRole("button", { name }).press("Enter");
-    await dialogSays(/The pair has changed meanwhile/);
+    await dialogSays(/The pair has changed in the meantime/);
     await dialogSays(/nothing would be stopped, started or moved/);
     await page.keyboard.press("Escape");
     await dialog().waitFor({ state: "detached" });
@@ -152,7 +152,7 @@ suite("pair: the page in Cockpit", function () {
     await must(passive, "lbctl cluster stop");
     await page
       .getByRole("alert")
-      .getByText(/No answer; what you see is of/)
+      .getByText(/No answer; showing the state as of/)
       .waitFor();
     await must(passive, "lbctl cluster start");
     await page.getByRole("alert").waitFor({ state: "detached" });
@@ -160,7 +160,9 @@ suite("pair: the page in Cockpit", function () {
 
   test("shows nothing to a user who may not see the pair, and says what to do", async () => {
     await page.goto(await serve(9091, "nobody"));
-    await page.getByText(/You may not see this pair: turn on administrative access/).waitFor();
+    await page
+      .getByText(/You do not have permission to view this pair: turn on administrative access/)
+      .waitFor();
     assert.equal(await picture(/./).count(), 0);
   });
 });

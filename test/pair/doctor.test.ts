@@ -108,7 +108,7 @@ suite("pair: lbctl doctor", function () {
     assert.deepEqual(codesOf(second), ["way-blocked"]);
     assert.match(
       second.findings[0]?.text ?? "",
-      /its firewall lets nothing in that 192\.168\.33\.18 sends/,
+      /its firewall blocks everything that 192\.168\.33\.18 sends/,
     );
   });
 
@@ -121,7 +121,7 @@ suite("pair: lbctl doctor", function () {
     await must(pair.second, `nft add rule inet site input udp dport 5405-5406 ${refuse}`);
     const shown = await examine(pair.first, "--peer fd00:33::2 --timeout 5");
     assert.deepEqual(codesOf(shown), ["way-blocked"]);
-    assert.match(shown.findings[0]?.text ?? "", /^its firewall refuses the packets of ip1/);
+    assert.match(shown.findings[0]?.text ?? "", /^its firewall rejects packets from ip1/);
   });
 
   test("a smaller MTU on one host shows by the packets that are lost", async () => {
@@ -137,7 +137,7 @@ suite("pair: lbctl doctor", function () {
     await pair.lab.client.run("ip", ["address", "add", `${VIRTUAL_IP}/24`, "dev", "eth0"]);
     const { findings } = await examine(pair.first, `--here --address ${VIRTUAL_IP}`);
     const found = findings.find(({ code }) => code === "address-taken");
-    assert.match(found?.text ?? "", /02:00:00:00:0c:00 on the link of eth0 has/);
+    assert.match(found?.text ?? "", /02:00:00:00:0c:00 on the link of eth0 already has/);
   });
 
   test("--fix sets the kernel's switches, and the next look is content", async () => {
@@ -154,7 +154,7 @@ suite("pair: lbctl doctor", function () {
     for (const [words, says] of [
       [`--peer ${own}`, "is an address of this host"],
       ["--peer 127.0.0.1", "is an address of this host"],
-      ["--peer 224.0.0.1", "is the address of no host"],
+      ["--peer 224.0.0.1", "is not a host address"],
       [`--peer ${ADDRESSES.ip2},${ADDRESSES.ip2}`, "given twice"],
       ["--peer 203.0.113.9", "no route from this host"],
       ["--port 0 --here", "whole number from 1"],
@@ -172,10 +172,10 @@ suite("pair: lbctl doctor", function () {
       assert.deepEqual(shown.hosts.toSorted(), ["ip1", "ip2"]);
       assert.ok(!codesOf(shown).includes("peer-silent"), JSON.stringify(shown.findings));
     }
-    const says = ["lb-agent runs here"];
+    const says = ["lb-agent is running here"];
     await refused(pair.first, `lbctl doctor --peer ${ADDRESSES.ip2}`, { status: 2, says });
     const served = `lbctl doctor --here --address ${VIRTUAL_IP}`;
-    await refused(pair.first, served, { status: 2, says: ["a resource of the cluster has it"] });
+    await refused(pair.first, served, { status: 2, says: ["a cluster resource already has it"] });
     const active = await untilServing(pair);
     const passive = active === pair.first ? pair.second : pair.first;
     await must(passive, "lbctl cluster stop");
@@ -209,7 +209,7 @@ suite("pair: lbctl doctor", function () {
     await setUp(pair, links.join(" "));
     await must(pair.first, "lbctl cluster start");
     const other = await examine(pair.second, "");
-    assert.match(JSON.stringify(other.findings), /sends other packets: lb-agent/);
+    assert.match(JSON.stringify(other.findings), /sends unexpected packets: lb-agent/);
     await must(pair.first, "lbctl cluster stop");
     await must(pair.second, "ip link set eth1 down");
     const [, second] = await Promise.all(pair.lab.hosts.map((host) => examine(host, "")));

@@ -87,7 +87,7 @@ suite("pair: lbctl drill", function () {
     const drill = `lbctl drill run ${words} --yes & ${end}`;
     await must(passive, `rm -f /tmp/end; (${drill}) >/tmp/drill.out 2>&1 </dev/null &`);
     const kill = signal === "" ? "" : `; kill -${signal} $(cat /tmp/drill.pid)`;
-    await must(passive, `until grep -q Begun /tmp/drill.out; do sleep 0.02; done${kill}`);
+    await must(passive, `until grep -q Started: /tmp/drill.out; do sleep 0.02; done${kill}`);
   }
 
   /** The end of the drill, as its event tells it, and the exit code of `lbctl`. */
@@ -155,7 +155,7 @@ suite("pair: lbctl drill", function () {
   });
 
   test("what cannot work is refused before anything is done", async () => {
-    const says = [`type this on ${passive.name}`];
+    const says = [`run this on ${passive.name}`];
     await refused(active, "lbctl drill run switchover --yes", { status: 2, says });
     await must(active, "lbctl drill run switchover --yes --if-passive");
     await refused(passive, "lbctl drill run host-crash --yes", { status: 2, says: ["--reset"] });

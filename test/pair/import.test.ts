@@ -76,7 +76,7 @@ for (const { name, folder, files, resources, settings } of PAIRS) {
       const { first } = pair;
       await startBoth(pair);
       const out = await must(first, `lbctl cluster import ${words}`);
-      assert.doesNotMatch(out, /stays so while lb-agent runs/);
+      assert.doesNotMatch(out, /cannot change while lb-agent runs/);
       const active = await untilServing(pair);
       await untilServedBy(pair, active.name);
       const { warnings, clusterName } = await statusOf(first);

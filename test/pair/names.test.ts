@@ -65,7 +65,7 @@ suite("pair: tools of Pacemaker by their names", function () {
     await must(first, push);
     assert.match(await must(first, "lbctl config"), /Resource: shop[\s\S]*shop with virtual_ip/);
     const late = await run(first, push);
-    assert.match(late.stderr, /has another configuration by now/);
+    assert.match(late.stderr, /configuration has changed/);
     assert.equal(late.status, 2);
     await must(first, "lbctl resource delete shop");
   });

@@ -102,17 +102,17 @@ suite("pair: --host runs a command on the other host", function () {
   });
 
   const rows = [
-    ["--host -v status", 2, 'found "-v", expected the name of a host'],
+    ["--host -v status", 2, 'found "-v", expected a host name'],
     ["--host 'a b' status", 2, 'found "a b"'],
     ["status --host", 2, "found none"],
     ["--host other status --host ip2", 2, "given twice, first as other"],
-    ["--host other cib import /tmp/cib.xml", 2, "would be a file of other; use -"],
-    ["--host other metrics --to /tmp/a.prom", 2, "would be a file of other"],
+    ["--host other cib import /tmp/cib.xml", 2, "would be a file on other; use -"],
+    ["--host other metrics --to /tmp/a.prom", 2, "would be a file on other"],
     ["--host other report", 2, "leave out --host"],
     ["--host other as crm_mon", 2, "ssh other crm_mon"],
-    ["--host nowhere status", 3, "nowhere: no connection by ssh: Could not resolve hostname"],
-    ["--host ip1 status", 3, "ip1: no connection by ssh: connect to host ip1 port 22"],
-    ["--host bare status", 3, "bare: has no lbctl"],
+    ["--host nowhere status", 3, "nowhere: cannot connect with ssh: Could not resolve hostname"],
+    ["--host ip1 status", 3, "ip1: cannot connect with ssh: connect to host ip1 port 22"],
+    ["--host bare status", 3, "bare: lbctl is not installed"],
   ] as const;
   for (const [words, status, says] of rows) {
     test(`lbctl ${words} is one clear line`, async () => {

@@ -110,7 +110,7 @@ suite("pair: cluster start says what came of it", function () {
       ["service"],
     );
     await untilRuns(second, "service", "ip1");
-    const [, file = ""] = /^Former configuration: (.*\.backup)$/m.exec(said) ?? [];
+    const [, file = ""] = /^Previous configuration: (.*\.backup)$/m.exec(said) ?? [];
     await must(second, "lbctl cluster stop");
     await must(second, `lbctl config restore ${file}`);
     assert.match(await must(second, "lbctl cluster config"), /^name: "other"$/m);

@@ -11,7 +11,7 @@ export function dropDangling(cib: Cib, tell: (line: ImportLine) => void): Cib {
   ]);
   const names = new Set([...resources, ...(cib.tags ?? []).map(({ id }) => id)]);
   const drop = (subject: string, absent: string): void => {
-    tell({ kind: "dropped", subject, text: `names ${absent}, which is not there` });
+    tell({ kind: "dropped", subject, text: `names ${absent}, which does not exist` });
   };
   const constraints = cib.constraints.filter((constraint) => {
     const absent = resourcesNamedIn(constraint).find((id) => !names.has(id));

@@ -47,7 +47,7 @@ export function mapNodes(
   const known = new Set([...mapped, ...absent].map(({ name }) => name));
   const isThere = (subject: string, node: NodeName | null): boolean => {
     if (node === null || known.has(node)) return true;
-    tell({ kind: "dropped", subject, text: `names node ${node}, which is not there` });
+    tell({ kind: "dropped", subject, text: `names node ${node}, which does not exist` });
     return false;
   };
   const constraints = cib.constraints
@@ -105,7 +105,7 @@ function checkNodes(
       const hint = free[index] ?? nodes[0] ?? "";
       const expected =
         free[index] === undefined
-          ? `this cluster has no place for it; its nodes are ${nodes.join(", ")}`
+          ? `this cluster has no node left for it; its nodes are ${nodes.join(", ")}`
           : `is not in this cluster; say which one it is, such as --map ${name}=${hint}`;
       return { code: "unmapped-node", path: `node ${name}`, found: "", expected };
     });
@@ -121,7 +121,7 @@ function warnOfParameters(
       const old = [...map.keys()].find((node) => text.split(/[\s,;:]+/).includes(node));
       if (old === undefined) continue;
       const subject = `parameter ${name} of resource ${id}`;
-      tell({ kind: "carried", subject, text: `still names node ${old}: look at it` });
+      tell({ kind: "carried", subject, text: `still names node ${old}: check it` });
     }
   }
 }

@@ -50,7 +50,7 @@ suite("each thing has a line", () => {
     [
       "what a cluster says about itself",
       { options: propertySet({ "dc-version": "2.1.5" }) },
-      /^property dc-version: is what a cluster says about itself$/,
+      /^property dc-version: is set by the cluster itself$/,
     ],
     [
       "a property that is not known",
@@ -80,7 +80,7 @@ suite("each thing has a line", () => {
     [
       "a constraint on a resource that is not there",
       { constraints: '<rsc_order id="o" first="gone" then="too"/>' },
-      /^constraint o: names gone, which is not there$/,
+      /^constraint o: names gone, which does not exist$/,
     ],
     [
       "a constraint on a node that is not there",
@@ -88,7 +88,7 @@ suite("each thing has a line", () => {
         resources: dummy("d"),
         constraints: '<rsc_location id="l" rsc="d" node="p9" score="1"/>',
       },
-      /^constraint l: names node p9, which is not there$/,
+      /^constraint l: names node p9, which does not exist$/,
     ],
     [
       "a fencing level of a device that is not there",
@@ -96,7 +96,7 @@ suite("each thing has a line", () => {
         more: `<fencing-topology><fencing-level id="f" index="1" target="p1" devices="gone"/>
           </fencing-topology>`,
       },
-      /^fencing level f: names gone, which is not there$/,
+      /^fencing level f: names gone, which does not exist$/,
     ],
     [
       "a fencing level of a node that is not carried",
@@ -106,7 +106,7 @@ suite("each thing has a line", () => {
         more: `<fencing-topology><fencing-level id="l" index="1" target="rem" devices="f"/>
           </fencing-topology>`,
       },
-      /^fencing level l: names node rem, which is not there$/,
+      /^fencing level l: names node rem, which does not exist$/,
     ],
     [
       "a member of a tag that is not there",
@@ -114,7 +114,7 @@ suite("each thing has a line", () => {
         resources: dummy("d"),
         more: '<tags><tag id="t"><obj_ref id="d"/><obj_ref id="gone"/></tag></tags>',
       },
-      /^tag t: names gone, which is not there$/,
+      /^tag t: names gone, which does not exist$/,
     ],
     [
       "a property with a name that every object has",
@@ -124,12 +124,12 @@ suite("each thing has a line", () => {
     [
       "what stands in a second section",
       { more: `<resources>${dummy("d")}</resources>` },
-      /^primitive d: has no place in a second resources \(line \d+\)$/,
+      /^primitive d: does not belong in a second resources \(line \d+\)$/,
     ],
     [
       "what stands in the wrong section",
       { more: `<tags>${dummy("d")}</tags>` },
-      /^primitive d: has no place in tags \(line \d+\)$/,
+      /^primitive d: does not belong in tags \(line \d+\)$/,
     ],
     [
       "an attribute of a tag",
@@ -147,7 +147,7 @@ suite("each thing has a line", () => {
         resources: dummy("d"),
         constraints: '<rsc_location id="l" rsc="d" node="p1" score="1" role="constructor"/>',
       },
-      /^rsc_location l: role="constructor" is no role \(line \d+\)$/,
+      /^rsc_location l: role="constructor" is not a role \(line \d+\)$/,
     ],
     [
       "a discovery that is none",
@@ -173,7 +173,7 @@ suite("each thing has a line", () => {
         constraints: `<rsc_location id="l" rsc="d"><rule id="r" score="1" boolean-op="xor">
           <expression id="e" attribute="a" operation="defined" x="1"/></rule></rsc_location>`,
       },
-      /^rule r: boolean-op="xor" is none of and, or/,
+      /^rule r: boolean-op="xor" is not one of and, or/,
     ],
     [
       "an attribute of an expression",
@@ -191,7 +191,7 @@ suite("each thing has a line", () => {
           <nvpair id="q1" name="maintenance-mode" value="true"/>
           <nvpair id="q2" name="maintenance-mode" value="false"/></cluster_property_set>`,
       },
-      /^nvpair q2: maintenance-mode="false" does not count: nvpair q1 gives "true" first/,
+      /^nvpair q2: maintenance-mode="false" is ignored: nvpair q1 gives "true" first/,
     ],
     [
       "the value of a name that an earlier set has",
@@ -202,7 +202,7 @@ suite("each thing has a line", () => {
           <meta_attributes id="n">${pairs("n", { "target-role": "Started" })}</meta_attributes>`,
         ),
       },
-      /^nvpair n-target-role: target-role="Started" does not count: nvpair m-target-role gives/,
+      /^nvpair n-target-role: target-role="Started" is ignored: nvpair m-target-role gives/,
     ],
     [
       "a second password, which is not shown,",
@@ -213,7 +213,7 @@ suite("each thing has a line", () => {
           ${pairs("j", { passwd: "second" })}</instance_attributes>`,
         ),
       },
-      /^nvpair j-passwd: passwd="\(hidden\)" does not count: nvpair i-passwd gives "\(hidden/,
+      /^nvpair j-passwd: passwd="\(hidden\)" is ignored: nvpair i-passwd gives "\(hidden/,
     ],
     [
       "an interval that is no time",
@@ -223,21 +223,21 @@ suite("each thing has a line", () => {
           '<operations><op id="m" name="monitor" interval="1m30s"/></operations>',
         ),
       },
-      /^op m: interval="1m30s" is no time: the resource is not monitored/,
+      /^op m: interval="1m30s" is not a duration: the resource is not monitored/,
     ],
     [
       "a timeout that is no time",
       {
         resources: dummy("d", '<operations><op id="m" name="start" timeout="soon"/></operations>'),
       },
-      /^op m: timeout="soon" is no time: the default timeout counts/,
+      /^op m: timeout="soon" is not a duration: the default timeout applies/,
     ],
     [
       "an operation that is not known",
       {
         resources: dummy("d", '<operations><op id="m" name="methods" timeout="5s"/></operations>'),
       },
-      /^op m: name="methods" is no operation that lb-cluster runs/,
+      /^op m: name="methods" is not an operation that lb-cluster runs/,
     ],
     [
       "a meta attribute of an operation that has an attribute of that name",
@@ -249,7 +249,7 @@ suite("each thing has a line", () => {
             </meta_attributes></op></operations>`,
         ),
       },
-      /^op m: its meta attribute on-fail="block" does not count: on-fail="ignore" comes first/,
+      /^op m: its meta attribute on-fail="block" is ignored: on-fail="ignore" comes first/,
     ],
     ["comments", { resources: "<!-- note -->" }, /^comments: 1 XML comments are not kept$/],
   ];

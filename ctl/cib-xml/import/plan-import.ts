@@ -86,7 +86,7 @@ function reasonToDrop(pair: {
   readonly value: string;
   readonly isKnown: boolean;
 }): string | null {
-  if (OWN_PROPERTIES.includes(pair.name)) return "is what a cluster says about itself";
+  if (OWN_PROPERTIES.includes(pair.name)) return "is set by the cluster itself";
   if (!pair.isKnown) return `is not known (its value: "${pair.value}")`;
   return pair.value === "" ? "has no value" : null;
 }

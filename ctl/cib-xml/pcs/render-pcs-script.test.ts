@@ -33,7 +33,7 @@ test("properties are set at once; what a cluster says about itself is left to it
     "no-quorum-policy": "ignore",
   });
   assert.deepEqual(linesFor({ options }).slice(0, 2), [
-    "# Not for people to set: dc-version.",
+    "# Set by the cluster itself: dc-version.",
     "property set stonith-enabled=false no-quorum-policy=ignore --force",
   ]);
 });
@@ -173,7 +173,7 @@ test("nodes get their attributes and capacities; what rules give them is XML", (
     "node attribute p1 standby=on site=x --force",
     "node utilization p1 cpu=4",
     "# Node p2",
-    "# pcs has no words for all of this.",
+    "# pcs cannot express all of this.",
   ]);
 });
 
@@ -181,7 +181,7 @@ test("what pcs has no words for goes into the file as XML, with a comment", () =
   const xml = '<rsc_location id="l" rsc="d" node="p1" score="5" role="Started"/>';
   const lines = linesFor({ resources: dummy("d"), constraints: xml });
   assert.deepEqual(lines.slice(-4), [
-    "# pcs has no words for all of this.",
+    "# pcs cannot express all of this.",
     "push constraints <<'XML'",
     '<rsc_location id="l" rsc="d" node="p1" score="5" role="Started"/>',
     "XML",

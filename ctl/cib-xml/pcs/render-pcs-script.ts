@@ -30,7 +30,7 @@ const HEAD = `#!/usr/bin/env bash
 #   bash SCRIPT FILE   changes the CIB file FILE and nothing else, as "pcs -f FILE" does
 #   bash SCRIPT        fetches the CIB of the cluster that this host is in, changes the copy, and
 #                      pushes what has changed
-# The nodes have to be in that CIB already. Nothing that stands in it is removed.
+# The nodes have to be in that CIB already. Nothing in it is removed.
 set -euo pipefail
 
 if [ $# -gt 0 ]; then
@@ -45,12 +45,12 @@ else
   cp "$CIB" "$CIB.before"
 fi
 
-# For what pcs has no words: XML from standard input, into a section of the file.
+# For anything that pcs cannot express: adds XML from standard input to a section of the file.
 push() {
   CIB_file="$CIB" cibadmin --modify --allow-create --scope "$1" --xml-pipe
 }
 
-# The same into the entry of a node, whose id only the file knows.
+# The same for the entry of a node, whose id only the file knows.
 push_to_node() {
   local entry id
   entry=$(CIB_file="$CIB" cibadmin --query --xpath "//nodes/node[@uname='$1']" | head -n 1)
@@ -117,7 +117,7 @@ class Script {
     }
     const settable = Object.entries(properties).filter(([name]) => PROPERTY_NAMES.has(name));
     const left = Object.keys(properties).filter((name) => !PROPERTY_NAMES.has(name));
-    if (left.length > 0) this.#comment(`Not for people to set: ${left.join(", ")}.`);
+    if (left.length > 0) this.#comment(`Set by the cluster itself: ${left.join(", ")}.`);
     this.#assign(["property", "set"], Object.fromEntries(settable), {
       more: ["--force"],
       xml: () => this.#push("crm_config", this.#children("crm_config"), "such values"),
@@ -236,7 +236,7 @@ class Script {
 
   #push(section: string, elements: readonly XmlTree[], what: string): void {
     for (const element of elements) {
-      this.#comment(`pcs has no words for ${what}.`);
+      this.#comment(`pcs cannot express ${what}.`);
       // A section that may be missing is pushed together with its contents.
       if (ALWAYS_THERE.includes(section)) this.#heredoc(`push ${section}`, element);
       else this.#heredoc("push configuration", xml(section, {}, [element]));
@@ -244,7 +244,7 @@ class Script {
   }
 
   #pushToNode(name: string, entry: XmlTree): void {
-    this.lines.push("# pcs has no words for all of this.");
+    this.lines.push("# pcs cannot express all of this.");
     this.#heredoc(commandLine(["push_to_node", name]), entry);
   }
 

@@ -39,7 +39,10 @@ export function readScore(reading: Reading, element: XmlElement, name: string): 
   if (text === null) return null;
   const score = readScoreText(text);
   if (score === null) {
-    note(reading, element, { kind: "changed", text: `${name}="${text}" is no score: taken as 0` });
+    note(reading, element, {
+      kind: "changed",
+      text: `${name}="${text}" is not a score: taken as 0`,
+    });
   }
   return score ?? 0;
 }
@@ -54,7 +57,7 @@ export function readRole(
   if (text === null) return null;
   const role = ROLES.get(text.toLowerCase()) ?? null;
   if (role === null) {
-    note(reading, element, { kind: "dropped", text: `${name}="${text}" is no role` });
+    note(reading, element, { kind: "dropped", text: `${name}="${text}" is not a role` });
   } else if (role !== text) {
     note(reading, element, { kind: "changed", text: `${name}="${text}" is named ${role}` });
   }
@@ -71,7 +74,7 @@ export function readAction(
   if (text === null) return null;
   const action = ORDER_ACTIONS.find((each) => each === text) ?? null;
   if (action === null) {
-    note(reading, element, { kind: "dropped", text: `${name}="${text}" is no action` });
+    note(reading, element, { kind: "dropped", text: `${name}="${text}" is not an action` });
   }
   return action;
 }
@@ -84,7 +87,7 @@ export function readStrength(
 ): OrderConstraint["strength"] {
   const strength = ORDER_STRENGTHS.find((each) => each.toLowerCase() === text.toLowerCase());
   if (strength !== undefined) return strength;
-  const problem = `kind="${text}" is none: taken as Mandatory`;
+  const problem = `kind="${text}" is not valid: taken as Mandatory`;
   note(reading, element, { kind: "changed", text: problem });
   return "Mandatory";
 }
@@ -111,7 +114,7 @@ export function readWord<Word extends string>(
   if (text === null) return null;
   const word = words.find((each) => each === text.toLowerCase()) ?? null;
   if (word === null) {
-    const problem = `${name}="${text}" is none of ${words.join(", ")}`;
+    const problem = `${name}="${text}" is not one of ${words.join(", ")}`;
     note(reading, element, { kind: "dropped", text: problem });
   }
   return word;

@@ -44,7 +44,7 @@ function readSettings(reading: Reading, element: XmlElement): Omit<AlertRecipien
   const description = attributeOf(element, "description");
   const given = readPlainValues(reading, element, { name: "meta_attributes", definitions: META });
   const meta = Object.entries(given).filter(([name]) => {
-    const text = `${name} is no meta attribute of alerts`;
+    const text = `${name} is not a meta attribute of alerts`;
     if (!META.has(name)) note(reading, element, { kind: "dropped", text });
     return META.has(name);
   });

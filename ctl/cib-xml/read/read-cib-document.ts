@@ -47,7 +47,7 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
   if (root.name !== "cib") return refuse(`element ${root.name}`, "the document must be a cib");
   if (childOf(root, "configuration") === null) return refuse("cib", "has no configuration");
   const nowMs = readNow(root, options);
-  if (nowMs === null) return refuse(`time "${options.now}"`, "is not of a form of ISO 8601");
+  if (nowMs === null) return refuse(`time "${options.now}"`, "is not in ISO 8601 format");
   const reading = beginReading(root);
   const configuration = readConfiguration(reading, root);
   const { cib } = configuration;
@@ -97,7 +97,7 @@ function noteSections(reading: Reading, root: XmlElement): void {
   for (const child of root.children) {
     const isPart = child.name === "configuration" || child.name === "status";
     if (isPart && childOf(root, child.name) === child) continue;
-    const text = isPart ? "is a second one, and is ignored" : "is no part of a CIB";
+    const text = isPart ? "is a duplicate and is ignored" : "is not part of a CIB";
     note(reading, child, { kind: "dropped", text });
   }
   for (const child of childOf(root, "status")?.children ?? []) {

@@ -132,7 +132,10 @@ suite("sets with rules", () => {
     const [primitive] = read(document).cib.resources;
     assert.ok(primitive?.kind === "primitive");
     assert.deepEqual([primitive.meta, primitive.metaSets], [{}, undefined]);
-    assert.match(notesOf(document, "dropped").join(), /refers to "gone", which is no rule/);
+    assert.match(
+      notesOf(document, "dropped").join(),
+      /refers to "gone", which is not a known rule/,
+    );
   });
 
   test("all kinds of expressions are read", () => {
@@ -292,7 +295,7 @@ suite("what has no place is named", () => {
     const document = cibDocument({ resources: dummy("d", "<odd/>", 'colour="blue"') });
     assert.deepEqual(notesOf(document, "dropped"), [
       'primitive d: colour="blue" has no equivalent in lb-cluster',
-      "odd: has no place in primitive d",
+      "odd: does not belong in primitive d",
     ]);
   });
 });

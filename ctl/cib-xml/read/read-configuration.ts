@@ -126,7 +126,7 @@ function noteSections(reading: Reading, section: XmlElement | null): void {
       continue;
     }
     const isKnown = child.name === "acls";
-    if (!isKnown) note(reading, child, { kind: "dropped", text: "is no section of a CIB" });
+    if (!isKnown) note(reading, child, { kind: "dropped", text: "is not a section of a CIB" });
     for (const each of isKnown ? child.children : []) {
       note(reading, each, { kind: "outOfScope", text: "access lists are not supported" });
     }
@@ -141,7 +141,7 @@ function noteContents(
   for (const each of section.children) {
     const isRead = isFirst && (content === null || each.name === content);
     const place = isFirst ? section.name : `a second ${section.name}`;
-    if (!isRead) note(reading, each, { kind: "dropped", text: `has no place in ${place}` });
+    if (!isRead) note(reading, each, { kind: "dropped", text: `does not belong in ${place}` });
   }
 }
 

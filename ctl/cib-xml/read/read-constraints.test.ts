@@ -138,15 +138,15 @@ suite("what of a constraint counts for nothing", () => {
     [
       `<rsc_location id="l" rsc="d" node="p1" score="5"><rule id="r" score="9">${UNAME}</rule>
         </rsc_location>`,
-      'rule r: stands beside node="p1" in rsc_location l, which counts alone',
+      'rule r: is overridden by node="p1" in rsc_location l',
     ],
     [
       `<rsc_order id="o" first="d" then="d">${sets}</rsc_order>`,
-      'rsc_order o: then="d" stands beside resource sets, which count alone',
+      'rsc_order o: then="d" is overridden by the resource sets',
     ],
     [
       '<rsc_location id="l" rsc="d" node="p1" score="5">not now</rsc_location>',
-      'rsc_location l: holds the text "not now", which has no place in a CIB',
+      'rsc_location l: holds the text "not now", which does not belong in a CIB',
     ],
   ] as const;
   for (const [constraint, says] of rows) {

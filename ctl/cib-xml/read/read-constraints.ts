@@ -56,7 +56,7 @@ function readConstraint(reading: Reading, element: XmlElement): readonly Constra
       note(reading, element, { kind: "outOfScope", text: "tickets of multi-site clusters" });
       return [];
     default:
-      note(reading, element, { kind: "dropped", text: "is no kind of constraint" });
+      note(reading, element, { kind: "dropped", text: "is not a known kind of constraint" });
       return [];
   }
 }

@@ -72,7 +72,7 @@ function readNodes(reading: Reading, element: XmlElement): LocationRules["nodes"
   const score = readScore(reading, element, "score");
   if (node !== null && score !== null) {
     for (const rule of element.children.filter(({ name }) => name === "rule")) {
-      const text = `stands beside node="${node}" in ${subjectOf(element)}, which counts alone`;
+      const text = `is overridden by node="${node}" in ${subjectOf(element)}`;
       note(reading, rule, { kind: "dropped", text });
     }
     return { kind: "node", node, score };

@@ -72,7 +72,7 @@ suite("options that documents before pacemaker-3.0 have under other names", () =
       [{}, {}],
     );
     assert.deepEqual(notes, [
-      "dropped op o: requires: does not count: only a start or a promotion requires anything",
+      "dropped op o: requires: is ignored: only a start or a promotion requires anything",
       "changed op s: requires: is a meta attribute of primitive d",
     ]);
     const said = readPrimitive(meta({ requires: "quorum" }) + operations);

@@ -44,7 +44,7 @@ export function readOperations(
 function isKnown(reading: Reading, element: XmlElement): boolean {
   const name = attributeOf(element, "name") ?? "";
   if (OPERATION_NAMES.includes(name)) return true;
-  const text = `name="${name}" is no operation that lb-cluster runs`;
+  const text = `name="${name}" is not an operation that lb-cluster runs`;
   note(reading, element, { kind: "dropped", text });
   return false;
 }
@@ -91,12 +91,12 @@ export function moveRequires(
     const counts = isTold && meta[REQUIRES] === undefined;
     if (counts) meta = { ...meta, [REQUIRES]: said };
     const why = isTold
-      ? `${subjectOf(owner)} requires ${meta[REQUIRES]} already`
+      ? `${subjectOf(owner)} already requires ${meta[REQUIRES]}`
       : "only a start or a promotion requires anything";
     note(reading, owner, {
       kind: counts ? "changed" : "dropped",
       subject: `op ${operation.id}: ${REQUIRES}`,
-      text: counts ? `is a meta attribute of ${subjectOf(owner)}` : `does not count: ${why}`,
+      text: counts ? `is a meta attribute of ${subjectOf(owner)}` : `is ignored: ${why}`,
     });
     return { ...operation, options };
   });
@@ -108,7 +108,7 @@ function noteOverridden(reading: Reading, element: XmlElement, values: NameValue
   for (const [name, value] of Object.entries(values)) {
     const own = attributeOf(element, name);
     if (own === null || normalText(OPERATION_DEFINITIONS.get(name), own) === value) continue;
-    const reason = `does not count: ${name}="${own}" comes first`;
+    const reason = `is ignored: ${name}="${own}" comes first`;
     const text = `its meta attribute ${name}="${value}" ${reason}`;
     note(reading, element, { kind: "dropped", text });
   }
@@ -123,7 +123,7 @@ function withoutOverridden(
     const entries = Object.entries(set.values);
     const kept = entries.filter(([name]) => attributeOf(element, name) === null);
     if (kept.length < entries.length) {
-      const text = `gives values that ${set.id} gives too: those of the set never count`;
+      const text = `gives values that ${set.id} gives too: the set's values are never used`;
       note(reading, element, { kind: "changed", text });
     }
     return { ...set, values: Object.fromEntries(kept) };
@@ -165,8 +165,11 @@ function readTime(
   if (milliseconds === null) {
     const isMonitor = attributeOf(element, "name") === "monitor";
     const repeated = isMonitor ? "the resource is not monitored by it" : "it is not repeated";
-    const outcome = name === "interval" ? repeated : "the default timeout counts";
-    note(reading, element, { kind: "dropped", text: `${name}="${text}" is no time: ${outcome}` });
+    const outcome = name === "interval" ? repeated : "the default timeout applies";
+    note(reading, element, {
+      kind: "dropped",
+      text: `${name}="${text}" is not a duration: ${outcome}`,
+    });
   }
   return milliseconds;
 }

@@ -67,10 +67,10 @@ function readResource(context: Context, element: XmlElement): readonly Resource[
     case "template":
       return [];
     case "bundle":
-      note(reading, element, { kind: "outOfScope", text: "bundles of containers are not run" });
+      note(reading, element, { kind: "outOfScope", text: "container bundles are not supported" });
       return [];
     default:
-      note(reading, element, { kind: "dropped", text: "is no kind of resource" });
+      note(reading, element, { kind: "dropped", text: "is not a known kind of resource" });
       return [];
   }
 }
@@ -130,7 +130,7 @@ function readClone(context: Context, element: XmlElement): readonly Clone[] {
   }
   const [child] = first === undefined ? [] : readChild(context, first);
   if (child === undefined) {
-    note(reading, element, { kind: "dropped", text: "is a clone of nothing" });
+    note(reading, element, { kind: "dropped", text: "is an empty clone" });
     return [];
   }
   const { meta, metaSets } = readMeta(reading, element);
@@ -209,7 +209,7 @@ function readMeta(
     definitions: META_DEFINITIONS,
   });
   if (meta.values["remote-node"] !== undefined) {
-    const text = `makes the guest node ${meta.values["remote-node"]}, which is not managed`;
+    const text = `defines the guest node ${meta.values["remote-node"]}, which is not managed`;
     note(reading, element, { kind: "outOfScope", text });
   }
   return { meta: meta.values, ...withSets("metaSets", meta) };

@@ -88,7 +88,7 @@ function readExpression(reading: Reading, element: XmlElement): Condition {
   const operation = attributeOf(element, "operation")?.toLowerCase();
   const known = COMPARISONS.find((each) => each === operation);
   if (known === undefined) {
-    const text = `operation "${operation ?? ""}" is none: taken as eq`;
+    const text = `operation "${operation ?? ""}" is not valid: taken as eq`;
     note(reading, element, { kind: "changed", text });
   }
   return {
@@ -107,7 +107,7 @@ function readDateExpression(reading: Reading, element: XmlElement): Condition {
   const operation = attributeOf(element, "operation")?.toLowerCase() ?? "in_range";
   const known = DATE_OPERATIONS.find((each) => each === operation);
   if (known === undefined) {
-    const text = `operation "${operation}" is none: taken as in_range`;
+    const text = `operation "${operation}" is not valid: taken as in_range`;
     note(reading, element, { kind: "changed", text });
   }
   return {
@@ -125,7 +125,10 @@ function readOperationExpression(reading: Reading, element: XmlElement): Conditi
   const interval = attributeOf(element, "interval");
   const intervalMs = interval === null ? null : readIntervalText(interval);
   if (interval !== null && intervalMs === null) {
-    note(reading, element, { kind: "changed", text: `interval="${interval}" is none: taken as 0` });
+    note(reading, element, {
+      kind: "changed",
+      text: `interval="${interval}" is not valid: taken as 0`,
+    });
   }
   return {
     kind: "operation",

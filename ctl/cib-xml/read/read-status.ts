@@ -75,7 +75,7 @@ function assignStates(
     const owner =
       byId.get(attributeOf(state, "id") ?? "") ?? byName.get(attributeOf(state, "uname") ?? "");
     if (owner !== undefined) byNode.set(owner, state);
-    else note(reading, state, { kind: "dropped", text: "is the state of no configured node" });
+    else note(reading, state, { kind: "dropped", text: "does not belong to any configured node" });
   }
   return byNode;
 }

@@ -193,7 +193,7 @@ function joinPairs(reading: Reading, pairs: readonly Pair[]): NameValues {
     else if (first === undefined) counting.set(name, pair);
     else if (first.value !== value) {
       const other = `${subjectOf(first.element)} gives "${shownValue(name, first.value)}" first`;
-      const text = `${name}="${shownValue(name, value)}" does not count: ${other}`;
+      const text = `${name}="${shownValue(name, value)}" is ignored: ${other}`;
       note(reading, element, { kind: "dropped", text });
     }
   }

@@ -39,7 +39,7 @@ export function beginReading(root: XmlElement): Reading {
 /** Notes text between elements: a CIB can hold none, so its writer meant something else. */
 function noteTexts(reading: Reading, element: XmlElement): void {
   if (element.text !== undefined) {
-    const text = `holds the text "${element.text}", which has no place in a CIB`;
+    const text = `holds the text "${element.text}", which does not belong in a CIB`;
     note(reading, element, { kind: "dropped", text });
   }
   for (const child of element.children) noteTexts(reading, child);
@@ -70,7 +70,7 @@ export function resolve(reading: Reading, element: XmlElement): XmlElement | nul
   if (reference === null) return element;
   const target = reading.byId.get(reference);
   if (target === undefined || target.name !== element.name) {
-    const text = `refers to "${reference}", which is no ${element.name}`;
+    const text = `refers to "${reference}", which is not a known ${element.name}`;
     note(reading, element, { kind: "dropped", text });
     return null;
   }
@@ -106,7 +106,7 @@ export function noteUnread(
   }
   for (const child of element.children) {
     if (read.children.has(child.name)) continue;
-    const text = `has no place in ${subjectOf(element)}`;
+    const text = `does not belong in ${subjectOf(element)}`;
     note(reading, child, { kind: "dropped", text });
   }
 }
@@ -120,7 +120,7 @@ export function noteBesideSets(
   for (const name of names) {
     const value = attributeOf(element, name);
     if (value === null) continue;
-    const text = `${name}="${value}" stands beside resource sets, which count alone`;
+    const text = `${name}="${value}" is overridden by the resource sets`;
     note(reading, element, { kind: "dropped", text });
   }
 }

@@ -66,7 +66,10 @@ suite("lbctl alert, in the words of pcs", () => {
 
   const refusals = [
     ["alert create id=x", /^Error: usage: lbctl alert create path=PATH/],
-    ["alert create path=/a color=red", /^Error: invalid option 'color', allowed are: path, id/],
+    [
+      "alert create path=/a color=red",
+      /^Error: invalid option 'color', allowed options are: path, id/,
+    ],
     ["alert update path=/a", /^Error: usage: lbctl alert update ID/],
     ["alert recipient add x", /^Error: usage: lbctl alert recipient add ALERT value=VALUE/],
     ["alert delete", /^Error: usage: lbctl alert delete ID/],

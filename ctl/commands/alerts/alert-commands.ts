@@ -72,7 +72,8 @@ export function addAlertCommands(program: Command, session: Session): void {
       expectWords(words, [0, 1], "alert test [ID]");
       return session.withAgent(async (agent) => {
         const tests = await agent.testAlerts(words[0] ?? "");
-        if (tests.length === 0) throw refused("there is nobody to tell; 'lbctl alert' shows why");
+        if (tests.length === 0)
+          throw refused("there is no recipient to notify; 'lbctl alert' shows why");
         for (const { to, isOk, said } of tests) {
           const line = `${to}: ${isOk ? "done" : "failed"}${said === "" ? "" : `, ${said}`}`;
           session.terminal.out(visibleLine(line));

@@ -74,7 +74,7 @@ function readSections(words: readonly string[], known: readonly string[]): Secti
   const main = parseValues(sections.main);
   const unknown = Object.keys(main).find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    const hint = `allowed are: ${known.join(", ")}; those of the agent come after 'options'`;
+    const hint = `allowed options are: ${known.join(", ")}; the agent's options go after 'options'`;
     throw refused(`invalid option '${unknown}', ${hint}`);
   }
   return {

@@ -136,7 +136,7 @@ suite("lbctl cib", () => {
     const rows = [
       ["", "is a directory: must be a file"],
       ["/none.xml", "does not exist"],
-      ["/latin.xml", "must be a text in UTF-8"],
+      ["/latin.xml", "must be text in UTF-8"],
     ] as const;
     for (const [name, reason] of rows) {
       const path = `${folder}${name}`;
@@ -174,7 +174,7 @@ suite("lbctl cib", () => {
   test("a node of the document is mapped once", async () => {
     const words = ["import", file("a.xml", DOCUMENT), "--dry-run", "--map", "a=b", "--map", "a=c"];
     const [exitCode, , err] = await run(words, false);
-    assert.deepEqual([exitCode, err], [2, "Error: --map a=c: a is b already\n"]);
+    assert.deepEqual([exitCode, err], [2, "Error: --map a=c: a is already mapped to b\n"]);
   });
 
   test("an unknown format and a damaged JSON are refused", async () => {

@@ -128,7 +128,7 @@ async function refuseIfChanged(
   if (read.kind === "refused") throw refusedIn(file, read.problems);
   if (hasSameContent(planImport(read, target).cib, await agent.getCib())) return;
   throw refused(
-    `--against ${file}: the cluster has another configuration by now; export it again, and make ` +
+    `--against ${file}: the cluster's configuration has changed; export it again, and make ` +
       "your changes in the new file",
   );
 }
@@ -186,8 +186,8 @@ async function exported({ terminal }: Session, cib: Cib): Promise<Cib> {
   const shown = await hideParameterSecrets(cib);
   if (canonicalJson(shown) !== canonicalJson(cib)) {
     terminal.err(
-      `Warning: passwords are ${HIDDEN}, because only root may see them: this is no backup, ` +
-        "and it cannot be imported as it is",
+      `Warning: passwords are ${HIDDEN}, because only root may see them: this is not a ` +
+        "backup, and it cannot be imported as it is",
     );
   }
   return shown;

@@ -63,7 +63,9 @@ async function examine(session: Session, options: Options): Promise<void> {
   const wish = parseWish(session, options);
   const isAgentHere = !["ENOENT", "ECONNREFUSED"].includes(await probeSocket(session.paths.socket));
   if (isAgentHere && wish.peers.length > 0) {
-    throw refused("--peer: lb-agent runs here and measures the links itself; leave --peer out");
+    throw refused(
+      "--peer: lb-agent is running here and measures the links itself; leave --peer out",
+    );
   }
   const { examineHost, fixFindings } = await import("../../doctor/examine-host.ts");
   const { linksTo, readCluster } = await import("../../doctor/find-ways.ts");
@@ -72,7 +74,8 @@ async function examine(session: Session, options: Options): Promise<void> {
   const port = wish.port ?? cluster?.config.port ?? CLUSTER_LIMITS.port;
   const held = wish.addresses.filter((each) => cluster?.virtualAddresses.includes(each));
   if (held.length > 0) {
-    const what = "a resource of the cluster has it; expected an address to come";
+    const what =
+      "a cluster resource already has it; expected an address that is not configured yet";
     throw refused(...held.map((each) => `--address ${each}: ${what}`));
   }
   const links = typed.map(({ local }) => local);
@@ -94,16 +97,17 @@ async function examine(session: Session, options: Options): Promise<void> {
 function parseWish({ terminal }: Session, options: Options): Wish {
   const [peers, addresses] = [wordsOfOption(options, "peer"), wordsOfOption(options, "address")];
   const isAlone = isGiven(options, "here");
-  if (isAlone && peers.length > 0) throw refused("--here: means this host alone; found --peer too");
+  if (isAlone && peers.length > 0)
+    throw refused("--here: examines only this host, so it cannot be used with --peer");
   const strange = addresses.filter((each) => addressFamily(each) === null || isMulticast(each));
   if (strange.length > 0) {
     throw refused(...strange.map((each) => `--address '${each}': expected an IP address`));
   }
   const [isFixing, isAgreed] = [isGiven(options, "fix"), isGiven(options, "yes")];
-  if (isAgreed && !isFixing) throw refused("--yes: answers the questions of --fix; found no --fix");
+  if (isAgreed && !isFixing) throw refused("--yes: only applies to --fix");
   if (isFixing && !isRoot()) throw unreachable("--fix: changes this host; run as root");
   if (isFixing && !isAgreed && terminal.ask === undefined) {
-    throw refused("--fix: asks first, and there is no terminal to answer on; expected --yes");
+    throw refused("--fix: asks first, and there is no terminal to confirm on; use --yes");
   }
   const timeout = optionText(options, "timeout") ?? String(PATIENCE_DEFAULT_S);
   const port = optionText(options, "port");
@@ -142,7 +146,9 @@ async function lookBeside(session: Session, known: Known): Promise<Beside> {
   const { terminal } = session;
   const [first] = links;
   if (first === undefined) {
-    terminal.err("Only this host is examined; for both, type on each: lbctl doctor --peer ADDRESS");
+    terminal.err(
+      "Only this host is examined; to examine both, run on each: lbctl doctor --peer ADDRESS",
+    );
     return alone;
   }
   const there = links.map(({ local }) => local).join(",");
@@ -150,9 +156,9 @@ async function lookBeside(session: Session, known: Known): Promise<Beside> {
   const peerCommand = typed.length === 0 ? "lbctl doctor" : `lbctl doctor --peer ${there}${more}`;
   const limit = `${wish.patienceMs / 1000} s`;
   if (cluster !== null && typed.length === 0) {
-    terminal.err("lb-agent does not run here; to start it: lbctl cluster start");
+    terminal.err("lb-agent is not running here; to start it: lbctl cluster start");
   }
-  terminal.err(`Waiting for ${first.peer}, at most ${limit}; type there: ${peerCommand}`);
+  terminal.err(`Waiting for ${first.peer}, at most ${limit}; run there: ${peerCommand}`);
   // Both hosts have to try the same ways, and the other one may have no cluster.yaml.
   const group = typed.length > 0 ? null : (cluster?.config.multicastGroup ?? null);
   const plan = {
@@ -160,7 +166,7 @@ async function lookBeside(session: Session, known: Known): Promise<Beside> {
     report: own.report,
     patienceMs: wish.patienceMs,
     peerCommand,
-    onMet: () => terminal.err(`${first.peer} is there: measuring for 10 s`),
+    onMet: () => terminal.err(`${first.peer} has answered: measuring for 10 s`),
   };
   return examineByMeeting(plan, own.facts, cluster?.virtualAddresses ?? []);
 }

@@ -53,7 +53,7 @@ suite("exit status of drift", () => {
       getStatus: async () => ({ ...EXAMPLE_STATUS, drift: found }),
       readFiles: async () => [{ name, text: "events {}\n", problem: "" }],
     });
-    assert.match(out, /^ {2}the same by now; to look again: lbctl drift --now$/m);
+    assert.match(out, /^ {2}no longer different; to check again: lbctl drift --now$/m);
     assert.doesNotMatch(out, /---/);
   });
 

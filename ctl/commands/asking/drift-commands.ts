@@ -20,7 +20,9 @@ const LINES_MAX = 200;
 export function addDriftCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "drift",
-    summary: `show unintended differences between the hosts; exits with ${EXIT.amiss} if it finds any`,
+    summary:
+      "show unintended differences between the hosts; " +
+      `exits with ${EXIT.amiss} if it finds any`,
     options: [
       ["--names-only", "do not print differences within files"],
       ["--now", "make both nodes check again first"],
@@ -93,7 +95,7 @@ function sideOf(files: readonly ShownFile[] | string, node: string, name: string
   const title = visibleLine(`${node}:${name}`);
   if (typeof files === "string") return { title, text: "", problem: files };
   const file = files.find((each) => each.name === name);
-  return { title, text: file?.text ?? "", problem: file?.problem ?? "is not there" };
+  return { title, text: file?.text ?? "", problem: file?.problem ?? "is missing" };
 }
 
 async function compareTexts({
@@ -105,7 +107,7 @@ async function compareTexts({
 }): Promise<readonly string[]> {
   const problems = [left, right].filter(({ problem }) => problem !== "");
   if (problems.length > 0) return problems.map(({ title, problem }) => `${title}: ${problem}`);
-  if (left.text === right.text) return ["the same by now; to look again: lbctl drift --now"];
+  if (left.text === right.text) return ["no longer different; to check again: lbctl drift --now"];
   // Hidden after the comparison: that two passwords differ is worth knowing.
   const { createTwoFilesPatch } = await import("diff");
   const patch = createTwoFilesPatch(left.title, right.title, left.text, right.text);

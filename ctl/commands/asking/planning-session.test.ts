@@ -90,7 +90,7 @@ suite("--plan", () => {
   test("a command that is carried out says that it has no JSON", async () => {
     const line = "resource meta web resource-stickiness=5 --output-format";
     const { err } = await new FakeAgent().run(`${line} json`);
-    assert.match(err, /^Warning: --output-format json: only a plan has it; --plan prints one$/m);
+    assert.match(err, /^Warning: --output-format json: only applies to a plan; add --plan$/m);
     const plain = await new FakeAgent().run(`${line} text`);
     assert.equal(plain.err.includes("--output-format"), false);
   });
@@ -108,7 +108,7 @@ suite("--plan", () => {
 
   test("a restart that was asked for says so, and what comes with it", async () => {
     const { out } = await new FakeAgent().run("resource restart address --plan");
-    assert.match(out, /restarts address on ip1 .*: its restart was asked for\n/);
+    assert.match(out, /restarts address on ip1 .*: a restart was requested\n/);
     assert.match(out, /restarts server on ip1 .*: start of address is required/);
   });
 

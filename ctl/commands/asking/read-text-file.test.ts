@@ -19,7 +19,7 @@ test("a pipe is read to its end, and refused when nobody writes to it", async ()
   const pipe = join(folder, "pipe");
   try {
     execFileSync("mkfifo", [pipe]);
-    assert.throws(() => readTextFile(pipe), /is a pipe that nobody writes to: must be a file$/);
+    assert.throws(() => readTextFile(pipe), /is a pipe with no writer: must be a file$/);
     // A writer can only open it while there is a reader.
     const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
     const writing = 'exec 3>"$1"; echo open; sleep 0.05; printf "<cib>" >&3; printf "</cib>" >&3';
@@ -80,7 +80,7 @@ test("a text in UTF-16 is read by its mark, and half of a character is refused",
       assert.equal(readTextFile(file), "<cib name='München'/>");
     }
     writeFileSync(file, little.subarray(0, -1));
-    assert.throws(() => readTextFile(file), /must be a text in UTF-16/);
+    assert.throws(() => readTextFile(file), /must be text in UTF-16/);
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -91,7 +91,7 @@ test("the words of crmsh are no CIB file, and what makes one is named", () => {
   const file = join(folder, "front.crm");
   try {
     writeFileSync(file, "node 1: gate1\nprimitive vip IPaddr2 \\\n\tparams ip=192.0.2.50\n");
-    assert.throws(() => readCibText(file), /is a text of crmsh, not XML; "crm configure show xml/);
+    assert.throws(() => readCibText(file), /is in crmsh syntax, not XML; "crm configure show xml/);
     writeFileSync(file, "<cib>\nnode 1: gate1\n</cib>");
     assert.match(readCibText(file), /^<cib>/);
   } finally {

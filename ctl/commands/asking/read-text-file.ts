@@ -42,8 +42,8 @@ function decode(file: string, bytes: Buffer): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (error) {
-    const expected = encoding === "utf-8" ? "UTF-8, or in UTF-16 with its mark" : "UTF-16";
-    if (error instanceof TypeError) throw refused(`${nameOf(file)}: must be a text in ${expected}`);
+    const expected = encoding === "utf-8" ? "UTF-8, or in UTF-16 with a byte order mark" : "UTF-16";
+    if (error instanceof TypeError) throw refused(`${nameOf(file)}: must be text in ${expected}`);
     throw error;
   }
 }
@@ -66,7 +66,7 @@ function readBytes(file: string): Buffer {
   try {
     const bytes = readToEnd(handle, file);
     if (!isPipe || bytes.length > 0) return bytes;
-    throw refused(`${file} is a pipe that nobody writes to: must be a file`);
+    throw refused(`${file} is a pipe with no writer: must be a file`);
   } finally {
     closeSync(handle);
   }
@@ -85,7 +85,7 @@ function readToEnd(handle: number, file: string): Buffer {
     chunks.push(chunk.subarray(0, count));
     length += count;
   }
-  throw refused(`${nameOf(file)}: goes on after ${FILE_BYTES_MAX} bytes: no more are read`);
+  throw refused(`${nameOf(file)}: is longer than the limit of ${FILE_BYTES_MAX} bytes`);
 }
 
 /** What messages call a file. */
@@ -115,14 +115,14 @@ export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
   const text = readTextFile(file, limits);
   if (!/^\s*</.test(text) && CRMSH_LINE.test(text)) {
     throw refused(
-      `${nameOf(file)}: is a text of crmsh, not XML; "crm configure show xml > cib.xml" on the ` +
-        "old pair writes a CIB file",
+      `${nameOf(file)}: is in crmsh syntax, not XML; "crm configure show xml > cib.xml" on ` +
+        "the old pair writes a CIB file",
     );
   }
   if (!/^\s*[{[]/.test(text)) return text;
   throw refused(
-    `${nameOf(file)}: is JSON, not a CIB file; "lbctl cib export --from ${file}" makes one of an ` +
-      "export",
+    `${nameOf(file)}: is JSON, not a CIB file; "lbctl cib export --from ${file}" converts an ` +
+      "export into one",
   );
 }
 

@@ -130,7 +130,9 @@ function readFaults(
   return listTexts(options["fail"]).map((text) => {
     const fault = parse(text);
     if (fault === null) {
-      throw refused(`--fail ${text}: must be RSC_OP_INTERVAL@NODE=RC, as web_monitor_10000@ip1=7`);
+      throw refused(
+        `--fail ${text}: must be RSC_OP_INTERVAL@NODE=RC, such as web_monitor_10000@ip1=7`,
+      );
     }
     checkNode(facts, fault.node);
     if (!isKnown(facts, fault.resource)) {
@@ -138,7 +140,8 @@ function readFaults(
     }
     const intervals = listIntervals(facts.input, fault);
     if (fault.intervalMs > 0 && !intervals.includes(fault.intervalMs)) {
-      const known = intervals.length === 0 ? "none repeats" : `known: ${intervals.join(", ")}`;
+      const known =
+        intervals.length === 0 ? "it has no recurring ones" : `known: ${intervals.join(", ")}`;
       throw refused(
         `--fail ${text}: no ${fault.operation} of ${fault.resource} has the interval ` +
           `${fault.intervalMs} (milliseconds); ${known}`,

@@ -76,7 +76,7 @@ suite("lbctl cluster authkey", function () {
     const token = (await run("ip1", "token")).slice(2);
     assert.match(pipe("ip2", token), /^0 Seals with/);
     assert.deepEqual(keysOf("ip2"), [OLD, next]);
-    assert.match(pipe("ip2", token), /^0 This host accepts the new key already/);
+    assert.match(pipe("ip2", token), /^0 This host already accepts the new key/);
     for (const host of ["ip1", "ip2"]) {
       assert.match(await run(host, "authkey", "use"), /^0 /);
       assert.deepEqual(keysOf(host), [next, OLD]);
@@ -98,10 +98,10 @@ suite("lbctl cluster authkey", function () {
     assert.match(await run("ip1", "authkey", "drop"), /^2 .*nothing to drop/);
     assert.match(await run("ip1", "authkey", "add", "lbc1:x"), /^2 .*found lbc1:x/);
     const token = (await run("ip2", "token")).slice(2);
-    assert.match(pipe("ip1", token), /^2 .*brings no second key/);
+    assert.match(pipe("ip1", token), /^2 .*contains no new key/);
     assert.deepEqual(keysOf("ip1"), [OLD]);
     await run("ip1", "authkey", "add");
-    assert.match(await run("ip1", "authkey", "add"), /^2 .*is accepted already/);
+    assert.match(await run("ip1", "authkey", "add"), /^2 .*is already accepted/);
   });
 
   test("no step follows one that the running agent does not know of", async () => {
@@ -131,7 +131,7 @@ suite("lbctl cluster authkey", function () {
     await run("ip1", "authkey", "add");
     const token = (await run("ip1", "token")).slice(2);
     writeFileSync(join(etcOf("ip2"), "cluster.yaml"), "name: other\n");
-    assert.match(pipe("ip2", token), /^2 .*of another cluster/);
+    assert.match(pipe("ip2", token), /^2 .*belongs to another cluster/);
     assert.deepEqual(keysOf("ip2"), [OLD]);
   });
 });

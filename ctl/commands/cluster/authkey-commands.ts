@@ -67,12 +67,12 @@ async function add(session: Session, words: readonly string[]): Promise<void> {
   const next = isHere ? { ...now, otherAuthkeyHex: makeAuthkeyHex() } : await fromToken(session);
   if (now.otherAuthkeyHex !== null) {
     if (now.otherAuthkeyHex === next.otherAuthkeyHex) {
-      session.terminal.out("This host accepts the new key already");
+      session.terminal.out("This host already accepts the new key");
       return;
     }
     throw refused(
-      `authkey: key ${fingerprintOf(now.otherAuthkeyHex)} is accepted already; go on with ` +
-        '"lbctl cluster authkey use", or give it up with "lbctl cluster authkey drop"',
+      `authkey: key ${fingerprintOf(now.otherAuthkeyHex)} is already accepted; continue with ` +
+        '"lbctl cluster authkey use", or discard it with "lbctl cluster authkey drop"',
     );
   }
   write(session, next);
@@ -89,12 +89,14 @@ async function fromToken(session: Session): Promise<Authkeys> {
   const keys = parseAuthkeys(given.authkey);
   if (keys === null) throw refused("cluster token: authkey: damaged or too short");
   if (given.config !== here.config) {
-    throw refused("cluster token: of another cluster, or the two cluster.yaml differ");
+    throw refused(
+      "cluster token: belongs to another cluster, or the two cluster.yaml files differ",
+    );
   }
   if (keys.otherAuthkeyHex === null || keys.authkeyHex !== readKeys(session).authkeyHex) {
     throw refused(
-      "cluster token: brings no second key beside that of this host; expected the token of the " +
-        'host where "lbctl cluster authkey add" has run, as it is before "authkey use"',
+      "cluster token: contains no new key for this host; take the token from the host where " +
+        '"lbctl cluster authkey add" was run, before "authkey use"',
     );
   }
   return keys;

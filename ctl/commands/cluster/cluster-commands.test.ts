@@ -42,7 +42,9 @@ suite("cluster destroy", () => {
 
   test("a person is asked, and may say no", async () => {
     const { exitCode, err, asked } = await destroy("", false);
-    assert.deepEqual(asked, ["This removes the cluster from this host for good. Continue? [y/N] "]);
+    assert.deepEqual(asked, [
+      "This permanently removes the cluster from this host. Continue? [y/N] ",
+    ]);
     assert.deepEqual([exitCode, err], [1, "Error: not done: nothing was removed"]);
     assert.ok(isThere());
   });

@@ -254,7 +254,7 @@ async function stop(session: Session, options: Options): Promise<void> {
   if (state !== "answers" && !isByUnit) {
     if (!GONE.includes(state)) throw noAgent(paths, state);
     const pid = readAgentPid(paths);
-    if (pid !== null) throw unreachable(`lb-agent (process ${pid}) runs but does not answer`);
+    if (pid !== null) throw unreachable(`lb-agent (process ${pid}) is running but does not answer`);
     terminal.out("lb-agent is not running");
     return;
   }
@@ -295,7 +295,7 @@ async function destroy(session: Session, options: Options): Promise<void> {
   const { paths, terminal } = session;
   requireRoot("destroy the cluster");
   const isAgreed = isGiven(options, "yes");
-  const question = "This removes the cluster from this host for good. Continue? [y/N] ";
+  const question = "This permanently removes the cluster from this host. Continue? [y/N] ";
   if (!isAgreed && terminal.ask !== undefined && !(await terminal.ask(question))) {
     throw failed("not done: nothing was removed");
   }

@@ -70,7 +70,7 @@ suite("lbctl config conflicts", () => {
     const world = worldWith([timeout]);
     const no = await run(" discard", world, false);
     assert.deepEqual([no.exitCode, existsSync(join(folder, FILE))], [1, true]);
-    assert.match(no.err, /Lost for good:\n {2}lbctl change 1/);
+    assert.match(no.err, /Permanently lost:\n {2}lbctl change 1/);
     const yes = await run(" discard", world, true);
     assert.deepEqual([yes.exitCode, yes.out], [0, `Removed ${FILE}`]);
     assert.equal(existsSync(join(folder, FILE)), false);

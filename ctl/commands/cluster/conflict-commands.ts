@@ -19,7 +19,7 @@ import {
 import { compareConfigurations } from "../configuration/compare-configurations.ts";
 
 const WAYS =
-  '"lbctl config conflicts apply" makes the changes again, "discard" forgets them, "show" tells ' +
+  '"lbctl config conflicts apply" reapplies the changes, "discard" drops them, "show" shows ' +
   "how the configurations differ";
 
 /** Adds `config conflicts` and its commands. */
@@ -149,7 +149,7 @@ async function makeAgain(
     }
     try {
       const { notes } = await agent.apply(change.changes);
-      session.terminal.out(`Made again: ${nameChange(change)}`);
+      session.terminal.out(`Reapplied: ${nameChange(change)}`);
       printNotes(session, notes);
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
@@ -165,7 +165,7 @@ function discard(session: Session, words: readonly string[], options: Options): 
     const lost = copies.flatMap(({ missing }) => missing);
     const { terminal, paths } = session;
     if (lost.length > 0) {
-      terminal.err(["Lost for good:", ...lost.map((one) => `  ${nameChange(one)}`)].join("\n"));
+      terminal.err(["Permanently lost:", ...lost.map((one) => `  ${nameChange(one)}`)].join("\n"));
       const isAsked = terminal.ask !== undefined && !isGiven(options, "force");
       if (isAsked && !(await terminal.ask?.("Continue? [y/N] "))) {
         throw failed("not done: nothing was removed");

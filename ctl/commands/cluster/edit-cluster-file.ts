@@ -15,5 +15,5 @@ export function writeClusterFile({ paths, terminal }: Session, config: ClusterCo
   const { authkey } = readClusterTexts(paths.etc);
   writeTexts(paths.etc, { config: encodeClusterFile(config), authkey });
   terminal.out("Run the same command on the other host, too: the files must be the same");
-  terminal.out('Then, on one host after the other: "systemctl restart lb-agent"');
+  terminal.out('Then, on one host at a time: "systemctl restart lb-agent"');
 }

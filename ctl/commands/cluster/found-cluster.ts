@@ -60,7 +60,7 @@ function describeKept(cib: Cib | undefined): readonly string[] {
   if (count === 0) return [];
   return [
     `Kept from before: ${count} resource${count === 1 ? "" : "s"}`,
-    '  to begin with none, run "lbctl cluster destroy" before the setup',
+    '  to start without them, run "lbctl cluster destroy" before the setup',
   ];
 }
 

@@ -104,7 +104,7 @@ suite("lbctl cluster import", function () {
     assert.deepEqual(parsed.problems, []);
     assert.deepEqual(
       parsed.parts.map((part: { what: string }) => part.what),
-      ["corosync.conf", "what the files leave open", "CIB of Pacemaker"],
+      ["corosync.conf", "settings that the files do not specify", "Pacemaker CIB"],
     );
     assert.equal((await parseConfigText(parsed.clusterFile)).tokenTimeoutMs, 4000);
     assert.equal(parsed.cib.resources.length, 2);
@@ -199,7 +199,7 @@ suite("lbctl cluster import", function () {
     for (const word of ["ip3=192.0.2.1", "ip1=name", "ip1", "ip1=1.2.3.4,1.2.3.5,1.2.3.6"]) {
       assert.equal((await run(conf, "--dry-run", "--addr", word))[0], 2, word);
     }
-    assert.match((await run(conf, "--dry-run", "--map=x=y"))[2], /--map x=y: x: is none of/);
+    assert.match((await run(conf, "--dry-run", "--map=x=y"))[2], /--map x=y: x: is not one of/);
   });
 
   test("with a running agent the resources are replaced, cluster.yaml stays", async () => {
@@ -229,14 +229,14 @@ suite("lbctl cluster import", function () {
     const text = readFileSync(COROSYNC, "utf8").replace("token: 4000", "token: 2000");
     const [exitCode, out] = await run(file("c.conf", text), ...words);
     assert.equal(exitCode, 0);
-    assert.match(out, /^ {2}dropped {7}token_timeout_ms 2000: is 4000 here and stays so/m);
-    assert.equal(out.match(/stays so while lb-agent runs/g)?.length, 1);
+    assert.match(out, /^ {2}dropped {7}token_timeout_ms 2000: is 4000 here and cannot change/m);
+    assert.equal(out.match(/cannot change while lb-agent runs/g)?.length, 1);
   });
 
   test("with a running agent, files without resources are refused, and a plan is one", async () => {
     const [refusedPlan, , said] = await run(ownCorosync(), CIB, "--plan");
     assert.equal(refusedPlan, 2);
-    assert.match(said, /--plan: lb-agent does not run here/);
+    assert.match(said, /--plan: lb-agent is not running here/);
     await runAgent();
     const [exitCode, , err] = await run(COROSYNC);
     assert.equal(exitCode, 2);
@@ -263,7 +263,7 @@ suite("lbctl cluster import", function () {
       [join(folder, "none"), /does not exist/],
       [folder, /is a directory/],
       [file("binary", "\u0000\u0000"), /NUL bytes/],
-      ["/bin/sh", /must be a text in UTF-8/],
+      ["/bin/sh", /must be text in UTF-8/],
     ];
     for (const [path, message] of rows) {
       const [exitCode, , err] = await run(path, "--dry-run");

@@ -85,7 +85,7 @@ export async function importCluster(
 function refusePlanning(options: Options): void {
   const [name] = ["plan", "wait"].filter((each) => isGiven(options, each));
   if (name === undefined) return;
-  throw refused(`--${name}: lb-agent does not run here; --dry-run says what would be written`);
+  throw refused(`--${name}: lb-agent is not running here; --dry-run says what would be written`);
 }
 
 /** Nodes, links and timings as cluster.yaml, and the resources for these nodes. */
@@ -110,7 +110,11 @@ async function planPair(files: OldFiles, about: Words): Promise<Plan> {
     nodes: names.length === 0 ? null : names,
     map: about.map,
   });
-  const own = { file: "cluster.yaml", what: "what the files leave open", lines: lines.lines };
+  const own = {
+    file: "cluster.yaml",
+    what: "settings that the files do not specify",
+    lines: lines.lines,
+  };
   const parts = [...files.parts, own, ...partOf(resources)].filter((each) => each.lines.length > 0);
   return {
     parts,
@@ -182,7 +186,8 @@ async function showDryRun(
   const settings = (text ?? "").split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
   terminal.out(`Would be ${isRunning ? "the content of a new" : "written to"} ${path}:`);
   terminal.out(settings.map((line) => `  ${line}`).join("\n"));
-  if (isRunning) terminal.out("lb-agent runs here: an import would replace the resources alone");
+  if (isRunning)
+    terminal.out("lb-agent is running here: an import would replace only the resources");
   terminal.out("Dry run: nothing was changed");
 }
 
@@ -205,7 +210,7 @@ async function writePair(
   const local = given === undefined ? requireLocalNode(config) : config.nodes[0];
   if (hasCluster(folder) && !isGiven(options, "force")) {
     const { config: file } = clusterFilePaths(folder);
-    const hint = '"lbctl cluster start" and the same command import the resources alone';
+    const hint = '"lbctl cluster start" and the same command import only the resources';
     throw refused(`${file} exists; ${given === undefined ? `${hint}; ` : ""}--force replaces it`);
   }
   writeTexts(folder, { config: encodeClusterFile(config), authkey: makeAuthkey() });
@@ -225,8 +230,8 @@ async function writePair(
 function renderLastStep({ cib }: Plan, again: string): string {
   if (cib === null) {
     return (
-      "There are no resources in these files. Those of Pacemaker are in its CIB, which " +
-      '"pcs cluster cib FILE" writes there: lbctl cluster import FILE, once both nodes run.'
+      'There are no resources in these files. Pacemaker keeps them in its CIB, which "pcs ' +
+      'cluster cib FILE" writes there: lbctl cluster import FILE, once both nodes run.'
     );
   }
   const count = cib.resources.length;
@@ -249,8 +254,8 @@ async function importResources(
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);
       if (parts.length + problems.length > 0) report(session, { parts, problems });
       throw refused(
-        "lb-agent runs here, so only resources are imported, and there are none in these files; " +
-          '"pcs cluster cib FILE" on the old cluster writes those of Pacemaker',
+        "lb-agent is running here, so only resources are imported, and there are none in " +
+          'these files; "pcs cluster cib FILE" on the old cluster exports Pacemaker\'s resources',
       );
     }
     const part = {
@@ -279,7 +284,7 @@ async function differences(
     .map(([name, value]) => ({
       kind: "dropped",
       subject: `${name} ${value}`,
-      text: `is ${here.get(name) ?? "not set"} here and stays so while lb-agent runs`,
+      text: `is ${here.get(name) ?? "not set"} here and cannot change while lb-agent runs`,
     }));
 }
 

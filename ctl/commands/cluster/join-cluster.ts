@@ -38,7 +38,7 @@ export async function join(
   const { paths, terminal } = session;
   if (words.length > 1 || (words[0] !== undefined && words[0] !== "-")) {
     throw refused(
-      "a token on the command line can be seen by everybody on this host: give it on standard " +
+      "a token on the command line is visible to every user on this host: give it on standard " +
         'input, "lbctl cluster join -"',
     );
   }
@@ -50,11 +50,11 @@ export async function join(
     if (present?.config !== texts.config || present.authkey !== texts.authkey) {
       const { config: file } = clusterFilePaths(paths.etc);
       const found = hasCommonKey(present, texts)
-        ? "differs from that of the other host"
+        ? "differs from the one on the other host"
         : "this host is in another cluster";
       throw refused(`${file}: ${found}; --force replaces it`);
     }
-    terminal.out(`This host is node ${local.name} of cluster '${config.clusterName}' already`);
+    terminal.out(`This host is already node ${local.name} of cluster '${config.clusterName}'`);
     return;
   }
   await refuseWhileRunning(session);
@@ -90,7 +90,7 @@ function leaveState({ paths, terminal }: Session, texts: ClusterTexts): void {
     const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
     const file = pathOf(paths.lib, `replaced-${time}${BACKUP_ENDING}`);
     saveBackup(file, texts, kept.cib);
-    terminal.out(`Former configuration: ${file}`);
+    terminal.out(`Previous configuration: ${file}`);
     terminal.out('  "lbctl config restore FILE" brings that cluster back');
   }
   removeState(paths.lib, (name) => name.endsWith(BACKUP_ENDING));

@@ -4,9 +4,9 @@ import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 
 suite("reports that are refused", () => {
   const rows = [
-    ["report now", "report takes no words, found 'now'"],
-    ["report --to=", "--to: the name of the file is empty"],
-    ["report --to package.json", "package.json: exists already; name another file"],
+    ["report now", "report takes no arguments, found 'now'"],
+    ["report --to=", "--to: the file name is empty"],
+    ["report --to package.json", "package.json: already exists; choose another name"],
     [
       "report --since yesterday",
       "--since 'yesterday': expected a time such as 1h, 10:41 or '2026-12-23 10:41'",

@@ -102,8 +102,8 @@ function parseTime(option: string, text: string): number {
 
 async function writeReport(session: Session, { path, period, isHere }: Wish): Promise<void> {
   if (!isRoot()) throw unreachable("no permission to read the files of a report: run as root");
-  if (path === "") throw refused("--to: the name of the file is empty");
-  if (existsSync(path)) throw refused(`${path}: exists already; name another file`);
+  if (path === "") throw refused("--to: the file name is empty");
+  if (existsSync(path)) throw refused(`${path}: already exists; choose another name`);
   // Before the work, which takes a while.
   writing(path, () => accessSync(dirname(path), constants.W_OK));
   const folder = writing(tmpdir(), () => mkdtempSync(join(tmpdir(), "lb-cluster-")));

@@ -51,7 +51,7 @@ suite("lbctl stonith watchdog", () => {
     ];
     assert.deepEqual(renderWatchdogs({ waitMs: -1, nodes }).split("\n"), [
       "Watchdogs:",
-      "  * ip1: resets the host 15 s after it was fed last",
+      "  * ip1: resets the host 15 s after it was last fed",
       "  * ip2: /dev/watchdog: does not exist",
       "A lost node is not taken over until an operator confirms that it is off",
     ]);

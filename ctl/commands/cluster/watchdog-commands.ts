@@ -58,7 +58,7 @@ async function enable(session: Session, words: readonly string[]): Promise<void>
   }
   writeClusterFile(session, { ...config, watchdog });
   session.terminal.out(
-    'At last: "lbctl property set stonith-enabled=true stonith-watchdog-timeout=-1"',
+    'Finally: "lbctl property set stonith-enabled=true stonith-watchdog-timeout=-1"',
   );
 }
 
@@ -66,7 +66,7 @@ async function disable(session: Session): Promise<void> {
   const { watchdog, ...config } = await readClusterFile(session);
   if (watchdog === undefined) throw refused("no watchdog is defined in this cluster");
   writeClusterFile(session, config);
-  session.terminal.out('At last: "lbctl property set stonith-enabled=false"');
+  session.terminal.out('Finally: "lbctl property set stonith-enabled=false"');
 }
 
 function parseWords(words: readonly string[]): WatchdogConfig {

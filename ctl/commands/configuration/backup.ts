@@ -41,7 +41,7 @@ export function writeBackup(
   file: string | undefined,
   isForced: boolean,
 ): void {
-  if (file === "") throw refused("the name of the file is empty");
+  if (file === "") throw refused("the file name is empty");
   const { config, authkey } = readClusterTexts(paths.etc);
   const [{ cib }] = readKept(paths.lib);
   const text = sealBackup({ config, authkey }, cib);
@@ -50,9 +50,9 @@ export function writeBackup(
     return;
   }
   const there = statSync(file, { throwIfNoEntry: false });
-  if (there?.isFile() === false) throw refused(`${file}: is no file`);
+  if (there?.isFile() === false) throw refused(`${file}: is not a file`);
   if (there !== undefined && !isForced) {
-    throw refused(`${file}: is there already; --force replaces it`);
+    throw refused(`${file}: already exists; --force replaces it`);
   }
   replaceFile(file, text, SECRET_MODE);
   terminal.out(`${file}: written; it holds the shared secret of the cluster: keep it safe`);
@@ -85,19 +85,23 @@ export async function restoreBackup(session: Session, file: string): Promise<voi
   const other = config.nodes.find(({ name }) => name !== local.name)?.name;
   terminal.out(`This host is node ${local.name} of cluster '${config.clusterName}' again`);
   // A node that serves has to go on: only one that has lost its files needs the backup.
-  terminal.out(`Next: "lbctl cluster start"; before that the same on ${other}, if it is lost too`);
+  terminal.out(
+    `Next: "lbctl cluster start"; if ${other} was lost too, restore it the same way first`,
+  );
 }
 
 function parseBackup(file: string): { readonly texts: ClusterTexts; readonly cib: Cib } {
   const opened = openRecord(KIND, readTextFile(file));
   if (opened.kind === "bad") {
-    throw refused(`${nameOf(file)}: ${opened.problem}; expected a file of "lbctl config backup"`);
+    throw refused(
+      `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
+    );
   }
   const { texts, cib } = { texts: null, cib: null, ...Object(opened.content) };
   const parsed = parseCib(cib);
   if (parsed.kind === "damaged") throw refusedBy(parsed.problems);
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
-    throw refused(`${nameOf(file)}: holds no files of a cluster`);
+    throw refused(`${nameOf(file)}: contains no cluster files`);
   }
   return { texts, cib: parsed.cib };
 }

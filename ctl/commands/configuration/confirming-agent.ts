@@ -22,8 +22,8 @@ export function confirmingAgent(agent: AgentClient, text: string): AgentClient {
     },
     runCommand: () => {
       throw refused(
-        "--confirm-within: this command does not change the configuration, so that nothing could " +
-          "be taken back",
+        "--confirm-within: this command does not change the configuration, so there is " +
+          "nothing to undo",
       );
     },
   };

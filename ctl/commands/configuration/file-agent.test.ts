@@ -73,12 +73,12 @@ suite("-f FILE", () => {
     }));
 
   for (const [line, complaint] of [
-    ["-f FILE status", /'lbctl status' is about the running cluster/],
-    ["-f FILE resource status", /'lbctl resource status' is about the running cluster/],
-    ["-f FILE resource", /'lbctl resource' is about .*; 'resource config' shows what the file/],
-    ["-f FILE stonith", /'lbctl stonith' is about .*; 'stonith config' shows what the file has/],
-    ["-f FILE resource cleanup web", /about what runs/],
-    ["-f FILE resource disable web --wait", /expected no --wait/],
+    ["-f FILE status", /'lbctl status' works on the running cluster/],
+    ["-f FILE resource status", /'lbctl resource status' works on the running cluster/],
+    ["-f FILE resource", /'lbctl resource' works on .*; 'resource config' shows what the file/],
+    ["-f FILE stonith", /'lbctl stonith' works on .*; 'stonith config' shows what the file has/],
+    ["-f FILE resource cleanup web", /works on the running cluster/],
+    ["-f FILE resource disable web --wait", /--wait, .* do not apply/],
     ["-f FILE", /usage: lbctl -f FILE COMMAND/],
     ["-f FILE.not resource config", /does not exist/],
   ] as const) {

@@ -30,12 +30,12 @@ export function refuseForFile(file: string, command: string, options: Options): 
   if (isStatus || !FAMILIES.test(command) || ABOUT_HOSTS.test(command)) {
     const [family] = command.split(" ");
     const instead = isStatus ? `; '${family} config' shows what the file has` : "";
-    const what = `'lbctl ${command}' is about the running cluster, not about a file`;
+    const what = `'lbctl ${command}' works on the running cluster, not on a file`;
     throw refused(`-f ${file}: ${what}${instead}`);
   }
   if (ABOUT_CLUSTER.some((name) => isGiven(options, name))) {
     throw refused(
-      `-f ${file}: nothing stops or moves; expected no --wait, --plan, --confirm-within`,
+      `-f ${file}: nothing stops or moves, so --wait, --plan and --confirm-within do not apply`,
     );
   }
 }
@@ -56,7 +56,7 @@ export function fileAgent(agent: AgentClient, file: string, terminal: Terminal):
       return { ...changed, notes: changed.notes.slice(1), decisions: [] };
     },
     runCommand: () => {
-      throw refused(`-f ${file}: this command is about what runs, not about a file`);
+      throw refused(`-f ${file}: this command works on the running cluster, not on a file`);
     },
   };
 }

@@ -97,7 +97,7 @@ suite("taking back changes of the configuration", () => {
     const file = join(folder, "backup");
     assert.equal((await run(`config backup ${file}`)).exitCode, 0);
     assert.equal(statSync(file).mode & 0o777, 0o600);
-    assert.match((await run(`config backup ${file}`)).err, /backup: is there already; --force/);
+    assert.match((await run(`config backup ${file}`)).err, /backup: already exists; --force/);
     assert.equal((await run(`config backup ${file} --force`)).exitCode, 0);
     const { err } = await run(`config backup ${join(folder, "no", "b")}`);
     assert.match(err, /b: not written: there is no such folder/);
@@ -119,9 +119,9 @@ suite("taking back changes of the configuration", () => {
   for (const [line, expected] of [
     [
       "config restore 9",
-      /configuration '9': not kept on this host; expected a number of .* 1 to 3/,
+      /configuration '9': not kept on this host; expected a number from .* 1 to 3/,
     ],
-    ["config restore live", /live: is the configuration in force already/],
+    ["config restore live", /live: is already the configuration in force/],
     ["config restore nowhere", /nowhere does not exist/],
     ["config restore nowhere --plan", /nowhere: a backup is restored on a stopped host/],
     ["config checkpoint restore live", /usage: lbctl config checkpoint/],

@@ -120,10 +120,12 @@ async function restore(
 ): Promise<void> {
   expectWords(words, [0, 1], "config restore NUMBER|FILE");
   if (words.length === 0 && session.terminal.ask !== undefined) {
-    throw refused("usage: lbctl config restore NUMBER|FILE; no file comes from a terminal");
+    throw refused(
+      "usage: lbctl config restore NUMBER|FILE; a backup cannot be read from a terminal",
+    );
   }
   const [word = "-"] = words;
-  if (word === "live") throw refused("live: is the configuration in force already");
+  if (word === "live") throw refused("live: is already the configuration in force");
   if (!/^\d+$/.test(word)) {
     if (["wait", "plan", "confirmWithin"].some((name) => isGiven(options, name))) {
       const without = "without --wait, --plan and --confirm-within";

@@ -29,7 +29,7 @@ export function readKept(
   if (inForce === null) {
     const path = join(folder, CIB_FILE);
     if (!existsSync(path)) throw failed(`nothing is configured yet: ${path} does not exist`);
-    throw failed(`${path}: no configuration that can be read`);
+    throw failed(`${path}: no readable configuration`);
   }
   // What the other side of a split displaced is listed by `config conflicts`.
   const before = new Map(
@@ -55,8 +55,8 @@ export function findKept(kept: ReturnType<typeof readKept>, word: string): KeptC
   if (found !== undefined) return found;
   const last = kept.at(-1)?.number ?? 0;
   throw refused(
-    `configuration '${word}': not kept on this host; expected a number of ` +
-      `"lbctl config history", which has ${last} to ${kept[0].number}, or 'live'`,
+    `configuration '${word}': not kept on this host; expected a number from "lbctl config ` +
+      `history", which has ${last} to ${kept[0].number}, or 'live'`,
   );
 }
 
@@ -76,7 +76,7 @@ function readKeptText(folder: string, name: string): string | null {
   } catch (error) {
     const code = systemCode(error);
     if (code === "ENOENT") return null;
-    if (code === "EACCES") throw unreachable(`${folder}: not readable; expected to be run by root`);
+    if (code === "EACCES") throw unreachable(`${folder}: not readable; run as root`);
     throw error;
   }
 }

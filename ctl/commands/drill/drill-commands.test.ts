@@ -33,7 +33,7 @@ suite("lbctl drill probe", () => {
       const { exitCode, out } = await runWithAgent(`drill probe ${url} --for 100ms`, {});
       assert.match(
         out,
-        /^Asking for http:\S+ every 5ms\nIn 0\.\d+ s none of \d+ requests? was lost$/,
+        /^Requesting http:\S+ every 5ms\nIn 0\.\d+ s none of \d+ requests? was lost$/,
       );
       assert.equal(exitCode, 0);
     });
@@ -54,7 +54,7 @@ suite("lbctl drill probe", () => {
   test("the interval is told with its unit", async () => {
     await withServer([], async (url) => {
       const { out } = await runWithAgent(`drill probe ${url} --interval 10 --for 10ms`, {});
-      assert.match(out, /^Asking for http:\S+ every 10s\n/);
+      assert.match(out, /^Requesting http:\S+ every 10s\n/);
     });
   });
 
@@ -84,8 +84,8 @@ suite("lbctl drill probe", () => {
 
   for (const [words, says] of [
     ["", "usage: lbctl drill probe URL"],
-    ["192.0.2.10", "URL '192.0.2.10': expected the address of a page, such as http://192.0.2.10/"],
-    ["ftp://a/", "URL 'ftp://a/': expected the address of a page"],
+    ["192.0.2.10", "URL '192.0.2.10': expected a URL, such as http://192.0.2.10/"],
+    ["ftp://a/", "URL 'ftp://a/': expected a URL"],
     ["http://a/ --interval 0ms", "--interval '0ms': expected a time from 1 ms to 60 s"],
     ["http://a/ --for soon", "--for 'soon': expected a time from 1 ms to"],
   ] as const) {

@@ -118,7 +118,7 @@ async function probe(session: Session, words: readonly string[], options: Option
   const tell = isJson(options) ? session.terminal.err : session.terminal.out;
   const { probePage, shownPage } = await import("../../drill/probe-page.ts");
   const until = forMs === null ? "; Ctrl-C ends it" : "";
-  tell(`Asking for ${shownPage(url)} every ${renderReadable(intervalMs)}${until}`);
+  tell(`Requesting ${shownPage(url)} every ${renderReadable(intervalMs)}${until}`);
   endWhenUnread();
   const { renderProbe } = await import("../../drill/render-probe.ts");
   const summary = await probePage({ url, intervalMs, tell }, untilInterrupted(forMs));
@@ -143,7 +143,7 @@ function untilInterrupted(forMs: number | null): Promise<void> {
 function parsePage(name: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url !== null && ["http:", "https:"].includes(url.protocol)) return url;
-  throw refused(`${name} '${text}': expected the address of a page, such as http://192.0.2.10/`);
+  throw refused(`${name} '${text}': expected a URL, such as http://192.0.2.10/`);
 }
 
 function parseTime(

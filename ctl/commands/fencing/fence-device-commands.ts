@@ -100,7 +100,7 @@ function create(session: Session, words: readonly string[], options: Options): P
   const name = agent.startsWith(PREFIX) ? agent : `${PREFIX}${agent}`;
   if (name.slice(PREFIX.length).includes(":")) {
     throw refused(
-      `agent '${agent}' is no fence agent; 'lbctl stonith list' shows those of this host`,
+      `agent '${agent}' is not a fence agent; 'lbctl stonith list' shows the ones on this host`,
     );
   }
   const wish = parseCreate([id, name, ...rest], { isDisabled: isGiven(options, "disabled") });
@@ -155,7 +155,7 @@ function refuseOthers(cib: Cib, ids: readonly string[]): void {
     .filter((each) => ids.includes(each.id) && !isDevice(each));
   if (others.length === 0) return;
   throw refused(
-    ...others.map(({ id }) => `'${id}' is no fence device; use 'lbctl resource delete ${id}'`),
+    ...others.map(({ id }) => `'${id}' is not a fence device; use 'lbctl resource delete ${id}'`),
   );
 }
 

@@ -94,7 +94,10 @@ suite("lbctl timeline, and explain of the past", () => {
       [2, EVENTS.length - 2],
     );
     assert.ok(documents.every(({ lines }) => lines.length > 0));
-    assert.equal(err, "Warning: the agent has ended; goes on when it answers again\nError: enough");
+    assert.equal(
+      err,
+      "Warning: the agent has ended; will resume when it answers again\nError: enough",
+    );
   });
 
   for (const [line, expected] of [
@@ -145,7 +148,7 @@ suite("lbctl timeline, and explain of the past", () => {
       "The cluster started vip again on ip1, because a had failed. " +
         "Nothing has started a again: on ip1 start of a failed: syntax error.",
     ]);
-    assert.match(told.at(-1) ?? "", /^Clients are still without a, for [\d.]+ s now\.$/);
+    assert.match(told.at(-1) ?? "", /^Clients have been without a for [\d.]+ s so far\.$/);
   });
 
   test("a command that ended an outage is named, and is not its cause", async () => {
@@ -187,7 +190,7 @@ suite("lbctl timeline, and explain of the past", () => {
     );
     assert.deepEqual(told.slice(1), [
       "Nothing has started a again: ip1 did not take over, because ip2 must be fenced first.",
-      "Clients are still without a, for 10 s now.",
+      "Clients have been without a for 10 s so far.",
     ]);
   });
 

@@ -67,7 +67,7 @@ async function openNews(session: Session, options: Options): Promise<(history: H
   const { listLines, renderLines } = await import("../../render/history/render-timeline.ts");
   const known = { events: new Set<string>(), lines: new Set<string>() };
   let day = "";
-  let otherwise = "Nothing has happened in this time";
+  let otherwise = "Nothing happened in this period";
   return (history) => {
     const { events, outages } = withCauses(history);
     const all = listLines(inLines(history.events), inLines(history.outages), { isFull });

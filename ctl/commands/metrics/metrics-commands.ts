@@ -27,7 +27,7 @@ export function addMetricsCommand(program: Command, session: Session): void {
 async function runMetrics(session: Session, file: string | undefined): Promise<void> {
   if (file !== undefined && !file.endsWith(".prom")) {
     throw refused(
-      `--to '${file}': expected a name that ends in .prom; node_exporter reads no other`,
+      `--to '${file}': expected a name that ends in .prom; node_exporter ignores other files`,
     );
   }
   const { CLUSTER_METRICS } = await import("../../render/metrics/cluster-metrics.ts");

@@ -108,7 +108,7 @@ Default operations:
       /no agents found for ocf:foo; providers are heartbeat, lb, own, pacemaker/,
     ],
     [["list", "zzzz"], /no resource agents matching the filter 'zzzz'; /],
-    [["standards", "x"], /resource standards takes no words/],
+    [["standards", "x"], /resource standards takes no arguments/],
   ] as const;
   for (const [words, says] of refusals) {
     test(`resource ${words.join(" ")} is refused`, async () => {

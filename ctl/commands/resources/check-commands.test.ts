@@ -69,7 +69,7 @@ suite("looking now", () => {
       },
     });
     assert.equal(printed.exitCode, 1);
-    assert.equal(printed.err, "Warning: not looked at now: p2 has not finished checking");
+    assert.equal(printed.err, "Warning: could not check now: p2 has not finished checking");
     assert.match(printed.out, /p2 ready/);
   });
 

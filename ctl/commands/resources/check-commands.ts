@@ -48,7 +48,7 @@ async function lookAt(agent: AgentClient, node: string): Promise<readonly string
     return [];
   } catch (error) {
     // The last known result is shown all the same, with its age.
-    if (error instanceof CtlError) return error.lines.map((line) => `not looked at now: ${line}`);
+    if (error instanceof CtlError) return error.lines.map((line) => `could not check now: ${line}`);
     throw error;
   }
 }

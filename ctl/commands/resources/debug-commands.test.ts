@@ -83,7 +83,7 @@ suite("operations by hand", () => {
     assert.deepEqual(short.slice(0, 3), [
       "Operation force-start for vip (ocf:heartbeat:IPaddr2) returned 5 (cannot run here) " +
         "after 1.250s: no eth9",
-      " (2 lines before these: --full prints them)",
+      " (2 earlier lines: --full prints them)",
       " >  line 2",
     ]);
     assert.equal(short.length, 12);

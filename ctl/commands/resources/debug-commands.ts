@@ -188,7 +188,7 @@ export function renderHandResult(
   const left = lines.length - shown.length;
   return [
     `${head} for ${id} (${name}) ${how}`,
-    ...(left === 0 ? [] : [` (${left} lines before these: --full prints them)`]),
+    ...(left === 0 ? [] : [` (${left} earlier lines: --full prints them)`]),
     ...shown.map((line) => ` >  ${line}`),
   ].join("\n");
 }

@@ -115,7 +115,7 @@ suite("options of pcs", () => {
 
   test("stonith delete deletes fence devices, and nothing else", async () => {
     const { exitCode, err, made } = await run("stonith delete web");
-    assert.equal(err, "Error: 'web' is no fence device; use 'lbctl resource delete web'");
+    assert.equal(err, "Error: 'web' is not a fence device; use 'lbctl resource delete web'");
     assert.deepEqual([exitCode, made], [2, []]);
   });
 

@@ -51,7 +51,7 @@ suite("placement by hand", () => {
     const line = "move-with-constraint webserver p2 --strict";
     const refused = await run(line, [decide("webserver"), decide("virtual_ip")]);
     assert.deepEqual([refused.exitCode, refused.made], [1, []]);
-    assert.match(refused.err, /^Error: it also means: move virtual_ip from p1 to p2$/m);
+    assert.match(refused.err, /^Error: side effect: move virtual_ip from p1 to p2$/m);
     const alone = await run(line, [decide("webserver")]);
     assert.deepEqual([alone.exitCode, alone.made.length], [0, 1]);
   });

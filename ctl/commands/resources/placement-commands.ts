@@ -181,7 +181,7 @@ function checkArrival(
 
 function renderSideEffect({ what, resource, from, to }: Decision): string {
   const place = [from === null ? "" : ` from ${from}`, to === null ? "" : ` to ${to}`].join("");
-  return `it also means: ${what} ${resource ?? "a node"}${place}`;
+  return `side effect: ${what} ${resource ?? "a node"}${place}`;
 }
 
 function move(session: Session, words: readonly string[], options: Options): Promise<void> {

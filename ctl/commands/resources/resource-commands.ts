@@ -169,7 +169,7 @@ function readPlace(options: Options): Pick<CreateOptions, "before" | "after"> {
   const before = optionText(options, "before");
   const after = optionText(options, "after");
   if (before !== undefined && after !== undefined) {
-    throw refused("--before and --after exclude each other");
+    throw refused("--before and --after are mutually exclusive");
   }
   return {
     ...(before === undefined ? {} : { before }),

@@ -42,7 +42,7 @@ function tellCause(failover: Failover): string {
   if (isCommand(first)) return `Nothing had failed: ${tellTyped(first)} ${at}.`;
   if (code === "ringChanged" && fields["reason"] === "tokenLost") {
     const silence = renderSeconds(numberOf(first, "silentForMs"));
-    const { peer = `the node beside ${node}` } = fields;
+    const { peer = `the peer of ${node}` } = fields;
     return `${peer} stopped answering ${at}: no token came for ${silence}.`;
   }
   if (readOperation(first)?.isFailure === true) {
@@ -135,7 +135,7 @@ function tellOutage(failover: Failover, nowMs: number): string {
   const names = joinNames(listMissed(failover));
   if (untilWallMs === null) {
     const duration = `${least}${renderSeconds(nowMs - fromWallMs)}`;
-    return `Clients are still without ${names}, for ${duration} now.`;
+    return `Clients have been without ${names} for ${duration} so far.`;
   }
   const until = renderTime(new Date(untilWallMs));
   const duration = `${least}${renderSeconds(untilWallMs - fromWallMs)}`;

@@ -80,30 +80,26 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   ),
   gauge(
     "resource_failcount",
-    "Failures of the resource on the node that nobody has cleaned up; 1000000: it may not run " +
-      "there.",
+    "Failures of the resource on the node that have not been cleaned up; 1000000: it may not " +
+      "run there.",
     ({ failcounts }) => failcounts.map(({ resource, node, count }) => [{ resource, node }, count]),
   ),
-  gauge(
-    "findings",
-    "Number of things that are wrong, by the codes of docs/findings.md.",
-    countFindings,
-  ),
+  gauge("findings", "Number of findings, by the codes in docs/findings.md.", countFindings),
   gauge(
     "last_interruption_timestamp_seconds",
-    "Beginning of the last time that clients were without something.",
+    "Start time of the last service interruption.",
     ({ lastInterruption: last }) => (last ? [[{}, last.fromWallMs / 1000]] : []),
   ),
   gauge(
     "last_interruption_duration_seconds",
-    "Length of the last time that clients were without something; it grows until that is over.",
+    "Duration of the last service interruption; it grows until service is restored.",
     ({ lastInterruption: last, nowWallMs }) => {
       return last ? [[{}, ((last.untilWallMs || nowWallMs) - last.fromWallMs) / 1000]] : [];
     },
   ),
   gauge(
     "last_interruption_planned",
-    "1: somebody had asked for the last interruption, as in a drill.",
+    "1: the last interruption was requested, as in a drill.",
     ({ lastInterruption: last }) => {
       return last ? [[{}, Number(ASKED_FOR.has(last.cause?.code ?? ""))]] : [];
     },
@@ -121,28 +117,28 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   ),
   counter(
     "tokens_lost_total",
-    "Heartbeats of the other node that have not arrived here.",
+    "Heartbeats from the other node that have not arrived here.",
     ({ counters }) => measured(counters, "tokensLost"),
   ),
   gauge(
     "token_round_trip_seconds",
-    "Longest way of a heartbeat to the other node and back in the last minute or two.",
+    "Longest heartbeat round trip in the last minute or two.",
     ({ counters }) => measured(counters, "roundTripMs", 1000),
   ),
   gauge(
     "heartbeat_delay_seconds",
-    "Longest time by which lb-heartbeat ran too late in the last minute or two.",
+    "Longest scheduling delay of lb-heartbeat in the last minute or two.",
     ({ counters }) => measured(counters, "delayMs", 1000),
   ),
   counter(
     "pauses_total",
-    "Times in which this host or its agent stood still for longer than it may hold an address.",
+    "Number of times this host or its agent stalled for longer than it may hold an address.",
     ({ counters }) => measured(counters, "pauses"),
   ),
   gauge(
     "lease_margin_seconds",
-    "Shortest time left of the lease of an address when it was renewed, in the last minute or " +
-      "two. Below 0.3 the node gives the address up.",
+    "Shortest time left on an address lease at renewal, in the last minute or two. Below 0.3 " +
+      "the node gives the address up.",
     ({ counters }) => measured(counters, "leaseMarginMs", 1000),
   ),
   counter(

@@ -163,7 +163,7 @@ function join(sections: readonly (readonly Row[])[], isAiry: boolean): readonly 
 }
 
 function tellKeys({ changedAtWallMs, lost }: MonFacts, { isFull, filter, isTyping }: View): string {
-  if (isTyping) return `Show only lines with: ${filter}_   Enter: done   Esc: all lines`;
+  if (isTyping) return `Show only lines containing: ${filter}_   Enter: done   Esc: all lines`;
   const keys = [
     "q quit",
     isFull ? "f less   arrows scroll" : "f full",

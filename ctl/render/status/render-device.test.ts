@@ -30,7 +30,7 @@ suite("lbctl quorum device status", () => {
       "This node:        keeps its resources under a lease",
       "Other node:       holds nothing",
       "Lease:            3800 ms, of which a node uses 1500 ms",
-      "Worst takeover:   4675 ms after the last sign of a node",
+      "Worst takeover:   4675 ms after a node was last heard",
       "Two owners:       0 ms (up to 1500 ms after a paused host that is cut off resumes)",
     ]);
   });

@@ -51,7 +51,7 @@ export function renderDevice(device: WitnessStatus): string {
     `Last answer:      ${answeredAt}`,
     ...(model === "gateway" ? [] : renderRights(device)),
     `Lease:            ${device.leaseMs} ms, of which a node uses ${holdMs} ms`,
-    `Worst takeover:   ${device.takeoverMaxMs} ms after the last sign of a node`,
+    `Worst takeover:   ${device.takeoverMaxMs} ms after a node was last heard`,
     `Two owners:       ${
       model === "gateway"
         ? "until a cut heals, if both hosts reach the gateway and not each other"

@@ -48,7 +48,7 @@ function renderDifference(one: DifferenceStatus, comparisons: Comparisons): read
   const title = `${kind} ${name} (${resources.join(", ")}), since ${renderWallTime(sinceWallMs)}`;
   const lines = comparisons.get(name) ?? [];
   const values = sides.map(
-    ({ node, value }) => `  ${node}: ${value === "" ? "is not there" : value}`,
+    ({ node, value }) => `  ${node}: ${value === "" ? "is missing" : value}`,
   );
   return [
     title,

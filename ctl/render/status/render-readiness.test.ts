@@ -152,7 +152,7 @@ suite("drift", () => {
         "",
         "version httpd (webserver), since Fri Nov 20 20:01:00 2026",
         "  p1: 2.4.37",
-        "  p2: is not there",
+        "  p2: is missing",
       ].join("\n"),
     );
   });

@@ -78,7 +78,7 @@ function tellStopped(status: ClusterStatus, wanted: readonly ResourceStatus[]): 
   }
   if (work !== undefined) return [`no node runs ${names} yet: ${work}`];
   const reason = first.reason.replace(/^stays stopped: /, "");
-  return [`no node runs ${names}: ${cause?.text ?? (reason === "" ? "unknown why" : reason)}`];
+  return [`no node runs ${names}: ${cause?.text ?? (reason === "" ? "reason unknown" : reason)}`];
 }
 
 /** Findings that explain better than a resource's own reason why it is stopped; the best first. */

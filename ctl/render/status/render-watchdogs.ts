@@ -4,7 +4,7 @@ import { type WatchdogsStatus, WITHOUT_END_MS } from "../../../agent/core/model/
 /** One line for each host, and what follows from them. */
 export function renderWatchdogs({ waitMs, nodes }: WatchdogsStatus): string {
   const lines = nodes.map(({ node, timeoutMs, problem }) => {
-    const works = `resets the host ${timeoutMs / 1000} s after it was fed last`;
+    const works = `resets the host ${timeoutMs / 1000} s after it was last fed`;
     const parts = [...(timeoutMs > 0 ? [works] : []), ...(problem === "" ? [] : [problem])];
     return `  * ${node}: ${parts.length === 0 ? "not fed" : parts.join("; ")}`;
   });

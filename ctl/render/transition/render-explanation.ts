@@ -23,7 +23,7 @@ export function renderExplanation({ explanation, cluster, recheckAt }: Explanati
     renderOne(explanation),
     around.length === 0 ? [] : ["The cluster:", ...around.map((line) => `  * ${line}`)],
     renderRemedies(
-      "What would change that:",
+      "To change that:",
       remedies.filter(({ command }) => !isSaid(explanation, command)),
       "  ",
     ),
@@ -41,7 +41,7 @@ function renderOne(explanation: Explanation): readonly string[] {
     sentence(summary),
     ...heldBy.filter((text) => !summary.includes(text)).map((text) => `  * ${sentence(text)}`),
     ...waitsFor.map((text) => `  * It waits: ${text}.`),
-    ...renderRemedies("What would change that:", remedies, "  "),
+    ...renderRemedies("To change that:", remedies, "  "),
     ...places.flatMap(renderPlace),
     ...renderPromotion(promotion),
     ...parts.flatMap((part) => ["", ...renderOne(part)]),
@@ -62,20 +62,14 @@ function renderPlace({
   remedies,
 }: ExplainedPlace): readonly string[] {
   const title = isChosen ? `Why ${node}` : `Why not ${node}`;
-  return [
-    `${title}: ${sentence(words)}`,
-    ...renderRemedies("What would change that:", remedies, "  "),
-  ];
+  return [`${title}: ${sentence(words)}`, ...renderRemedies("To change that:", remedies, "  ")];
 }
 
 function renderPromotion(promotion: ExplainedPromotion | null): readonly string[] {
   if (promotion === null) return [];
   const { node, isPromoted, sentence: words, remedies } = promotion;
   const title = isPromoted ? `Why promoted on ${node}` : `Why not promoted on ${node}`;
-  return [
-    `${title}: ${sentence(words)}`,
-    ...renderRemedies("What would change that:", remedies, "  "),
-  ];
+  return [`${title}: ${sentence(words)}`, ...renderRemedies("To change that:", remedies, "  ")];
 }
 
 function renderRemedies(

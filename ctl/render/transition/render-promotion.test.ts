@@ -45,7 +45,7 @@ suite("why an instance is promoted", () => {
     assert.match(text, /^Why promoted on ip1: the agent's promotion score on ip1 is 10\.$/m);
     assert.match(
       text,
-      /^Why not promoted on ip2: gateway:0 on ip1 has 10, more than 5 here; for it: the agent's /m,
+      /^Why not promoted on ip2: gateway:0 on ip1 has 10, more than 5 here; in favour: the agent/m,
     );
     assert.match(text, /^ {4}lbctl resource move db-clone ip2 --promoted {3}/m);
   });

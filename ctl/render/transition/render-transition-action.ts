@@ -71,6 +71,6 @@ export function renderHappening({ action, outcome, status, skippedFor }: Happeni
     case "skipped":
       return skippedFor === "planEnded"
         ? `${words}: does not start, because an earlier result ended the plan`
-        : `${words}: does not start, because what it waits for was not done`;
+        : `${words}: does not start, because an action it depends on did not complete`;
   }
 }

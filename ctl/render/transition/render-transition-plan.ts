@@ -25,7 +25,7 @@ function renderTotal({ effects, usualTotalMs, comesToRest }: PlannedEffects): re
   if (!comesToRest) return ["The cluster would not become stable: it would keep planning."];
   const operations = effects.flatMap(({ usual }) => usual);
   if (usualTotalMs === null || operations.length < 2) return [];
-  return [`All of it usually takes ${renderSeconds(usualTotalMs)}.`];
+  return [`In total this usually takes ${renderSeconds(usualTotalMs)}.`];
 }
 
 /** `stops web on ip1 (usually 0.3 s): ip1 is in standby`. */

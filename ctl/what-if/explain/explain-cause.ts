@@ -88,7 +88,7 @@ function describeConstraint(
     const effect =
       typeof score === "number"
         ? describeScore(score, node)
-        : `goes by the node attribute ${score.attribute}`;
+        : `depends on the node attribute ${score.attribute}`;
     return `"${renderSimply(rule)}" ${effect}${found === "" ? "" : `: ${found}`}`;
   });
   return `constraint ${id}, by its ${rules.length === 1 ? "rule" : "rules"} ${rules.join(", ")}`;

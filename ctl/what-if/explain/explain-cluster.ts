@@ -26,7 +26,7 @@ export function explainCluster(
   const matters: string[] = [];
   const remedies: Remedy[] = [];
   if (isOn("maintenance-mode")) {
-    matters.push("the cluster is in maintenance mode: it starts, stops and watches nothing");
+    matters.push("the cluster is in maintenance mode: it does not start, stop or monitor anything");
     const command = "lbctl property set maintenance-mode=false";
     remedies.push({ command, effect: "ends the maintenance" });
   }

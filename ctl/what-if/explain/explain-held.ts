@@ -61,7 +61,7 @@ function manage(input: SchedulerInput, { resource, activeOn }: HeldResource): re
     const effect = `lets the cluster manage ${node} again`;
     remedies.push({ command: `lbctl node unmaintenance ${node}`, effect });
   }
-  const effect = "lets the cluster start, stop and watch it again";
+  const effect = "lets the cluster start, stop and monitor it again";
   for (const { id, meta } of ownersOf(cib, resource)) {
     const owner = id === null ? "lbctl resource defaults update" : `lbctl resource meta ${id}`;
     if (meta["is-managed"] !== undefined && !isYes(meta["is-managed"])) {

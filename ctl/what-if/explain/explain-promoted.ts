@@ -43,7 +43,7 @@ function sentenceOf(
   const pro = joinCauses(speaksFor);
   if (isPromoted) return pro === "" ? "no other instance has a better score" : pro;
   const contra = joinCauses(speaksAgainst);
-  const liked = pro === "" ? "" : `; for it: ${pro}`;
+  const liked = pro === "" ? "" : `; in favour: ${pro}`;
   return `${contra === "" ? "another instance is preferred" : contra}${liked}`;
 }
 

@@ -180,7 +180,7 @@ function summarize(
       return `${resource} is stopped and is about to start on ${goesTo}${because}`;
     // The causes against each node are said below.
     const isSaidBelow = heldBy.length === 0 && places.length > 0;
-    return `${resource} is stopped and stays so${isSaidBelow ? "" : because}`;
+    return `${resource} is stopped and stays stopped${isSaidBelow ? "" : because}`;
   }
   if (goesTo === null) {
     return decision?.what === "leave"
@@ -309,8 +309,8 @@ function sentenceOf(
     return `${verdict}: ${contra === "" ? causes.otherwise : contra}`;
   }
   if (causes.obstacle !== "") return `it could not start on ${node}: ${causes.obstacle}`;
-  const liked = pro === "" ? "" : `; for it: ${pro}`;
-  const against = contra === "" ? "" : `; against it: ${contra}`;
+  const liked = pro === "" ? "" : `; in favour: ${pro}`;
+  const against = contra === "" ? "" : `; against: ${contra}`;
   return `it could run on ${node}, but ${causes.instead}${liked}${against}`;
 }
 

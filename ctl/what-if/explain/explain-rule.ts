@@ -50,7 +50,7 @@ function remediesOfAttribute(
   const effect =
     name === PING_ATTRIBUTE
       ? `whatever sets ${name} (an ocf:pacemaker:ping resource) has to reach its hosts from ${node}`
-      : `whatever sets ${name} has to set another value on ${node}`;
+      : `whatever sets ${name} has to set a different value on ${node}`;
   return [{ command: "", effect }];
 }
 

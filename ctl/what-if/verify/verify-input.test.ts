@@ -98,7 +98,7 @@ const ROWS: readonly Row[] = [
         .join(""),
     },
     found: [
-      ["error same-address", 'resource "b": ip 192.0.2.9: is the address of resource "a" already'],
+      ["error same-address", 'resource "b": ip 192.0.2.9: is already the address of resource "a"'],
       ["warning no-monitor", 'resource "a": has no recurring monitor'],
       ["warning no-monitor", 'resource "b": has no recurring monitor'],
     ],
@@ -115,7 +115,7 @@ const ROWS: readonly Row[] = [
         )
         .join(""),
     },
-    found: [["error same-address", 'is the address of resource "a0" already']],
+    found: [["error same-address", 'is already the address of resource "a0"']],
   },
   {
     name: "banned from both nodes",

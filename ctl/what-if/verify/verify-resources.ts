@@ -40,7 +40,7 @@ function hasFencing({ properties }: Cib): boolean {
 
 function verifySwitches(cib: Cib): readonly Finding[] {
   const switches = [
-    ["maintenance-mode", "nothing is started, stopped or watched while it is on"],
+    ["maintenance-mode", "nothing is started, stopped or monitored while it is on"],
     ["stop-all-resources", "nothing runs while it is on"],
   ] as const;
   return switches
@@ -98,7 +98,7 @@ function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
       canonicalAddress(parameters["ip"] ?? "") === canonicalAddress(ip);
     const owner = addressed.slice(0, index).find(isSame);
     if (owner === undefined) return [];
-    const expected = `is the address of resource "${owner.id}" already`;
+    const expected = `is already the address of resource "${owner.id}"`;
     return [
       errorOf("same-address", { path: `resource "${primitive.id}"`, found: `ip ${ip}`, expected }),
     ];
