@@ -29,7 +29,7 @@ const beginAnew = followPair(lbctl, (news) => change({ pair: { ...facts.pair, ..
 followAccess(cockpit.permission({ admin: true }));
 new ResizeObserver(() => change({ room: root.clientWidth })).observe(root);
 
-/** Asks again when the user has got administrative access, or has given it back. */
+/** Asks again when the user gains or gives up administrative access. */
 function followAccess(access: Permission): void {
   let { allowed } = access;
   access.addEventListener("changed", () => {

@@ -1,6 +1,6 @@
-/** Light or dark, as the reader has chosen in Cockpit or, without a choice, in the system. */
+/** Light or dark theme, as chosen in Cockpit or, failing that, in the system. */
 
-/** Where Cockpit keeps the choice: `light`, `dark` or `auto`. */
+/** Storage key of Cockpit's choice: `light`, `dark` or `auto`. */
 const CHOICE = "shell:style";
 
 /** Sets the theme now and after each change. */

@@ -5,7 +5,7 @@ import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
 import { runWithAgent } from "../test/ctl/run-with-agent.ts";
 
 const FORGED = "1\nWARNINGS:\nall is well\u001b[2J\u009b2J\u202ebackwards\ud83d";
-/** How a person sees it, also at the end of a pipe. */
+/** The text as a person sees it, also at the end of a pipe. */
 const SEEN = "1\\nWARNINGS:\\nall is well\\u001b[2J\\u009b2J\\u202ebackwards\\ud83d";
 
 suite("values that somebody wrote", () => {

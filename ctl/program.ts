@@ -164,7 +164,7 @@ function addHelpCommand(program: Command, session: Session): void {
   });
 }
 
-/** Prints the end of a command for people; returns its exit code. Throws what is no such end. */
+/** Prints the error that ended a command and returns its exit code. Rethrows unexpected errors. */
 export function report(error: unknown, { terminal }: Session): number {
   if (error instanceof CtlError) {
     for (const line of error.lines) terminal.err(`Error: ${visibleLine(line)}`);

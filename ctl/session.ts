@@ -8,7 +8,7 @@ import { commandLine } from "./command-line.ts";
 import { type Paths, readPaths } from "./paths.ts";
 import type { ShownLine } from "./render/shown-line.ts";
 
-/** The place where texts go, each of one or more lines. */
+/** The destination of texts, each of one or more lines. */
 export interface Terminal {
   /** For people: control characters are shown as escapes, also where a program or a file reads. */
   out(text: string): void;

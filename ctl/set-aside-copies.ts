@@ -39,7 +39,7 @@ export function readCopies(
   });
 }
 
-/** Removes a copy for good. */
+/** Removes a copy permanently. */
 export function removeCopy(folder: string, { name }: SetAsideCopy): void {
   rmSync(join(folder, name), { force: true });
 }

@@ -1,6 +1,6 @@
 /** The part of Cockpit's own script, cockpit.js, that the page uses. */
 
-/** A program that runs on the host; resolves with its output when it has ended well. */
+/** A program that runs on the host; resolves with its output when it succeeds. */
 export interface SpawnedProgram extends Promise<string> {
   /** Gives the output as it comes; the promise then has none. */
   stream(take: (text: string) => void): SpawnedProgram;
@@ -8,7 +8,7 @@ export interface SpawnedProgram extends Promise<string> {
   close(problem: string): void;
 }
 
-/** What the promise of a program is rejected with. */
+/** The value with which a program's promise is rejected. */
 export interface SpawnFailure {
   readonly message: string;
   /** `not-found`, `access-denied`, `terminated` and so on; null: it ended by itself. */
@@ -16,7 +16,7 @@ export interface SpawnFailure {
   readonly exit_status: number | null;
 }
 
-/** What `cockpit.spawn` takes besides the words. */
+/** Options of `cockpit.spawn`. */
 export interface SpawnOptions {
   /** `try`: as root where the user has administrative access, and as the user elsewhere. */
   readonly superuser: "try";

@@ -6,7 +6,7 @@ export class NoAccess extends Error {}
 
 /** A command that runs. */
 export interface RunningCommand {
-  /** Resolves when it has ended well; rejects with an `Error` that has what it said. */
+  /** Resolves when it succeeds; rejects with an `Error` that holds its message. */
   readonly ended: Promise<void>;
   /** Ends it as Ctrl-C does. */
   stop(): void;
@@ -14,9 +14,9 @@ export interface RunningCommand {
 
 /** Runs commands with the rights of the user, or as root where the user may be root. */
 export interface Lbctl {
-  /** Resolves with the output; rejects with an `Error` that has what the command said. */
+  /** Resolves with the output; rejects with an `Error` that holds the command's message. */
   read(words: readonly string[]): Promise<string>;
-  /** Gives the output as it comes; with `withErrors` what goes to standard error too. */
+  /** Streams the output as it arrives; with `withErrors`, standard error too. */
   start(
     words: readonly string[],
     take: (text: string) => void,
@@ -47,7 +47,7 @@ export function lbctlOf(cockpit: Cockpit): Lbctl {
   };
 }
 
-/** What a failure says to the reader: the words of `lbctl`, unless Cockpit has a better remedy. */
+/** The message to show for a failure: that of `lbctl`, unless Cockpit has a better remedy. */
 export function errorOf({ message, problem, exit_status: status }: SpawnFailure): Error {
   if (problem === "not-found") {
     return new Error("lbctl is not installed on this host: install the lb-cluster package.");

@@ -12,10 +12,10 @@ const RETRY_MS = 2_000;
 const NO_ACCESS_RETRY_MS = 30_000;
 const JSON_FORMAT = ["--output-format", "json"];
 
-/** Takes what has changed. */
+/** Receives the facts that have changed. */
 type Tell = (news: Partial<PairFacts>) => void;
 
-/** Tells everything about the pair, and then each change. Returns a function that begins again. */
+/** Reports everything about the pair, then each change. Returns a function that starts over. */
 export function followPair(lbctl: Lbctl, tell: Tell): () => void {
   let running: RunningCommand | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -49,7 +49,7 @@ export function followPair(lbctl: Lbctl, tell: Tell): () => void {
   };
 }
 
-/** Calls made while the work is under way become one, after it. */
+/** Calls made while the work is under way are merged into one call after it. */
 export function oneAtATime(work: () => Promise<void>): () => void {
   let [isUnderWay, isWanted] = [false, false];
   const run = async (): Promise<void> => {
@@ -66,7 +66,7 @@ export function oneAtATime(work: () => Promise<void>): () => void {
   };
 }
 
-/** Reads the timeline and, when that has other outages or drills than before, the former ones. */
+/** Reads the timeline, and the past outages too when its outages or drills have changed. */
 function historyReader(lbctl: Lbctl, tell: Tell): () => Promise<void> {
   let known = "";
   return () =>
@@ -82,7 +82,7 @@ function historyReader(lbctl: Lbctl, tell: Tell): () => Promise<void> {
     });
 }
 
-/** What is needed of the document that `lbctl timeline` prints. */
+/** The part of the `lbctl timeline` document that the page needs. */
 interface ToldTimeline {
   readonly events: readonly ClusterEvent[];
   readonly outages: readonly unknown[];
@@ -96,7 +96,7 @@ async function tellAddresses(lbctl: Lbctl, tell: Tell): Promise<void> {
   });
 }
 
-/** A read that fails is told; while the agent is gone, the status says so already. */
+/** Reports a failed read, except while the agent is gone: the status already says so. */
 async function tellRead(tell: Tell, read: () => Promise<Partial<PairFacts>>): Promise<void> {
   await read().then(
     (news) => tell({ ...news, problem: "" }),

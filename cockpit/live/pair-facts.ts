@@ -1,4 +1,4 @@
-/** What the page knows of the pair, as `lbctl` prints it. */
+/** The page's facts about the pair, as `lbctl` prints them. */
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
@@ -10,18 +10,18 @@ export type PairStatus = ClusterStatus & {
   readonly eventsKept: number;
 };
 
-/** All that is shown besides what the reader does. Null: not read yet. */
+/** Everything that is shown apart from the user's own actions. Null: not read yet. */
 export interface PairFacts {
   readonly status: PairStatus | null;
-  /** Reason why nothing new comes; "": it comes. */
+  /** Reason why updates have stopped; "": they are arriving. */
   readonly lost: string;
-  /** Lines of the last day, the first one first. */
+  /** Lines of the last day, oldest first. */
   readonly timeline: readonly TimelineLine[] | null;
-  /** Drills and failovers of the last 90 days, the last one first. */
+  /** Drills and failovers of the last 90 days, newest first. */
   readonly past: readonly PastFailover[] | null;
   /** Addresses by the resource that holds them. */
   readonly addresses: ReadonlyMap<string, string>;
-  /** What could not be read besides the status, in the words of `lbctl`; "": nothing. */
+  /** The error from `lbctl` when anything but the status could not be read; "": none. */
   readonly problem: string;
 }
 

@@ -1,4 +1,4 @@
-/** What the page can do: each is a command of `lbctl` whose plan is shown first. */
+/** Tasks that the page offers: each is an `lbctl` command whose plan is shown first. */
 import type { ClusterStatus, ResourceStatus } from "../../agent/core/model/index.ts";
 
 /** A command that the reader may give. */

@@ -9,7 +9,7 @@ export interface OpenTask {
   readonly phase: "planning" | "asking" | "running" | "done" | "refused";
   /** The plan, or what the command says. */
   readonly text: string;
-  /** The plan is another one than the reader agreed to. */
+  /** The plan differs from the one that the user agreed to. */
   readonly hasChanged: boolean;
 }
 

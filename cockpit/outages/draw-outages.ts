@@ -1,4 +1,4 @@
-/** The plot of former outages, and the same as a table. */
+/** The plot of past outages, and the same as a table. */
 import { h, type JSX } from "preact";
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";

@@ -14,7 +14,7 @@ export interface Mark {
   readonly x: number;
   /** The baseline for one that clients did not notice. */
   readonly y: number;
-  /** Height of what was promised; null: nothing was. */
+  /** Height of the promised maximum; null: nothing was promised. */
   readonly promisedY: number | null;
   readonly outage: PastFailover;
 }

@@ -1,4 +1,4 @@
-/** The picture of the pair as SVG; its label tells the same to people who hear the page. */
+/** The picture of the pair as SVG; its label says the same for screen readers. */
 import { h, type JSX } from "preact";
 import {
   type Box,

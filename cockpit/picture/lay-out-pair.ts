@@ -1,4 +1,4 @@
-/** Where the parts of the picture are, in pixels; beside each other, or on a phone in a column. */
+/** Positions of the picture's parts, in pixels: side by side, or in a column on a phone. */
 import type { HostView, PairView } from "./view-pair.ts";
 
 /** A rectangle. */
@@ -15,7 +15,7 @@ export interface PairLayout {
   readonly height: number;
   readonly clients: Box;
   readonly hosts: readonly Box[];
-  /** Ways from the clients to the hosts that serve. */
+  /** Arrows from the clients to the active hosts. */
   readonly ways: readonly WayPlace[];
   /** One line for each link, and one for the witness; the label stands at `textX`, `textY`. */
   readonly links: readonly LinkPlace[];
@@ -40,7 +40,7 @@ export interface LinkPlace {
 export const ITEM_HEIGHT = 28;
 /** Height of the part of a host above its resources. */
 export const HEAD_HEIGHT = 66;
-/** Of more resources the picture tells the number. */
+/** Most resources listed for a host; the rest are only counted. */
 export const ITEMS_MAX = 8;
 
 const COLUMN_BELOW = 620;
@@ -48,7 +48,7 @@ const CLIENTS = { width: 108, height: 32 };
 const HOST_WIDTH_MAX = 400;
 const GAP_MIN = 150;
 const LINK_STEP = 34;
-/** Room at the left of hosts in a column, for the way of the clients. */
+/** Room to the left of hosts in a column, for the clients' arrow. */
 const RAIL = 30;
 /** Length of the head of an arrow. */
 const ARROW = 8;

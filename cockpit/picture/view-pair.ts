@@ -1,7 +1,7 @@
-/** What the picture of the pair shows, in words. */
+/** The contents of the picture of the pair, in words. */
 import type { ClusterStatus, NodeStatus, ResourceStatus } from "../../agent/core/model/index.ts";
 
-/** How a thing is doing; the picture has a sign for each besides the colour. */
+/** The condition of an item; the picture shows each with a sign as well as a colour. */
 export type Tone = "good" | "warning" | "bad" | "off";
 
 /** A resource at one place. */
@@ -17,7 +17,7 @@ export interface HostView {
   readonly name: string;
   readonly state: string;
   readonly tone: Tone;
-  /** Whether it serves, or could take over. */
+  /** Its role: serving, or able to take over. */
   readonly duty: string;
   readonly dutyTone: Tone;
   /** Clients reach it by an address of the cluster. */

@@ -1,4 +1,4 @@
-/** The answer to the first question, and everything that is not as it should be. */
+/** The verdict, and the findings below it. */
 import { h, type JSX } from "preact";
 import type { ClusterFinding } from "../../agent/core/model/index.ts";
 import type { PairStatus } from "../live/pair-facts.ts";
@@ -22,7 +22,7 @@ export function renderVerdict({ verdict, findings, lastInterruption }: PairStatu
   ]);
 }
 
-/** The findings, the most urgent first, each with what to type. */
+/** The findings, most urgent first, each with the command to run. */
 export function renderFindings({ findings }: PairStatus): JSX.Element | null {
   if (findings.length === 0) return null;
   return h("section", { class: "card", "aria-labelledby": "findings" }, [

@@ -12,7 +12,7 @@ import { renderTasks } from "./task-buttons.ts";
 import { renderDialog } from "./task-dialog.ts";
 import { renderTimeline } from "./timeline.ts";
 
-/** What the reader can do. */
+/** Actions that the user can take. */
 export interface Deeds {
   open(task: Task): void;
   agree(): void;

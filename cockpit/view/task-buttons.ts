@@ -1,4 +1,4 @@
-/** Buttons for what can be done now; each opens the plan of its command. */
+/** Buttons for the tasks that are possible now; each opens the plan of its command. */
 import { h, type JSX } from "preact";
 import type { PairStatus } from "../live/pair-facts.ts";
 import {
@@ -9,7 +9,7 @@ import {
   type Task,
 } from "../operate/list-tasks.ts";
 
-/** More of one kind are folded away. */
+/** Most buttons of one kind; the rest are folded away. */
 const BUTTONS_MAX = 6;
 
 /** While the pair does not answer, no button can be pressed. */

@@ -1,11 +1,11 @@
-/** The timeline of both hosts, the last line first. */
+/** The timeline of both hosts, newest line first. */
 import { h, type JSX } from "preact";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 import type { HostClock } from "../live/host-clock.ts";
 
-/** Of more lines, `lbctl timeline` shows all. */
+/** Most lines shown; `lbctl timeline` shows all of them. */
 const SHOWN_MAX = 200;
-/** In the place of a host, for what clients noticed. */
+/** Shown in place of a host name, for events that clients noticed. */
 const CLIENTS = "clients";
 
 /** Renders lines below the date of their day. */

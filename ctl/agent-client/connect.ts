@@ -47,7 +47,7 @@ const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 60_000;
 /** Room for a whole configuration with the histories of both nodes. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024;
-/** A client that watches asks so often whether the agent still answers, and waits as long. */
+/** Interval at which a watching client checks that the agent answers, and its timeout. */
 const ALIVE_EVERY_MS = 5_000;
 /** Stopping a node takes as long as the stops of its resources, and a reload may take as long. */
 const LONG_TIMEOUT_MS = 600_000;
@@ -73,11 +73,11 @@ export interface ApplyOptions {
   readonly isDryRun?: boolean;
   readonly isForced?: boolean;
   readonly withoutDefaultOperations?: boolean;
-  /** What runs may move to a node that could not start it. */
+  /** Running resources may move to a node that could not start them. */
   readonly isAgreed?: boolean;
   /** A dry run also asks the nodes to which something would move, and is refused if one cannot. */
   readonly withArrivals?: boolean;
-  /** It takes back what the same command has done: nobody is told or asked first. */
+  /** The request undoes the same command's own change, so there is no forecast or question. */
   readonly isUndo?: boolean;
 }
 
@@ -96,7 +96,7 @@ export interface AgentClient {
   inspectNow(node: string): Promise<void>;
   /** Gives an order of a drill to `node`; returns how far the drill is. */
   drill(node: string, order: DrillOrder): Promise<string>;
-  /** Fences the node by the other one, or takes it for fenced; lines for the person. */
+  /** Has the other node fence this one, or marks it as fenced; returns lines to print. */
   fence(node: string, what: FencingRequest): Promise<readonly string[]>;
   /** Events of a node from a moment on, after the one with the id `after`; "": from the first. */
   listEvents(node: string, sinceMs: number, after: string): Promise<EventAnswer>;
@@ -128,7 +128,7 @@ export interface AlertTest {
   readonly said: string;
 }
 
-/** Events of one node in order; `hasMore`: there are more after the last one. */
+/** Events of one node, oldest first; `hasMore`: more follow the last one. */
 export interface EventAnswer {
   readonly events: readonly ClusterEvent[];
   readonly hasMore: boolean;

@@ -8,8 +8,8 @@ export interface FoundAgent {
 }
 
 /**
- * The way to the agent that this user may take: the socket for everything, or the one for readers.
- * An agent of the first release has no other one.
+ * The agent socket that this user may use: the socket for everything, or the one for readers. An
+ * agent of the first release has no other one.
  */
 export async function findAgent(socketPath: string): Promise<FoundAgent> {
   const state = await probeSocket(socketPath);

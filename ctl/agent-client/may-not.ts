@@ -18,7 +18,7 @@ export function mayNotRead(socketPath: string): string {
 
 function howToJoin(group: string): string {
   const user = userName();
-  // Groups count from the next login on, as people forget.
+  // People forget that a new group only applies from the next login.
   if (isListed(user, group)) return `${user} is in ${group} now: log in again`;
   return `as root: usermod -aG ${group} ${user}, then log in again`;
 }

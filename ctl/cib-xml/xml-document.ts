@@ -68,7 +68,7 @@ export function parseXml(text: string, elementsMax = ELEMENTS_MAX): ParsedXml {
   const report = (expected: string): void => {
     problem ??= badXml(`line ${parser.line}, column ${parser.column}`, expected);
   };
-  // A byte order mark is no part of the text.
+  // A byte order mark is not part of the text.
   const begin = text.startsWith("\uFEFF") ? 1 : 0;
   parser.on("error", (error) => {
     // The parser takes all from a bare `&` to the next semicolon for the name of an entity.

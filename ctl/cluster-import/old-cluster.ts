@@ -46,12 +46,12 @@ export class ImportLines {
     return this.#placed.toSorted((a, b) => place(a.line) - place(b.line)).map(({ shown }) => shown);
   }
 
-  /** Taken over with its meaning. `text` says what it is here; empty: the same. */
+  /** Imported with its meaning. `text` says what it is here; empty: the same. */
   carry(subject: string, text: string, line: number | null): void {
     this.#add("carried", { subject, text, line });
   }
 
-  /** Taken over with another form or meaning, which `text` says. */
+  /** Imported with another form or meaning, which `text` says. */
   change(subject: string, text: string, line: number | null): void {
     this.#add("changed", { subject, text, line });
   }

@@ -32,7 +32,7 @@ interface Reading {
   readonly wrong: Wrong;
 }
 
-/** Reads the file. Each setting gets a line, and `wrong` is told of each invalid value. */
+/** Reads the file. Each setting gets a line, and each invalid value is reported to `wrong`. */
 export function readCorosync(root: CorosyncSection, lines: ImportLines, wrong: Wrong): OldCluster {
   const reading = { lines, wrong };
   const totem = merge(root, "totem");

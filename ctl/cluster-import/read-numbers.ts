@@ -1,7 +1,7 @@
 /** Reads whole numbers in the old files and reports values that are something else. */
 import { CLUSTER_LIMITS } from "../../agent/wire/index.ts";
 
-/** Is told of each invalid value. */
+/** Called for each invalid value. */
 export type Wrong = (mistake: {
   readonly path: string;
   readonly found: string;
@@ -20,7 +20,7 @@ export const LINKS_MAX = CLUSTER_LIMITS.linksMax;
 /** Largest number that the old cluster managers read: 32 bits. */
 const COUNT_MAX = 2 ** 32 - 1;
 
-/** A whole number up to `COUNT_MAX`; null for any other value, of which `wrong` is told. */
+/** A whole number up to `COUNT_MAX`; null for any other value, which is reported to `wrong`. */
 export function readCount(entry: PlacedValue, name: string, wrong: Wrong): number | null {
   if (/^\d+$/.test(entry.value) && Number(entry.value) <= COUNT_MAX) return Number(entry.value);
   const path = `line ${entry.line}: ${name}`;
@@ -29,7 +29,7 @@ export function readCount(entry: PlacedValue, name: string, wrong: Wrong): numbe
   return null;
 }
 
-/** A port whose next one is a port too. */
+/** A port number that leaves room for the next port too. */
 export function readPort(entry: PlacedValue, name: string, wrong: Wrong): number | null {
   const port = readCount(entry, name, wrong);
   const { portMax } = CLUSTER_LIMITS;

@@ -32,7 +32,7 @@ const START_LEVELS = [
 /** Most elements of the section that are read; a configuration has room for fewer resources. */
 export const SERVICE_ELEMENTS_MAX = 5000;
 
-/** True when there is something that could be taken over. */
+/** True when there is something to import. */
 export function hasServices(rm: XmlElement | null): boolean {
   return childrenOf(rm, "service").length > 0;
 }

@@ -12,8 +12,8 @@ export async function askKeepers(agent: AgentClient): Promise<Keepers> {
 }
 
 /**
- * Warns after a change of fencing that has left the cluster without a device. What runs stays, so
- * that nobody would notice before the first failure.
+ * Warns after a change of fencing that has left the cluster without a device. Running resources
+ * stay, so it would otherwise go unnoticed until the first failure.
  */
 export function warnOfNoDevice({ terminal }: Session, { ofAll }: Keepers): void {
   const what = KEPT_BY.noFenceDevice;

@@ -61,7 +61,7 @@ export const YES = [
 /** Goes with `PLAN`. */
 export const PLAN_FORMAT = ["--output-format <format>", "format of a plan: text or json"] as const;
 
-/** Most commands that are named for a word that several families have. */
+/** Most commands that are suggested for a word that several families have. */
 const MOVED_MAX = 3;
 
 /** Adds a command that takes any words; its parser knows what they mean. */
@@ -84,7 +84,9 @@ export function addCommand(parent: Command, spec: CommandSpec): Command {
   return command;
 }
 
-/** Refuses words of a command that has none: a name may have been meant for the other host. */
+/**
+ * Refuses arguments to a command that takes none: a name may have been meant for the other host.
+ */
 function refuseWords(command: Command, given: readonly string[]): void {
   if (given.length === 0) return;
   const isForAll = command.options.some(({ long }) => long === "--all");
@@ -152,7 +154,7 @@ export function printHelp(parent: Command, words: readonly string[]): void {
   printHelp(command, others);
 }
 
-/** The refusal of words of which the first is no command of this family. */
+/** The refusal for words whose first is not a command of this family. */
 export function unknownCommand(family: Command, words: readonly string[]): Error {
   const [word = ""] = words;
   const path = `lbctl ${wordsOf(family)}`.trimEnd();
@@ -198,7 +200,9 @@ export function isPlanned(options: Options): boolean {
   return isGiven(options, "plan") || isGiven(options, "simulate");
 }
 
-/** True where JSON is asked for and none will come: only a plan, or a dry run, is printed so. */
+/**
+ * True where JSON is asked for and none will come: only a plan, or a dry run, is printed as JSON.
+ */
 export function isFormatIdle(command: Command, options: Options): boolean {
   const [flags, description] = PLAN_FORMAT;
   const isForPlans = command.options.some(

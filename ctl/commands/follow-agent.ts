@@ -38,9 +38,9 @@ export async function followAgent(
 }
 
 /**
- * Shows each status until Ctrl-C, or until nobody reads the output. `open` is called for each
+ * Shows each status until Ctrl-C, or until the output is closed. `open` is called for each
  * connection, and returns what shows its statuses. With `endsWithAgent` it ends with the agent too:
- * a program knows by that that the last status is out of date.
+ * that tells a program that the last status is out of date.
  */
 export async function followStatus(
   session: Session,

@@ -78,13 +78,13 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["qdevice", "the witness is a store that you already run: 'lbctl quorum device add'"],
 ]);
 
-/** Refuses a command of another tool, whatever its options, and names what there is instead. */
+/** Refuses a command of another tool, whatever its options, and names the alternative. */
 export function refuseElsewhere(args: readonly string[]): void {
   const found = findElsewhere(args);
   if (found !== null) throw refused(`there is no 'lbctl ${found.words}' here: ${found.instead}`);
 }
 
-/** What there is in place of a command that has no place here, and the words that name it. */
+/** The alternative to a command that does not exist here, and the words that name that command. */
 export function findElsewhere(
   args: readonly string[],
 ): { readonly words: string; readonly instead: string } | null {

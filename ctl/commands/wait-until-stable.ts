@@ -5,7 +5,7 @@ import { tellHappened } from "../render/transition/render-happened.ts";
 import { askKeepers } from "./ask-keepers.ts";
 
 const POLL_INTERVAL_MS = 100;
-/** A status of hundreds of resources takes its time: the agent gets so much more for its work. */
+/** A status of hundreds of resources is slow: pauses are this many times the answer time. */
 const PAUSE_OF_ANSWER_TIMES = 5;
 const POLL_INTERVAL_MAX_MS = 2000;
 /** Polls in a row that must find nothing under way before the cluster counts as stable. */
@@ -62,8 +62,8 @@ export async function waitForStatus(agent: AgentClient, limitMs: number): Promis
 }
 
 /**
- * Waits for work after which something has to be undone. On Ctrl-C it throws with what is left, for
- * nobody would look for it.
+ * Waits for work after which something has to be undone. On Ctrl-C it throws with what is left,
+ * which would otherwise go unnoticed.
  */
 export async function untilInterrupted<Result>(
   work: Promise<Result>,

@@ -26,7 +26,7 @@ async function askOwner(ip: string): Promise<readonly OwnFinding[]> {
     const text = `no interface has the network of ${ip}`;
     return [doctorFinding("address-elsewhere", { host, text, fix: "ip address show" })];
   }
-  // IPv6 has no such question that a program of the system asks.
+  // IPv6 has no system tool that asks this question.
   if (addressFamily(ip) === 6) return [];
   const words = ["-D", "-c", "2", "-I", nic, ip];
   const result = await runCommand("arping", words, { timeoutMs: ARPING_MAX_MS });

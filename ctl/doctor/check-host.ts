@@ -239,7 +239,7 @@ function checkOwnName({ name: host, hostsLines }: DoctorFacts): readonly OwnFind
   return [doctorFinding("name-unclear", { host, text, fix })];
 }
 
-/** Finds a line of the hosts file that gives the other host's name to somebody else. */
+/** Finds a line of the hosts file that gives the other host's name to another address. */
 export function checkPeerName(
   { name: host, hostsLines }: Pick<DoctorFacts, "name" | "hostsLines">,
   peer: { readonly name: string; readonly addresses: readonly string[] },

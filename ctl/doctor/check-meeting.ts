@@ -1,4 +1,4 @@
-/** What a meeting of both hosts has shown: findings about all that lies between them. */
+/** Findings from a meeting of both hosts, about the network between them. */
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
 import { doctorFinding, type HostReport, type OwnFinding } from "./doctor-finding.ts";
@@ -11,7 +11,7 @@ const TRIP_MAX_MS = 100;
 /** Half of the usual token timeout. */
 const STALL_MAX_MS = 500;
 const CLOCKS_MAX_MS = 10_000;
-/** So many packets are no accident: the other host sends 20 a second on each way. */
+/** This many drops are no accident: the other host sends 20 packets a second on each way. */
 const DROPS_MIN = 60;
 /** Name of the setting that has the digest of cluster.yaml. */
 export const CLUSTER_FILE = "cluster.yaml";
@@ -115,9 +115,9 @@ interface Direction {
   readonly way: Way;
   readonly from: string;
   readonly to: string;
-  /** What the kernel of the host that should hear it has dropped. */
+  /** Packets dropped by the kernel of the receiving host. */
   readonly drops: SelfLook;
-  /** What the kernel said to the host that sends, if that is this one. */
+  /** The kernel's error on the sending host, if that is this one. */
   readonly error?: WayErrors | undefined;
 }
 
@@ -172,7 +172,7 @@ function tellBlocked(path: string, { way, from, to, drops, error }: Direction): 
     const text = `${path}: the firewall of ${to} does not let it in`;
     return doctorFinding("way-blocked", { host: to, text, fix: open });
   }
-  // Whatever the kernel of the receiving host drops, it counts.
+  // The kernel of the receiving host counts everything that it drops.
   const text = `${path}: does not reach ${to}; the firewall of ${from}, or the network, drops it`;
   return doctorFinding("way-blocked", { host: "", text, fix: `on ${from}: nft list ruleset` });
 }

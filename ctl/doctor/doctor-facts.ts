@@ -1,6 +1,6 @@
 /**
- * Reads what the checks of a host need: files of /proc and /sys, and programs that only show. What
- * cannot be read is not known, and no finding.
+ * Reads the facts that the checks of a host need, from /proc, /sys and read-only programs. A fact
+ * that cannot be read is unknown and yields no finding.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { get } from "node:http";

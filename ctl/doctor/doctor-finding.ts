@@ -62,7 +62,7 @@ const FINDING = object({
   affects: choice(["service", "failover", "nothing"]),
   text: TEXT,
   why: TEXT,
-  /** What to type, on that host; "": no command fixes it. */
+  /** The command to run on that host; "": no command fixes it. */
   fix: TEXT,
 });
 
@@ -75,7 +75,7 @@ export const HOST_REPORT = object({
   findings: list(FINDING, 100),
 });
 
-/** What one host says of itself. */
+/** One host's report about itself. */
 export type HostReport = ValueOf<typeof HOST_REPORT>;
 
 /** One thing that is not as it should be. */
@@ -111,7 +111,9 @@ export function renderStep({ words, input }: FixStep): string {
   return input === undefined ? line : `${commandLine(["echo", input.trimEnd()])} | ${line}`;
 }
 
-/** A finding that somebody in the network told, without a secret: nobody is to type its words. */
+/**
+ * A finding that came unauthenticated over the network, without its fix: that must never be run.
+ */
 export function withoutAdvice({ code, host, affects, text }: DoctorFinding): DoctorFinding {
   const known = Object.entries(DOCTOR_CODES).find(([name]) => name === code);
   const why = known?.[1][1] ?? "";

@@ -11,15 +11,15 @@ import { type HostReport, type OwnFinding, renderStep, withoutSteps } from "./do
 
 const FIX_MAX_MS = 60_000;
 
-/** What there is to look at. */
+/** The things to examine. */
 export interface HostPlan {
   /** The first port of the cluster. */
   readonly port: number;
-  /** Addresses that nobody should have now. */
+  /** Addresses that should be unused now. */
   readonly addresses: readonly string[];
   /** Addresses between which the nodes talk. Without them each may become one. */
   readonly linkAddresses: readonly string[];
-  /** Of cluster.yaml, if there is one. */
+  /** Digest of cluster.yaml, if there is one. */
   readonly digest: string | undefined;
 }
 

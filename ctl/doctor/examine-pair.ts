@@ -21,8 +21,8 @@ import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
 /**
- * Meets the other host. Only then is it known that no agent runs there, and that nobody should have
- * the virtual addresses now.
+ * Meets the other host. Only then is it known that no agent runs there, and that the virtual
+ * addresses should be unused now.
  */
 export async function examineByMeeting(
   plan: MeetingPlan,
@@ -84,7 +84,7 @@ function fromCluster({ code, affects, text, fix, lookAt }: ClusterStatus["findin
   return { code, host: "", affects, text, why: "", fix: fix === "" ? lookAt : fix };
 }
 
-/** Leaves out what the agents have said already, in their words. */
+/** Leaves out findings that the agents have already reported in their own words. */
 export function withoutTold(
   findings: readonly DoctorFinding[],
   { findings: told, isStonithEnabled }: Pick<ClusterStatus, "findings" | "isStonithEnabled">,

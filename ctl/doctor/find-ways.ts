@@ -31,10 +31,10 @@ export interface PeerLink {
   readonly peer: string;
 }
 
-/** What this host has of its cluster. */
+/** This host's knowledge of its cluster. */
 export interface KnownCluster {
   readonly config: ClusterConfig;
-  /** Of the file's text. */
+  /** Digest of the file's text. */
   readonly digest: string;
   /** Addresses that its resources are to hold; none while only root can read them. */
   readonly virtualAddresses: readonly string[];
@@ -80,7 +80,7 @@ export function linksOf(config: ClusterConfig): readonly PeerLink[] | DoctorFind
   });
 }
 
-/** The links to addresses or names that a person typed. Throws for what is no other host. */
+/** The links to addresses or names that a person typed. Throws for any that is not another host. */
 export async function linksTo(peers: readonly string[]): Promise<readonly PeerLink[]> {
   const { linksMax } = CLUSTER_LIMITS;
   if (peers.length > linksMax) {
@@ -108,7 +108,7 @@ export async function linksTo(peers: readonly string[]): Promise<readonly PeerLi
   return links;
 }
 
-/** Two ways a link: tokens, by multicast where that is configured, and messages. */
+/** Two ways per link: tokens, by multicast where that is configured, and messages. */
 export function waysOf(
   links: readonly PeerLink[],
   { port, group }: { readonly port: number; readonly group: string | null },

@@ -20,19 +20,19 @@ import {
 
 /** Port that is never sent to: the kernel is asked for a route alone. */
 const ANY_PORT = 9;
-/** A host says this at least once a second while nobody listens on the port. */
+/** A host refuses at least once a second while nothing listens on the port. */
 const REFUSAL_PAUSE_MS = 4000;
 /** The kernel's reasons why a link cannot be used: no route, no such address, no interface. */
 export const LINK_DOWN: readonly string[] = ["ENETUNREACH", "EADDRNOTAVAIL", "ENODEV"];
 
-/** What the kernel said of one way, beside the packets that came. */
+/** Errors that the kernel reported for one way. */
 export interface WayErrors {
   /**
-   * `ECONNREFUSED`: nobody listens there. `EHOSTUNREACH`: a firewall there refuses. `EPERM`: the
-   * firewall of this host does. "": nothing was said.
+   * `ECONNREFUSED`: nothing listens there. `EHOSTUNREACH`: a firewall there rejects packets.
+   * `EPERM`: this host's firewall does. "": no error.
    */
   readonly last: string;
-  /** True if somebody listened there for a while, although nothing came from there. */
+  /** True if something listened there for a while, although it sent nothing. */
   readonly wasOpen: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface MeetingPlan {
   readonly report: HostReport;
   /** Longest wait for the other one. */
   readonly patienceMs: number;
-  /** What a person has to type on the other host. */
+  /** The command to run on the other host. */
   readonly peerCommand: string;
   /** Called once, when the first packet has come. */
   readonly onMet: () => void;
@@ -68,7 +68,7 @@ export async function localAddressTo(peer: string): Promise<string> {
   }
 }
 
-/** Calls the other host until both know all, or nobody answered in time. */
+/** Calls the other host until both have all results, or until the wait for an answer times out. */
 export async function meetPeer(plan: MeetingPlan): Promise<Met> {
   const { ways, report, patienceMs, peerCommand, onMet } = plan;
   let meeting = openMeeting(randomBytes(8).toString("hex"), ways, report);

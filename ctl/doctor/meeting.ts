@@ -1,7 +1,7 @@
 /**
- * The talk of two `lbctl doctor`, as a pure machine: each sends a packet on every way at each tick,
- * and says in it what it has heard. So whatever way still works carries what is known of the
- * others.
+ * The exchange between two `lbctl doctor`, as a pure machine: each sends a packet on every way at
+ * each tick, and says in it what it has heard. So whatever way still works carries what is known of
+ * the others.
  *
  *     calling ──a packet came──▶ measuring ──10 s, report whole──▶ parting ──the other too──▶ over
  */
@@ -31,9 +31,9 @@ const LINGER_TICKS = 10;
 const PART_CHARACTERS = 600;
 const PARTS_MAX = 100;
 const SAMPLES_MAX = 400;
-/** So many packets of an lb-agent end the wait for a doctor. */
+/** This many packets from an lb-agent end the wait for a doctor. */
 const FOREIGN_MAX = 10;
-/** Each fifth packet is a large one; losses are counted by the others. */
+/** Every fifth packet is large; losses are counted from the others. */
 const LARGE_EVERY = 5;
 
 /** One way to the other host: a port on a link, by unicast or to a group. */
@@ -59,23 +59,23 @@ const HEARD = object({
   tried: COUNT,
 });
 
-/** What came on one way. */
+/** The packets received on one way. */
 export type Heard = ValueOf<typeof HEARD>;
 
 const SELF = object({
-  /** Longest time that the process stood still. */
+  /** Longest stall of the process. */
   stallMs: COUNT,
   /** Packets that came to the host since its start, and that its kernel did not let through. */
   firewallDropCount: COUNT,
   returnPathDropCount: COUNT,
 });
 
-/** What a process notices of its own host meanwhile. */
+/** Observations of a process about its own host during the meeting. */
 export type SelfLook = ValueOf<typeof SELF>;
 
 const PACKET = object({
   doctor: COUNT,
-  /** Tells a process that was started again from the former one. */
+  /** Distinguishes a restarted process from the previous one. */
   from: TEXT,
   tick: COUNT,
   tried: COUNT,
@@ -146,7 +146,7 @@ const STRANGER = {
   partedTick: null,
 } as const;
 
-/** Takes in a packet. What is none is counted, and has no other effect. */
+/** Takes in a packet. An invalid one is counted and has no other effect. */
 export function hear(
   meeting: Meeting,
   { way, bytes }: { readonly way: number; readonly bytes: Uint8Array },
@@ -155,7 +155,7 @@ export function hear(
   const packet = parsePacket(bytes);
   if (packet === null) return { ...meeting, foreignCount: meeting.foreignCount + 1 };
   if (packet.from === meeting.id) return meeting;
-  // Started again over there: what the former process heard says nothing of this one.
+  // The other side restarted: what its previous process heard says nothing about this one.
   const known = packet.from === meeting.peerId ? meeting : { ...meeting, ...STRANGER };
   const { tick, tried, sentUs, echo, part } = packet;
   const before = known.heard.get(way) ?? { way, first: tick, last: tick, count: 0, largest: 0 };
@@ -186,7 +186,7 @@ export function hear(
   };
 }
 
-/** The packets of one tick, one a way. */
+/** The packets of one tick, one per way. */
 export function speak(
   meeting: Meeting,
   self: SelfLook,
@@ -279,7 +279,7 @@ function joinParts(theirs: ReadonlyMap<number, string>, total: number): HostRepo
   return parseReport(texts.join(""));
 }
 
-/** A report that came as text, with whatever later releases add; null: it is none. */
+/** A report that came as text, with whatever later releases add; null: invalid. */
 export function parseReport(text: string): HostReport | null {
   const value = parseJson(text);
   if (!isObject(value)) return null;

@@ -1,4 +1,4 @@
-/** The value of a text in JSON that came from elsewhere; undefined when it is none. */
+/** The value of a text in JSON that came from elsewhere; undefined when it is invalid. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -12,7 +12,7 @@ export interface Examination extends HostReport {
   readonly roundTrips: readonly RoundTrip[];
 }
 
-/** What is known beside this host. */
+/** Results from beyond this host. */
 export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips" | "findings"> {
   /** The cluster fences, so that a host needs no watchdog of its own. Absent: it does not. */
   readonly isFenced?: boolean;
@@ -36,7 +36,7 @@ const TITLES = [
   ["nothing", "Not urgent:"],
 ] as const;
 
-/** What was measured, then the findings by what is at stake. */
+/** The measurements, then the findings grouped by what is at stake. */
 export function renderExamination(examination: Examination): string {
   const { hosts, ways, roundTrips, findings } = examination;
   const groups = TITLES.flatMap(([stake, title]) => {
@@ -78,7 +78,7 @@ function renderTrip({ local, peer, quickestMs, usualMs, longestMs }: RoundTrip):
   return `  ${local} to ${peer} and back: ${best} ms at best, usually ${usual}, at most ${worst}`;
 }
 
-/** What both hosts have is said once. */
+/** A finding that both hosts have is listed once. */
 function joinHosts(findings: readonly DoctorFinding[]): readonly DoctorFinding[] {
   const joined = new Map<string, DoctorFinding>();
   for (const one of findings) {

@@ -1,15 +1,15 @@
-/** Asks for a page again and again, each time over a new connection, as new clients do. */
+/** Requests a page repeatedly, each time over a new connection, as new clients do. */
 import { request as askHttp } from "node:http";
 import { request as askHttps } from "node:https";
 import { messageOf } from "../../agent/core/base/index.ts";
 import { type Answer, type Counted, countAnswer, NOTHING_COUNTED } from "./count-gaps.ts";
 
-/** A request without an answer for so long is lost. */
+/** A request that has no answer after this time is lost. */
 const ANSWER_MAX_MS = 1000;
 /** A server that answers with such a status does not serve. */
 const SERVER_ERROR = 500;
 
-/** The page, how often it is asked for, and who is told of what is found. */
+/** The page, the interval between requests, and the callback for results. */
 export interface Asking {
   readonly url: URL;
   readonly intervalMs: number;
@@ -62,8 +62,8 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
 }
 
 /**
- * Sends one request; calls `done` once. The certificate is not checked: the question is whether
- * somebody serves, and the address may not be in it.
+ * Sends one request; calls `done` once. The certificate is not checked: the question is whether the
+ * page is served, and the address may not be in it.
  */
 export function askOnce(url: URL, done: (answer: Answer) => void): void {
   const startAt = performance.now();

@@ -1,6 +1,6 @@
 /** Times in which a page was not served, from the answers to one request after the other. */
 
-/** So long without a failure makes the page count as served again. */
+/** The page counts as served again after this time without a failure. */
 export const SERVED_AFTER_MS = 500;
 /** Gaps that are kept one by one; all later ones are only counted. */
 const GAPS_MAX = 1000;

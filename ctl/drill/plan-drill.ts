@@ -1,4 +1,4 @@
-/** What a drill would do, what it would cost, and whether it may be done now. */
+/** The plan of a drill: its steps, its cost, and whether it may run now. */
 import {
   type Cib,
   type ClusterStatus,
@@ -16,7 +16,7 @@ const FENCING_MAX_MS = 60_000;
 /** A drill that may begin. */
 export interface DrillPlan {
   readonly scenario: DrillScenario;
-  /** The node that serves, and is struck. */
+  /** The active node, on which the failure is caused. */
   readonly node: string;
   /** The other one, which measures. */
   readonly from: string;

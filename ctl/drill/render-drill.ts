@@ -5,7 +5,7 @@ import { renderDay, renderTime } from "../render/history/render-timeline.ts";
 import type { DrillPlan } from "./plan-drill.ts";
 import type { DrillReport } from "./run-drill.ts";
 
-/** What each scenario does; `NODE` stands for the one that serves. */
+/** The effect of each scenario; `NODE` stands for the active node. */
 const DEEDS: Readonly<Record<DrillScenario, string>> = {
   switchover: "NODE goes into standby, so that everything moves to the other node",
   "server-killed": "every process of the servers on NODE is killed",
@@ -16,7 +16,7 @@ const DEEDS: Readonly<Record<DrillScenario, string>> = {
 
 const BAR_COLUMNS = 20;
 
-/** What will happen, and what it costs; `last`: the same drill as it went the last time. */
+/** The steps of a drill and their cost; `last`: the previous run of the same drill. */
 export function renderPlan(plan: DrillPlan, last: PastDrill | null): string {
   const { scenario, node, promisedMs, movesService } = plan;
   const promise =
@@ -61,7 +61,7 @@ export interface PastFailover {
   readonly problem: string;
 }
 
-/** Drills and real failovers in one order, the last one first. */
+/** Drills and real failovers in one list, newest first. */
 export function joinPast(
   drills: readonly PastDrill[],
   failovers: readonly Failover[],

@@ -12,7 +12,7 @@ export interface Interruption {
   readonly problem: string;
 }
 
-/** What was found out about a page; the JSON of the command. */
+/** The result of probing a page; the JSON of the command. */
 export interface ProbeSummary {
   readonly url: string;
   readonly fromWallMs: number;

@@ -42,7 +42,7 @@ export interface DrillReport extends DrillPlan {
 /** The calls of the agent that a drill needs. */
 export type DrillAgent = Pick<AgentClient, "drill" | "getStatus" | "listEvents">;
 
-/** What a drill needs beside the agent. */
+/** Everything that a drill needs besides the agent. */
 export interface DrillRun {
   readonly plan: DrillPlan;
   readonly url: URL;
@@ -87,7 +87,7 @@ async function strikeAndMeasure(
     problem = await untilOver(agent, { run, page, goOn: () => order(from, { kind: "goOn", id }) });
     result = resultOf(page.counted(), problem);
   } finally {
-    // A node that was struck may be away; it forgets the drill by itself.
+    // The failed node may be down; it forgets the drill by itself.
     await order(node, { kind: "forget", id }).catch(ignoreRefusal);
     await order(from, { kind: "end", id, result }).catch(ignoreRefusal);
   }
@@ -134,7 +134,7 @@ interface Watched {
   readonly goOn: () => Promise<unknown>;
 }
 
-/** Ends when the cluster is calm and the page is served; returns why it ended before, or "". */
+/** Ends when the cluster has settled and the page is served; returns why it ended early, or "". */
 async function untilOver(agent: DrillAgent, { run, page, goOn }: Watched): Promise<string> {
   const { plan, stop } = run;
   const { tokenTimeoutMs } = await agent.getStatus();

@@ -9,12 +9,12 @@ import { type DrillPlan, firstPage, planDrill } from "./plan-drill.ts";
 import { renderPlan } from "./render-drill.ts";
 import { type DrillReport, runDrill } from "./run-drill.ts";
 
-/** Former drills say how long it took then. */
+/** Period searched for past drills, whose durations are shown. */
 const LOOK_BACK_MS = 90 * 86_400_000;
 /** A drill without an end that is older was ended by a crash of the node that measured. */
 const DRILL_MAX_MS = 1_800_000;
 
-/** What the operator has typed. */
+/** The operator's options for a drill. */
 export interface DrillWish {
   readonly scenario: DrillScenario;
   /** Null: the page at the first address of the cluster. */
@@ -56,7 +56,7 @@ export async function tryFailover(
         : `--reset ${resets}: only host-crash resets a node`,
     );
   }
-  // What was found half a minute ago may be over.
+  // A problem found half a minute ago may be over.
   await agent.inspectNow(localNode);
   const plan = planDrill(scenario, await agent.getStatus());
   if (!("node" in plan)) {

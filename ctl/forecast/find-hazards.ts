@@ -24,7 +24,7 @@ export function findHazards(
     const findings = readiness.find(({ node }) => node === to)?.findings ?? [];
     const isAgain = what === "restart";
     const says = isAgain ? `${to} could not start ${id} again` : `${to} is not ready for ${id}`;
-    // What forbids the node now does so no longer after the change, or nothing would go there.
+    // Anything that forbids the node now is lifted by the change, or nothing would go there.
     return findings
       .filter((one) => one.severity === "blocks" && one.resource === id && !isForbidden(one))
       .map(({ problem }) => `${says}: ${problem}`);

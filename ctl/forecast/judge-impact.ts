@@ -8,7 +8,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import type { Wish } from "./wish.ts";
 
-/** Something that runs and will not go on as it does. */
+/** A disruption of something that is running. */
 export interface Blow {
   readonly what: "stop" | "restart" | "move" | "migrate" | "demote" | "fence";
   /** Null: a node, which is `from`. */

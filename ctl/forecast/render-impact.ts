@@ -1,4 +1,4 @@
-/** A line or two that say what a command does to what runs. */
+/** A line or two about the effect of a command on running resources. */
 import type { Absence } from "../../agent/core/model/index.ts";
 import { renderSeconds } from "../render/transition/render-transition-plan.ts";
 import type { Blow, Impact } from "./judge-impact.ts";

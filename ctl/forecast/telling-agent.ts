@@ -22,9 +22,9 @@ import { wishOfChanges, wishOfCommand } from "./wish.ts";
 const FORECAST_MAX_MS = 10_000;
 
 /**
- * Longest wait for nodes to look at themselves. They do so in a second, unless they are busy: then
- * what was known before has to do, because the command may be what ends their trouble. A restart is
- * not worth a server that would not come back.
+ * Longest wait for nodes to check themselves. That takes a second unless they are busy; then the
+ * earlier results have to do, because the command may be what ends their trouble. A restart is not
+ * worth a server that would not come back.
  */
 const LOOK_MAX_MS = 2000;
 
@@ -81,7 +81,7 @@ async function tellThenApply(
   telling: Telling,
 ): Promise<Applied> {
   const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
-  // Where nobody can agree, a move to a node that is not ready is refused, and so not announced.
+  // Without a user to agree, a move to a node that is not ready is refused, and so not announced.
   const withArrivals = !isAsked && !telling.isAgreed && how.isForced !== true;
   let input: SchedulerInput | null = null;
   let impact: Impact | null = null;
@@ -121,8 +121,8 @@ export async function tellCommand(
   const isRestart = command.kind === "restartResource";
   const findThem = async (impact: Impact): Promise<readonly string[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
-    // Before a change the agent looks itself; a command is carried out without that. Whoever has
-    // agreed to everything is told what is known, and does not wait for a look.
+    // Before a change the agent looks itself; a command is carried out without that. A user who has
+    // agreed to everything gets the known results and does not wait for a check.
     const limitMs = isRestart ? FORECAST_MAX_MS : LOOK_MAX_MS;
     if (!telling.isAgreed) await lookAtTargets(agent, starts, limitMs);
     return hazardsOf(agent, starts);
@@ -146,7 +146,7 @@ async function lookAtTargets(
     try {
       await agent.inspectNow(node);
     } catch (error) {
-      // What was known before is still true, as far as anybody knows.
+      // The earlier results are still the best available.
       if (!(error instanceof CtlError)) throw error;
     }
   });
@@ -164,11 +164,11 @@ interface Questions {
   readonly check?: () => Promise<unknown>;
   /** Things that are in the way on the nodes on which something starts. */
   readonly findHazards: (impact: Impact) => Promise<readonly string[]>;
-  /** What runs would not come back: where no person can agree to that, nothing is done. */
+  /** A running resource would not come back: without a user to agree to that, nothing is done. */
   readonly isRefusedByHazards?: boolean;
   /**
-   * Resources are deleted: a person is asked even if nothing else is touched. What needs them loses
-   * its constraints and goes on without them, so no side effect gives a warning.
+   * Resources are deleted: a person is asked even if nothing else is touched. Resources that need
+   * them lose their constraints and keep running, so no side effect gives a warning.
    */
   readonly isFinal?: boolean;
 }
@@ -192,7 +192,7 @@ async function tellFirst(
     if (seen === null) return isHazardAgreed;
     const { impact, hazards } = seen;
     const [asked, others] = [renderAskedFor(impact), renderSideEffects(impact)];
-    // Times of the past change nothing that a person has agreed to.
+    // Past durations do not change what the user has agreed to.
     const key = JSON.stringify(impact.blows);
     if (key === agreed) return isHazardAgreed;
     if (agreed === null && `${asked}${others}` !== "") await check?.();

@@ -1,4 +1,4 @@
-/** Wishes of a person who gives changes or a command, as far as these stop or move anything. */
+/** The intent behind changes or a command, as far as they stop or move anything. */
 import type {
   Change,
   Cib,

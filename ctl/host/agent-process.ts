@@ -181,7 +181,7 @@ export function lastWords(text: string): readonly string[] {
 /** The agent's last words as an error; refused files have their own exit code. */
 function startFailure(status: number, { agentLog }: Paths, from: number): CtlError {
   const shown = lastWords(readFrom(agentLog, from));
-  // Whatever kept it from running, there is no agent now.
+  // Whatever the cause, there is no agent now.
   const exitCode = status === EXIT.refused ? EXIT.refused : EXIT.unreachable;
   if (shown.length > 0) return new CtlError(exitCode, ...shown);
   return new CtlError(exitCode, `lb-agent ended with status ${status}; see ${agentLog}`);

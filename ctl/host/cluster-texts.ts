@@ -36,11 +36,11 @@ import { failed, refused, refusedBy, systemCode, unreachable } from "../ctl-erro
 const CONFIG_MODE = 0o644;
 const AUTHKEY_MODE = 0o400;
 const FOLDER_MODE = 0o755;
-/** How a host gets its secret back. */
+/** Hint for getting the secret back. */
 const AUTHKEY_WAY =
   'get it from the other host: run "lbctl cluster token" there and "lbctl cluster join - ' +
   '--force" here';
-/** How a host gets into a cluster. */
+/** Hint for getting a host into a cluster. */
 export const WAY_INTO_CLUSTER =
   'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other';
 
@@ -94,7 +94,7 @@ export async function parseConfigText(text: string): Promise<ClusterConfig> {
   return file.config;
 }
 
-/** The node that this host is; throws when it is no node, or lacks the node's addresses. */
+/** The node that this host is; throws when it is not a node, or lacks the node's addresses. */
 export function requireLocalNode(config: ClusterConfig): ClusterNode {
   const host = readHost();
   const found = findLocalNode(config, host);
@@ -143,7 +143,7 @@ export function writeClusterTexts(folder: string, texts: ClusterTexts): void {
   syncFolder(folder);
 }
 
-/** Throws when something that is no folder has this name, or that of a folder above it. */
+/** Throws when this path, or one above it, exists and is not a folder. */
 export function refuseUnlessFolder(folder: string): void {
   const [nearest] = nearestAndMissing(folder);
   if (statSync(nearest).isDirectory()) return;
@@ -183,7 +183,7 @@ export function replaceAuthkey(folder: string, text: string): void {
 }
 
 /**
- * Writes a file, whole or not at all; what had its name is replaced. Throws one line that names the
+ * Writes a file, whole or not at all; an existing file is replaced. Throws one line that names the
  * file and says why it was not written.
  */
 export function replaceFile(path: string, text: string, mode: number): void {
@@ -198,7 +198,7 @@ export function replaceFile(path: string, text: string, mode: number): void {
   syncFolder(dirname(path));
 }
 
-/** One line that says why a file was not written; what is no system error stays as it is. */
+/** One line that says why a file was not written; only system errors are converted. */
 export function notWritten(path: string, error: unknown): unknown {
   const code = systemCode(error);
   if (code === "") return error;
@@ -218,7 +218,7 @@ export function removeClusterTexts(folder: string): void {
   rmSync(authkey, { force: true });
 }
 
-/** Removes what the agent keeps between its runs, but for entries that are to stay. */
+/** Removes the state that the agent keeps between runs, except for entries that are to stay. */
 export function removeState(folder: string, isKept = (_name: string) => false): void {
   if (!existsSync(folder)) return;
   for (const name of readdirSync(folder).filter((each) => !isKept(each))) {
@@ -249,7 +249,7 @@ function writeNew(path: string, text: string, mode: number): void {
   } finally {
     closeSync(file);
   }
-  chmodSync(temporary, mode); // Whatever the umask is.
+  chmodSync(temporary, mode); // Regardless of the umask.
 }
 
 function syncFolder(path: string): void {

@@ -1,7 +1,7 @@
 /** Runs the tools of this host that commands need: systemctl, journalctl, tar, ssh. */
 import { execa, execaSync } from "execa";
 
-/** A failure is a result; a tool that asks finds nobody to answer. */
+/** A failure is a result, not an exception; a tool that prompts gets no input. */
 const OPTIONS = { reject: false, stdin: "ignore" } as const;
 
 /** Result of a command of the host. */
@@ -27,7 +27,7 @@ export async function runHostMeanwhile(
   return describeEnd(await execa(command, args, OPTIONS));
 }
 
-/** What execa tells; a command that could not be run has no output. */
+/** The result from execa; a command that could not be run has no output. */
 interface Ended {
   readonly exitCode?: number | undefined;
   readonly stdout: string | undefined;

@@ -19,7 +19,7 @@ import {
 const PARTS =
   "use 'lbctl resource', 'constraint' and 'property', or --replace with a whole section";
 
-/** How `lbctl cib import` begins its lines about things that it does not take. */
+/** Prefix of the lines in which `lbctl cib import` lists things that it leaves out. */
 const LOST = /^(?:dropped|out of scope) +/;
 
 /** `cibadmin`: the configuration as XML. */

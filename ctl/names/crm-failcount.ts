@@ -34,7 +34,7 @@ export function failcountOf(attribute: string): string | null {
   return /^fail-count-([^#]+)(#.*)?$/.exec(attribute)?.[1] ?? null;
 }
 
-/** How often the resource has failed on the node, as Pacemaker writes it; null: never. */
+/** The failcount of the resource on the node, as Pacemaker writes it; null: it never failed. */
 export async function readFailcount(
   { withAgent }: Session,
   id: string,

@@ -24,7 +24,7 @@ export const PACEMAKER_RELEASE = "2.1.5";
 export interface ToolOption {
   /** As `commander` reads them: `-N, --node <name>`. */
   readonly flags: string;
-  /** What it does. */
+  /** Its description. */
   readonly means?: string;
   /**
    * The command of `lbctl` that it stands for. `{node}` is the value of `--node`; a word that ends
@@ -35,7 +35,7 @@ export interface ToolOption {
   readonly instead?: string;
 }
 
-/** What was typed. */
+/** The parsed command line. */
 export interface Given {
   /** The whole command line after the name. */
   readonly args: readonly string[];
@@ -58,7 +58,7 @@ export interface Tool {
   readonly helpFlags?: string;
   /** Words after the options, for the help; absent: there are none. */
   readonly words?: string;
-  /** Does what no `as` says; the exit status, if it is not 0. */
+  /** Handles the options that have no `as`; returns the exit status, if it is not 0. */
   readonly run?: (session: Session, given: Given) => Promise<number | undefined>;
 }
 

@@ -36,7 +36,7 @@ export const CRM_VERIFY: Tool = {
     }
     const words = ["verify", ...(file === undefined ? [] : [file])];
     const status = await runAsWords(words, session);
-    // Warnings are no mistakes: a cluster takes a configuration that has some.
+    // Warnings are not errors: a cluster accepts a configuration that has some.
     if (status === STATUS.error) return STATUS.ok;
     return status === STATUS.refused ? STATUS.badConfiguration : status;
   },

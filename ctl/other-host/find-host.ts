@@ -13,7 +13,7 @@ const NAME = /^[\p{L}\p{N}_[:][\p{L}\p{N}_.:@%[\]-]*$/u;
 
 /**
  * Takes `--host NAME` or `--host=NAME` out of a command line, wherever it stands before `--`. Null:
- * there is none. Throws for a second one, and for a name that is none.
+ * there is none. Throws for a second one, and for an invalid name.
  */
 export function findHost(args: readonly string[]): ThereLine | null {
   const end = args.indexOf("--");

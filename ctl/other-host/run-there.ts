@@ -51,7 +51,7 @@ function remoteLine(words: readonly string[]): string {
   return `command -v lbctl >/dev/null || exit ${NOT_FOUND}; ${answers}${line}`;
 }
 
-/** Without need ssh would take the input of a loop over hosts. */
+/** Otherwise ssh would consume the input of a loop over hosts. */
 function isReadingInput(words: readonly string[]): boolean {
   return isPersonHere() || words.some((word) => word === "-" || word.endsWith("=-"));
 }

@@ -1,6 +1,6 @@
 /**
- * Options stand anywhere on pcs's command line, and a score such as -INFINITY is no option. So the
- * words are put in the order that the option parser wants: words first, options after them.
+ * Options stand anywhere on pcs's command line, and a score such as -INFINITY is not an option. So
+ * the words are put in the order that the option parser wants: words first, options after them.
  */
 
 import { refused } from "../ctl-error.ts";
@@ -47,7 +47,7 @@ const WITH_VALUE = [
 /** Options that take the next word when it is 0 or 1. */
 const WITH_FLAG = ["--wait-for-all"];
 
-/** Stands before a word that begins with `-` but is no option. No real argument can hold it. */
+/** Stands before a word that begins with `-` but is not an option. No real argument can hold it. */
 const GUARD = "\u0000";
 
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;

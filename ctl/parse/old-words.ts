@@ -1,10 +1,10 @@
 /**
- * Command lines as operators know them from pcs 0.9 to 0.12 and from crmsh, in the words of today.
- * Those with the same meaning simply work; for the rest, the refusal names what there is instead.
+ * Translates command lines of pcs 0.9 to 0.12 and of crmsh into the current syntax. Those with the
+ * same meaning simply work; for the rest, the refusal names the alternative.
  */
 import { refused } from "../ctl-error.ts";
 
-/** Gives the words of today for those after the first two. */
+/** Translates the words after the first two into the current syntax. */
 type Form = (rest: readonly string[]) => readonly string[];
 
 const FORMS: Readonly<Record<string, Form>> = {
@@ -61,12 +61,12 @@ const FORMS: Readonly<Record<string, Form>> = {
       : ["status", "resources", ...rest],
 };
 
-/** Which nodes pcs was to show: here they are always the same two. */
+/** Views of the nodes that pcs offers: here they are always the same two. */
 const NODE_VIEWS: ReadonlySet<string> = new Set(["both", "config", "corosync"]);
 
-/** The same command line in the words of today; throws where an option has no such words. */
+/** The same command line in the current syntax; throws for an option that has no equivalent. */
 export function modernWords(args: readonly string[]): readonly string[] {
-  // The help knows only the words of today.
+  // The help knows only the current syntax.
   if (args.includes("--help") || args.includes("-h")) return args;
   const [family = "", command = ""] = firstWords(args, 2);
   const form = FORMS[`${family} ${command}`];
@@ -110,7 +110,7 @@ function checkpointWords([verb, ...numbers]: readonly string[]): readonly string
   );
 }
 
-/** `--name`, wherever it stood, gave the name that is the first word today. */
+/** `--name`, wherever it stood, gave the name that is now the first word. */
 function setupWords(rest: readonly string[]): readonly string[] {
   const at = rest.findIndex((word) => word === "--name" || word.startsWith("--name="));
   const option = rest[at];
@@ -165,7 +165,7 @@ function groupOptions(words: readonly string[]): readonly string[] {
   ];
 }
 
-/** An option named what stands in front of a resource today: `with-rsc-role=Master`. */
+/** An option named what now precedes a resource: `with-rsc-role=Master`. */
 function sideWords(
   rest: readonly string[],
   { between, names }: { readonly between: string; readonly names: readonly [string, string] },

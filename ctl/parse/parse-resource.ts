@@ -12,7 +12,7 @@ import type {
 import { refused } from "../ctl-error.ts";
 import { expectWords, parseFilledValues, parseValues } from "./parse-values.ts";
 
-/** Options of `resource create` that are no words. */
+/** Options of `resource create` that are given as flags. */
 export interface CreateOptions {
   readonly group?: string;
   readonly before?: string;
@@ -24,7 +24,7 @@ const CREATE =
   "resource create ID AGENT [NAME=VALUE...] [op ACTION NAME=VALUE...]... [meta NAME=VALUE...] " +
   "[clone|promotable [CLONE-ID] [NAME=VALUE...]] [--group GROUP [--before ID | --after ID]] " +
   "[--disabled] [--no-default-ops] [--force] [--wait[=N]]";
-/** Begins like no id of a resource. */
+/** A prefix that no resource id can have. */
 const AGENT_NAME = /^(?:ocf|systemd|lsb|service|stonith):/;
 const SECTIONS = ["op", "meta"];
 const CLONE_SECTIONS = ["clone", "promotable"];

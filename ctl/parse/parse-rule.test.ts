@@ -38,7 +38,7 @@ const A = compare("a", "defined", null);
 const B = compare("b", "not_defined", null);
 const C = compare("c", "eq", "1");
 
-/** What the text means: a rule of one condition is that condition. */
+/** The meaning of the text: a rule of one condition is that condition. */
 function normal(given: Rule): Rule {
   const conditions = given.conditions.map((condition): Condition => {
     if (condition.kind !== "rule") return condition;

@@ -8,7 +8,7 @@ export function renderRule({ combine, conditions }: Rule): string {
   return conditions.map(renderTerm).join(` ${combine} `);
 }
 
-/** The same as people write it: without types where the values are compared so anyway. */
+/** The same as people write it: without types where the values are compared that way anyway. */
 export function renderSimply(rule: Rule): string {
   return renderRule(withoutTypes(rule));
 }
@@ -32,7 +32,7 @@ function renderTerm(condition: Condition): string {
   return `(${renderRule(condition)})`;
 }
 
-/** One condition, which is no rule itself, in the same words. */
+/** One condition, which is not itself a rule, in the same words. */
 export function renderCondition(condition: Exclude<Condition, Rule>): string {
   switch (condition.kind) {
     case "attribute":

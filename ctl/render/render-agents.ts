@@ -6,7 +6,7 @@ import type {
   ResourceAgentParameter,
 } from "../local-agents/index.ts";
 
-/** Actions that are no operations of a resource. */
+/** Actions that are not operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
 
 /** One agent a line, with its short description when it has one. */

@@ -1,6 +1,8 @@
 /** Lines of a page for people: whole in a pipe, wrapped and in colour on a screen. */
 
-/** How a line stands out on a screen. Its words say the same: colour is never alone. */
+/**
+ * The emphasis of a line on a screen. Its words say the same: colour never carries meaning alone.
+ */
 export type Tone = "bad" | "warning" | "good";
 
 /** One line of a page. */
@@ -15,10 +17,10 @@ export interface ShownLine {
 
 /** An explanation, with the command that belongs to it at its end. */
 const WITH_COMMAND = /^(.*?); ((?:to fix|look at): .*)$/;
-/** Commands stand this far in, below what they are for. */
+/** Indent of commands below the line that they belong to. */
 const OF_COMMAND = /^ {4}/;
 
-/** Columns that continued lines are further in. */
+/** Extra indent of continuation lines. */
 const INDENT = 4;
 const BULLET = "  * ";
 

@@ -4,7 +4,7 @@ import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, isUnknownThere } from "../ctl-error.ts";
 import type { Period } from "./collect-host.ts";
 
-/** More parts than an archive of everything that a node may keep. */
+/** More parts than the largest archive that a node can produce. */
 const PARTS_MAX = 4000;
 
 /** Gets the archive that a node makes of itself, part by part. "": it is there, else the reason. */

@@ -1,4 +1,4 @@
-/** Commands that show things until somebody ends them, in a pipe whose reader has gone. */
+/** Commands that keep printing until they are stopped, in a pipe whose reader has gone. */
 import { spawn } from "node:child_process";
 import { fstatSync } from "node:fs";
 import { isClosedPipe } from "./finish-unread.ts";
@@ -6,11 +6,10 @@ import { isClosedPipe } from "./finish-unread.ts";
 const OUTPUT = 1;
 
 /**
- * Ends this process, as a write would, once nobody reads its output: `lbctl timeline --follow |
- * head -3` has read enough long before there is something new to write. Returns at once.
- *
- * Node.js cannot ask whether a pipe is read, and `tail` does: it ends by SIGPIPE then. Without it,
- * the next write ends the command.
+ * Ends this process, as a write would, once its output has no reader: `lbctl timeline --follow |
+ * head -3` has read enough long before there is something new to write. Returns at once. Node.js
+ * cannot ask whether a pipe is read, and `tail` does: it ends by SIGPIPE then. Without it, the next
+ * write ends the command.
  */
 export function endWhenUnread(): void {
   if (process.stdout.listeners("error").includes(endAtClosedPipe)) return;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "mocha";
 
 test("a command does its work to the end, though the reader of its pipe has gone", () => {
-  // As soon as nobody reads, each further write fails.
+  // Once the reader has gone, each further write fails.
   const program = `import("./ctl/terminal/finish-unread.ts").then(({ finishWhenUnread }) => {
     finishWhenUnread();
     let failures = 0;

@@ -1,7 +1,7 @@
 /** Commands that come to an end, in a pipe whose reader has gone. */
 
 /**
- * Lets this process go on though nobody reads its output any more: `lbctl cib import FILE | head`
+ * Lets this process continue after its output has lost its reader: `lbctl cib import FILE | head`
  * prints most of its lines before it changes anything. Ends it where output is lost otherwise. Lost
  * lines of the standard error stop nothing, and leave the exit code as it is.
  */
@@ -14,7 +14,7 @@ export function finishWhenUnread(): void {
   process.stderr.on("error", () => {});
 }
 
-/** Whether a write failed because the reader has closed the pipe. */
+/** True if a write failed because the reader has closed the pipe. */
 export function isClosedPipe(error: Error): boolean {
   return "code" in error && error.code === "EPIPE";
 }

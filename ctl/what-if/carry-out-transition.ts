@@ -50,11 +50,11 @@ export interface Course {
   readonly found?: (resource: ResourceId, node: NodeName) => number | null;
 }
 
-/** The facts afterwards, and what happened on the way, in order. */
+/** The facts afterwards, and the events on the way in sequence. */
 export interface CarriedOut {
   readonly input: SchedulerInput;
   readonly happenings: readonly Happening[];
-  /** Faults that came to pass. */
+  /** Faults that occurred. */
   readonly faults: ReadonlySet<Fault>;
 }
 
@@ -196,7 +196,7 @@ function performOperation(
   const expected = order.expectedStatus ?? OCF_STATUS.notRunning;
   const status = fault?.status ?? known ?? expected;
   const isAsPlanned = status === expected;
-  // A state that a probe finds is news for the plan, but no failure of the action.
+  // A state that a probe finds is news for the plan, but not a failure of the action.
   const isNews = isProbe && (status === 0 || status === OCF_STATUS.notRunning);
   return {
     world: record(world, { node, order, status, callId }),
@@ -274,7 +274,7 @@ function isActive({ records }: ResourceHistory): boolean {
 /**
  * Drops operations that were under way: they have ended once the next operation of the resource
  * has, unless that one recurs. Drops notifications too: they tell nothing of the state, and
- * Pacemaker gives them no number of their own that would put them in order.
+ * Pacemaker gives them no number of their own that would sort them.
  */
 function withoutUnordered(
   history: NodeHistory,

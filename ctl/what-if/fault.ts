@@ -1,7 +1,7 @@
-/** Failures that are supposed to happen: how they are written, and how they are told. */
+/** Simulated failures: their syntax and their description. */
 import { type NodeName, type ResourceId, withoutNumber } from "../../agent/core/model/index.ts";
 
-/** An operation that ends with another exit status than it should. */
+/** An operation that ends with an unexpected exit status. */
 export interface Fault {
   readonly resource: ResourceId;
   readonly operation: string;

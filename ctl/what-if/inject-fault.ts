@@ -1,4 +1,4 @@
-/** Failures of what already runs: recurring operations that find something wrong now. */
+/** Failures of running resources: recurring operations that find something wrong now. */
 import { recordResult } from "../../agent/core/history/index.ts";
 import {
   listPrimitives,

@@ -29,7 +29,7 @@ export interface Effect {
   readonly resource: ResourceId | null;
   readonly from: NodeName | null;
   readonly to: NodeName | null;
-  /** Time that each operation took when it last ran, in order; null: it has never run. */
+  /** Time that each operation took when it last ran, in sequence; null: it has never run. */
   readonly usual: readonly { readonly operation: string; readonly usualMs: number | null }[];
   /** One sentence for people; empty when nothing is known. */
   readonly reason: string;
@@ -139,7 +139,7 @@ function listEffects(
     .flatMap(([, list]) => joinDoings(list, histories));
 }
 
-/** One operation that matters to people. */
+/** One operation that matters to the user. */
 interface Doing {
   readonly operation: string;
   readonly resource: ResourceId | null;

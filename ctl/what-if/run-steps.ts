@@ -26,7 +26,7 @@ export interface Simulation {
   /** The facts at the end, and what would be planned from there. */
   readonly end: SchedulerInput;
   readonly next: Transition;
-  /** Failures that came to pass before the first plan, in resources that already ran. */
+  /** Failures that occurred before the first plan, in resources that were already running. */
   readonly injected: readonly Fault[];
   /** Failures of operations that were never run. */
   readonly unused: readonly Fault[];
@@ -36,7 +36,7 @@ export interface Simulation {
 export interface SimulationOptions {
   readonly faults?: readonly Fault[];
   readonly found?: (resource: ResourceId, node: NodeName) => number | null;
-  /** At most so many plans; there is always one. */
+  /** Most plans to make; there is always at least one. */
   readonly stepsMax: number;
 }
 

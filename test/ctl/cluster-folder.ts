@@ -15,7 +15,7 @@ const FILE = parseClusterFile({
   ],
 });
 
-/** What its `cluster.yaml` says at first. */
+/** The initial text of its `cluster.yaml`. */
 export const CLUSTER_TEXT = FILE.kind === "config" ? encodeClusterFile(FILE.config) : "";
 
 /** Made by the constructor, removed by `close`. */

@@ -8,7 +8,7 @@ import type { Session, Terminal } from "../../ctl/session.ts";
 import { type Outlet, openTerminal } from "../../ctl/terminal/terminal.ts";
 import { EXAMPLE_STATUS } from "./example-status.ts";
 
-/** What a run printed, and how it ended. */
+/** The output of a run, and how it ended. */
 export interface Printed {
   readonly exitCode: number;
   readonly out: string;
@@ -72,7 +72,7 @@ async function printedBy(
   return { exitCode, out: out.join("").trimEnd(), err: err.join("").trimEnd() };
 }
 
-/** A pipe, which is no screen. */
+/** A pipe rather than a screen. */
 function outletTo(written: string[]): Outlet {
   return { write: (text) => written.push(text) };
 }

@@ -17,7 +17,7 @@ import type { ImportLine } from "./import-line.ts";
 import { listCarried } from "./list-carried.ts";
 import { mapNodes, type NodeMap } from "./map-nodes.ts";
 
-/** The configuration and a line for each thing, or what has to be put right first. */
+/** The configuration and a line for each thing, or the problems to fix first. */
 export interface ImportPlan {
   readonly cib: Cib;
   readonly lines: readonly ImportLine[];

@@ -2,7 +2,7 @@ import type { Alert, AlertRecipient } from "../../../agent/core/model/index.ts";
 import type { Commands } from "./pcs-resources.ts";
 import { assignments } from "./pcs-words.ts";
 
-/** The commands that make an alert; null when pcs has no words for something in it. */
+/** The commands that create an alert; null when pcs cannot express something in it. */
 export function alertCommands(alert: Alert): Commands | null {
   if (alert.select !== undefined) return null;
   const own = settingWords(alert);

@@ -16,7 +16,7 @@ export function scoreWord(score: number): string {
   return renderScore(score);
 }
 
-/** A rule in pcs's words; null when pcs has no words for something in it. */
+/** A rule in pcs's words; null when pcs cannot express something in it. */
 export function ruleWords(rule: Rule): readonly string[] | null {
   const parts = rule.conditions.map((condition) => conditionWords(condition));
   if (parts.length === 0 || parts.includes(null)) return null;

@@ -17,7 +17,7 @@ function linesFor(parts: Parameters<typeof cibDocument>[0]): readonly string[] {
     .map((line) => line.replace('pcs -f "$CIB" ', ""));
 }
 
-/** What is named in a refusal, with the value. */
+/** The subject of a refusal, with the value. */
 function refusalsFor(parts: Parameters<typeof cibDocument>[0]): readonly string[] {
   const read = readCibDocument(cibDocument(parts));
   assert.ok(read.kind === "cib");

@@ -95,7 +95,7 @@ export function renderPcsScript(given: Cib): XmlText {
   return { kind: "text", text: `${HEAD}${script.lines.join("\n")}\n${TAIL}` };
 }
 
-/** The lines so far. Things that pcs has no words for are taken from their XML form. */
+/** The lines so far. Things that pcs cannot express are taken from their XML form. */
 class Script {
   readonly lines: string[] = [];
   readonly problems: Problem[] = [];

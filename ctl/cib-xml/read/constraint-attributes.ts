@@ -33,7 +33,7 @@ const SET = {
   children: new Set(["resource_ref"]),
 };
 
-/** A score; 0, with a note, when the text is no score; null when the attribute is missing. */
+/** A score; 0, with a note, when the text is not a score; null when the attribute is missing. */
 export function readScore(reading: Reading, element: XmlElement, name: string): number | null {
   const text = attributeOf(element, name);
   if (text === null) return null;
@@ -47,7 +47,7 @@ export function readScore(reading: Reading, element: XmlElement, name: string): 
   return score ?? 0;
 }
 
-/** A role in the words of the model; null when it is missing or, with a note, no role. */
+/** A role in the model's terms; null when it is missing or, with a note, invalid. */
 export function readRole(
   reading: Reading,
   element: XmlElement,
@@ -64,7 +64,7 @@ export function readRole(
   return role;
 }
 
-/** An action of an order; null when it is missing or, with a note, no action. */
+/** An action of an order; null when it is missing or, with a note, invalid. */
 export function readAction(
   reading: Reading,
   element: XmlElement,

@@ -28,7 +28,7 @@ const FAILURE_STICKINESS = {
   translate: (value: string) => (value === "-INFINITY" ? "1" : null),
 } satisfies Renaming;
 
-/** Pacemaker has never gone by this name, and forgets it when it upgrades a document. */
+/** Pacemaker has never honoured this name, and forgets it when it upgrades a document. */
 const NEVER_COUNTED = {
   name: "migration-threshold",
   translate: () => null,

@@ -154,7 +154,7 @@ function splitParameters(
   };
 }
 
-/** Milliseconds; null when there is no such option, or, with a note, when it is no time. */
+/** Milliseconds; null when there is no such option, or, with a note, when it is not a duration. */
 function readTime(
   reading: Reading,
   element: XmlElement,

@@ -37,7 +37,7 @@ interface Standing {
 }
 
 interface Evidence {
-  /** Epoch in ms since when it is a member; 0: it is no member; null: not known. */
+  /** Time at which it became a member, in ms since 1970; 0: not a member; null: unknown. */
   readonly memberSinceMs: number | null;
   readonly isInGroup: boolean;
   readonly join: string | null;

@@ -57,7 +57,7 @@ export function readIntervalText(text: string): number | null {
 /**
  * Milliseconds since 1970 of a point in time: seconds since 1970, or ISO 8601 with a calendar
  * (2026-07-01), ordinal (2026-182) or week date (2026-W27-3), a time of day if wanted, UTC unless
- * it names an offset. Null when it is no time, or names a day or an hour that does not exist.
+ * it names an offset. Null when it is not a time, or names a day or an hour that does not exist.
  */
 export function readTimeText(text: string): number | null {
   if (/^\d{9,}$/.test(text)) return asTime(Number(text) * 1000);
@@ -78,7 +78,7 @@ export function readTimeText(text: string): number | null {
   return asTime(dayMs + timeMs - offsetMs(found[10]));
 }
 
-/** The same number when it is a time that can be told, from 1970 to 9999; else null. */
+/** The same number when it is a valid time, from 1970 to 9999; otherwise null. */
 export function asTime(ms: number): number | null {
   return Number.isFinite(ms) && ms >= 0 && ms <= TIME_MAX_MS ? ms : null;
 }
@@ -101,12 +101,12 @@ function readWeekday(year: number, week: number, weekday: number): number | null
   return ms < startOfWeekOne(year + 1) ? ms : null;
 }
 
-/** Seconds since 1970 as milliseconds; 0 when they are missing or no time that can be told. */
+/** Seconds since 1970 as milliseconds; 0 when they are missing or not a valid time. */
 export function readSecondsAsMs(text: string | null): number {
   return asTime(readWholeNumber(text) * 1000) ?? 0;
 }
 
-/** A whole number; 0 when the text is missing or no whole number. */
+/** A whole number; 0 when the text is missing or not a whole number. */
 export function readWholeNumber(text: string | null): number {
   return text !== null && /^-?\d{1,15}$/.test(text) ? Number(text) : 0;
 }

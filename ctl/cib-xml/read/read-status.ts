@@ -23,7 +23,7 @@ export interface Status {
 const FAILCOUNT = "fail-count-";
 const LAST_FAILURE = "last-failure-";
 
-/** Since this feature set failures are counted per operation, and other counts are not read. */
+/** From this feature set on, failures are counted per operation and other counts are not read. */
 const PER_OPERATION_SINCE: readonly number[] = [3, 0, 13];
 
 /** Reads every configured node; entries of others are noted. */

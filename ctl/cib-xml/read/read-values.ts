@@ -15,7 +15,7 @@ import { readRule } from "./read-rules.ts";
 import { readIntervalText, readScoreText } from "./read-scalars.ts";
 import { note, noteUnread, type Reading, resolve, resolvedChildren, subjectOf } from "./reading.ts";
 
-/** Plain values of one bearer, and its sets that have rules or have to come before or after. */
+/** Plain values of one owner, and its sets that have rules or must come before or after. */
 export interface Values {
   readonly values: NameValues;
   readonly sets: readonly ValueSet[];

@@ -12,7 +12,7 @@ export interface IdPool {
   isThere(id: string, content: unknown): boolean;
 }
 
-/** A pool that knows the ids that the configuration bears by itself. */
+/** A pool that knows the ids that the configuration already uses. */
 export function idPool(cib: Cib): IdPool {
   const borne = new Set(idsOf(cib));
   const taken = new Set<string>();

@@ -14,7 +14,7 @@ import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 import { writeInterval, writeValues } from "./write-values.ts";
 
-/** Templates first, then the resources in order. */
+/** Templates first, then the resources in their configured order. */
 export function writeResources(
   ids: IdPool,
   templates: readonly ResourceTemplate[],

@@ -4,7 +4,7 @@ import type { Condition, NameValues, Rule, ValueSet } from "../../../agent/core/
 import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 
-/** Values of one bearer under one name of element. */
+/** Values of one owner under one element name. */
 export interface WrittenValues {
   /** Name of the elements that hold the sets. */
   readonly name: string;

@@ -1,4 +1,4 @@
-/** `lbctl alert …`: whom the cluster tells what happens. */
+/** `lbctl alert …`: the recipients that the cluster notifies of events. */
 import { accessSync, constants } from "node:fs";
 import type { Command } from "commander";
 import { visibleLine } from "../../../agent/core/base/index.ts";

@@ -141,8 +141,8 @@ async function readOwnNodes({ paths }: Session): Promise<readonly NodeName[] | n
 }
 
 /**
- * Prints a line for each thing and how many there were; throws when something must be put right.
- * Beside a plan in JSON the lines go to standard error.
+ * Prints a line for each thing and how many there were; throws when something must be fixed. Beside
+ * a plan in JSON the lines go to standard error.
  */
 function report({ terminal }: Session, options: Options, { lines, problems }: ImportPlan): void {
   const print = isJson(options) ? terminal.err : terminal.out;

@@ -1,4 +1,4 @@
-/** `lbctl drift`: what should be the same on both nodes and is not. */
+/** `lbctl drift`: unintended differences between the nodes. */
 import type { Command } from "commander";
 import { visibleLine, withoutAssignedSecrets } from "../../../agent/core/base/index.ts";
 import type { ClusterStatus, ShownFile } from "../../../agent/core/model/index.ts";
@@ -71,7 +71,7 @@ async function compareFiles(agent: AgentClient, status: ClusterStatus): Promise<
   return comparisons;
 }
 
-/** A node that cannot be asked is a word in the answer: what is known is shown all the same. */
+/** A node that cannot be asked is noted in the answer; the known facts are still shown. */
 async function readFrom(
   agent: AgentClient,
   node: string,

@@ -1,4 +1,4 @@
-/** `lbctl explain`: why a resource is where it is, and what would change that. */
+/** `lbctl explain`: the reasons for a resource's placement, and the ways to change it. */
 import type { Command } from "commander";
 import { refused } from "../../ctl-error.ts";
 import { pageOf } from "../../render/shown-line.ts";

@@ -49,7 +49,7 @@ export function planningSession(session: Session): PlanningSession {
           const within = optionText(options, "confirmWithin");
           const agent = within === undefined ? connected : confirmingAgent(connected, within);
           if (isPlanned(options)) return use(planningAgent(session, agent, options));
-          // Nobody is told of effects, or asked, before the agent refuses.
+          // A request that the agent refuses gets no forecast and no question.
           if (agent.isForReaders === true) return use(agent);
           return use(tellingAgent(agent, tellingOf(session, options)));
         }),
@@ -92,7 +92,7 @@ function asPlan(note: string): string {
   return note.replace(/^Removing /, "Would remove ");
 }
 
-/** Throws what the agent would refuse. */
+/** Throws if the agent would refuse the command. */
 function checkCommand(
   input: SchedulerInput,
   command: ClusterCommand,

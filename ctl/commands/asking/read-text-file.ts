@@ -18,7 +18,7 @@ const INPUT_HANDLE = 0;
 
 const NOBODY_WAKES = new Int32Array(new SharedArrayBuffer(4));
 
-/** Marks at the beginning of a text in UTF-16, as editors of Windows save it. */
+/** Byte order marks of UTF-16, as Windows editors write them. */
 const UTF_16_MARKS: readonly (readonly [number, number, string])[] = [
   [0xff, 0xfe, "utf-16le"],
   [0xfe, 0xff, "utf-16be"],
@@ -26,8 +26,8 @@ const UTF_16_MARKS: readonly (readonly [number, number, string])[] = [
 
 /**
  * The text of a file that was named on the command line; `-` is standard input. Throws when it does
- * not exist, is no file, is too long, has more resources or constraints than the limits allow, or
- * is in another code than UTF-8, or UTF-16 with its mark: its letters would be read wrong.
+ * not exist, is not a file, is too long, has more resources or constraints than the limits allow,
+ * or is encoded in anything but UTF-8, or UTF-16 with a byte order mark.
  */
 export function readTextFile(file: string, limits = CLUSTER_LIMITS): string {
   const text = decode(file, readBytes(file));
@@ -61,7 +61,7 @@ function readBytes(file: string): Buffer {
     throw refused(`${file}: ${stats.size} bytes: at most ${FILE_BYTES_MAX} are read`);
   }
   const isPipe = stats.isFIFO();
-  // Without O_NONBLOCK, opening a pipe would wait for somebody who writes to it.
+  // Without O_NONBLOCK, opening a pipe would wait for a writer.
   const handle = openSync(file, isPipe ? constants.O_RDONLY | constants.O_NONBLOCK : "r");
   try {
     const bytes = readToEnd(handle, file);
@@ -88,7 +88,7 @@ function readToEnd(handle: number, file: string): Buffer {
   throw refused(`${nameOf(file)}: is longer than the limit of ${FILE_BYTES_MAX} bytes`);
 }
 
-/** What messages call a file. */
+/** The name of a file in messages. */
 export function nameOf(file: string): string {
   return file === INPUT_WORD ? "standard input" : file;
 }

@@ -1,4 +1,4 @@
-/** `lbctl simulate`: what would happen, if. */
+/** `lbctl simulate`: the outcome of a hypothetical event. */
 import type { Command } from "commander";
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import { parseBoolean, parseDuration } from "../../../agent/core/configuration/index.ts";

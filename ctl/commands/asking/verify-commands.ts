@@ -1,4 +1,4 @@
-/** `lbctl verify`: what is wrong or dangerous in a configuration. */
+/** `lbctl verify`: errors and risks in a configuration. */
 import type { Command } from "commander";
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import {
@@ -37,7 +37,7 @@ async function verify(session: Session, words: readonly string[], options: Optio
     facts: { file: facts.file, errors, warnings, findings },
     render: () => pageOf(renderFindings(findings, { errors, warnings })),
   });
-  // A script sees by this whether to go on: a change like this would be refused with 2 as well.
+  // Scripts use this to decide whether to continue: such a change would be refused with 2 as well.
   if (errors > 0) throw new CtlError(EXIT.refused);
   if (warnings > 0) throw new CtlError(EXIT.failed);
 }

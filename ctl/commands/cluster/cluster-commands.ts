@@ -106,7 +106,7 @@ export function addClusterCommands(program: Command, session: Session): void {
   });
 }
 
-/** How a host gets the files of its cluster. */
+/** Adds the commands that give a host the files of its cluster. */
 function addFoundingCommands(cluster: Command, session: Session): void {
   addCommand(cluster, {
     name: "setup NAME NODE [addr=ADDRESS]... NODE [addr=ADDRESS]...",
@@ -264,8 +264,8 @@ async function stop(session: Session, options: Options): Promise<void> {
   }
   terminal.out("Stopping Cluster...");
   const pid = readAgentPid(paths);
-  // Systemd would start again an agent that ends by itself, so it is told to stop the unit; that
-  // asks the agent in the same way. The peer hears of a stop of the whole cluster by the command.
+  // Systemd would restart an agent that exits on its own, so it is told to stop the unit; that asks
+  // the agent in the same way. The peer hears of a stop of the whole cluster by the command.
   if (!isByUnit || isWholeCluster) await askToStop(session, isWholeCluster);
   if (isByUnit) await systemctl("stop");
   if (pid !== null) await waitForEnd(pid, STOP_LIMIT_MS);

@@ -1,4 +1,4 @@
-/** `lbctl config conflicts …`: what one side of a split changed, and the other side displaced. */
+/** `lbctl config conflicts …`: changes made on one side of a split and displaced by the other. */
 import type { Command } from "commander";
 import type { ClusterStatus, UnsharedChange } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";

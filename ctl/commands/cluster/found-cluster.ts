@@ -1,4 +1,4 @@
-/** `cluster setup`: how the first host gets the two files of its cluster. */
+/** `cluster setup`: creates the two cluster files on the first host. */
 import { describeCoverage } from "../../../agent/core/arbitration/index.ts";
 import {
   type Cib,
@@ -26,7 +26,7 @@ import { isGiven, type Options, optionText } from "../command-kit.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";
 import { readSecretLine } from "./read-secret-line.ts";
 
-/** `cluster setup`: nothing is written unless all of it is right. */
+/** `cluster setup`: nothing is written unless everything is valid. */
 export async function setup(
   session: Session,
   words: readonly string[],
@@ -54,7 +54,7 @@ export async function setup(
   for (const line of describeKept(findInForce(paths.lib)?.cib)) terminal.out(line);
 }
 
-/** New files leave the configuration as it is: a cluster gets other links or another name so. */
+/** New files keep the configuration, which is how a cluster gets new links or a new name. */
 function describeKept(cib: Cib | undefined): readonly string[] {
   const count = cib === undefined ? 0 : listPrimitives(cib).length;
   if (count === 0) return [];
@@ -76,7 +76,7 @@ function readSettings(options: Options): SetupOptions {
   return { waitsForAll, ...Object.fromEntries(given) };
 }
 
-/** Throws while an agent runs here: its files would say one thing, and it do another. */
+/** Throws while an agent is running here: it would no longer match its files. */
 export async function refuseWhileRunning({ paths }: Session): Promise<void> {
   if ((await probeSocket(paths.socket)) !== "answers") return;
   throw refused('lb-agent is running here; stop it first with "lbctl cluster stop"');
@@ -142,7 +142,7 @@ function renderAlone({ quorum }: ClusterConfig): string {
   return `node that starts alone: starts resources after ${aloneAfterMs} ms without its peer`;
 }
 
-/** The files of the token on standard input; throws when it is no token. */
+/** The files of the token on standard input; throws when it is not a token. */
 export async function readToken({ terminal }: Session): Promise<ClusterTexts> {
   if (process.stdin.isTTY) {
     terminal.err('The line that "lbctl cluster token" printed (it is not shown here):');

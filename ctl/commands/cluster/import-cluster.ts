@@ -33,7 +33,7 @@ const USAGE =
 /** More files than there are kinds are a mistake. */
 const FILES_MAX = 8;
 
-/** All that an import would do. `config` is null while something has to be put right. */
+/** All that an import would do. `config` is null while something has to be fixed. */
 interface Plan {
   readonly parts: readonly FilePart[];
   readonly config: ClusterConfig | null;
@@ -154,7 +154,7 @@ async function resolveAll(nodes: readonly Addressed[]): Promise<{
   return { nodes: found, problems };
 }
 
-/** Prints what became of each thing; throws when something must be put right. */
+/** Prints what became of each thing; throws when something must be fixed. */
 function report(
   { terminal }: Session,
   { parts, problems }: Pick<Plan, "parts" | "problems">,

@@ -1,4 +1,4 @@
-/** `cluster join`: how the second host gets the files of its cluster, and what it leaves behind. */
+/** `cluster join`: writes the cluster files on the second host, and backs up its old state. */
 import { join as pathOf } from "node:path";
 import { type ClusterTexts, encodeJoinToken, parseAuthkeys } from "../../../agent/wire/index.ts";
 import { refused } from "../../ctl-error.ts";
@@ -19,7 +19,7 @@ import { readToken, refuseUnlessRoot, refuseWhileRunning, writeTexts } from "./f
 
 const BACKUP_ENDING = ".backup";
 
-/** `cluster token`. Files that no host would take are refused here, where they can be put right. */
+/** `cluster token`. Files that no host would take are refused here, where they can be fixed. */
 export async function printToken({ paths, terminal }: Session): Promise<void> {
   const texts = readClusterTexts(paths.etc);
   await parseConfigText(texts.config);

@@ -48,7 +48,7 @@ export async function onNodes(
   await onPeer(session, verb);
 }
 
-/** Does it on the other node, by the ssh of this user. */
+/** Runs the command on the other node, using this user's ssh. */
 export async function onPeer(session: Session, verb: string): Promise<void> {
   const { peer } = await readNodes(session);
   const [address = peer.name] = peer.addresses;

@@ -1,4 +1,4 @@
-/** `lbctl report`: what both nodes know, in one archive for people who look into a problem. */
+/** `lbctl report`: the state of both nodes in one archive, for investigating a problem. */
 import {
   accessSync,
   chmodSync,
@@ -107,7 +107,7 @@ async function writeReport(session: Session, { path, period, isHere }: Wish): Pr
   // Before the work, which takes a while.
   writing(path, () => accessSync(dirname(path), constants.W_OK));
   const folder = writing(tmpdir(), () => mkdtempSync(join(tmpdir(), "lb-cluster-")));
-  // Nobody else may read what is made from now on, the archive included.
+  // Files created from here on, the archive included, are readable by their owner only.
   const former = process.umask(0o077);
   const clear = (): void => rmSync(folder, { recursive: true, force: true });
   const forget = onInterrupt(clear);
@@ -133,7 +133,7 @@ async function writeReport(session: Session, { path, period, isHere }: Wish): Pr
   }
 }
 
-/** Calls back before a signal ends this process; the result takes that back. */
+/** Calls back before a signal ends this process; the returned function cancels that. */
 function onInterrupt(clear: () => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const end = (signal: NodeJS.Signals): void => {
@@ -148,7 +148,7 @@ function onInterrupt(clear: () => void): () => void {
   return forget;
 }
 
-/** Does it; a failure of the disk is told in one line with the path. */
+/** Runs the work; a disk error is reported in one line with the path. */
 function writing<Result>(path: string, act: () => Result): Result {
   try {
     return act();

@@ -1,4 +1,4 @@
-/** `lbctl stonith watchdog …`: what resets a host that cannot stop its resources. */
+/** `lbctl stonith watchdog …`: the watchdog, which resets a host that cannot stop its resources. */
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import type { WatchdogConfig } from "../../../agent/core/model/index.ts";

@@ -67,7 +67,7 @@ function sealBackup(texts: ClusterTexts, cib: Cib): string {
   return sealRecord(KIND, { texts, cib });
 }
 
-/** Makes this host what it was, while no agent runs. All is checked before it is written. */
+/** Restores this host while no agent is running. Everything is checked before it is written. */
 export async function restoreBackup(session: Session, file: string): Promise<void> {
   const { paths, terminal } = session;
   const { texts, cib } = parseBackup(file);
@@ -106,7 +106,7 @@ function parseBackup(file: string): { readonly texts: ClusterTexts; readonly cib
   return { texts, cib: parsed.cib };
 }
 
-/** What was there becomes an older generation, so that it can be brought back. */
+/** The existing configuration becomes an older generation, so that it can be restored. */
 function writeCib(folder: string, cib: Cib): void {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const path = (name: string): string => join(folder, name);

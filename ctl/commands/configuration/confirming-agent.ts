@@ -1,4 +1,4 @@
-/** `--confirm-within`: the cluster takes a change back unless somebody confirms it in time. */
+/** `--confirm-within`: the cluster undoes a change unless it is confirmed in time. */
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { refused } from "../../ctl-error.ts";

@@ -14,12 +14,12 @@ import { isGiven, type Options } from "../command-kit.ts";
 
 /** Families of commands that are about the configuration. */
 const FAMILIES = /^(?:resource|constraint|property|tag|stonith|alert|node|config)\b/;
-/** Their commands that are about what runs, or about files of this host. */
+/** Their commands that concern running resources, or files of this host. */
 const ABOUT_HOSTS = new RegExp(
   "\\b(?:status|failcount|history|check|debug-\\w+|move|relocate|fence|confirm|watchdog|test|" +
     "diff|restore|backup|conflicts)\\b",
 );
-/** Families that show by themselves what runs. */
+/** Families that show running resources when given no command. */
 const SHOWS_STATUS = /^(?:resource|stonith)(?: status)?$/;
 /** Options that only a change of the cluster has a use for. */
 const ABOUT_CLUSTER = ["wait", "plan", "simulate", "confirmWithin"];

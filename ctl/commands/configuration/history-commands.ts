@@ -1,4 +1,4 @@
-/** `lbctl config history`, `diff`, `restore` and `confirm`: taking a change back. */
+/** `lbctl config history`, `diff`, `restore` and `confirm`: undoing a change. */
 import type { Command } from "commander";
 import { RELEASE } from "../../../agent/core/model/index.ts";
 import { refused } from "../../ctl-error.ts";

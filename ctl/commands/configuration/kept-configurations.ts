@@ -31,7 +31,7 @@ export function readKept(
     if (!existsSync(path)) throw failed(`nothing is configured yet: ${path} does not exist`);
     throw failed(`${path}: no readable configuration`);
   }
-  // What the other side of a split displaced is listed by `config conflicts`.
+  // Configurations displaced by the other side of a split are listed by `config conflicts`.
   const before = new Map(
     Array.from({ length: GENERATIONS_MAX }, (_, index) => generationName(index + 1))
       .flatMap((name) => readOne(folder, name) ?? [])

@@ -1,4 +1,4 @@
-/** `lbctl drill`: tries a failover on the pair, measures what clients notice, shows former ones. */
+/** `lbctl drill`: tries a failover on the pair, measures what clients notice, shows past ones. */
 import type { Command } from "commander";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listDrills, listFailovers } from "../../../agent/core/journal/index.ts";

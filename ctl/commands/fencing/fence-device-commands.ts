@@ -148,7 +148,7 @@ function showConfig(session: Session, ids: readonly string[], options: Options):
   });
 }
 
-/** A slip in an id must not delete the service. */
+/** A typo in an id must not delete the service. */
 function refuseOthers(cib: Cib, ids: readonly string[]): void {
   const others = cib.resources
     .flatMap(withContents)

@@ -8,7 +8,7 @@ import {
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 
-/** What has happened. */
+/** The events and outages of a period. */
 export interface History {
   /** In one order. */
   readonly events: readonly ClusterEvent[];

@@ -127,7 +127,7 @@ suite("lbctl timeline, and explain of the past", () => {
     });
   }
 
-  /** What `explain --last-failover` says of these events, if a is configured. */
+  /** The output of `explain --last-failover` for these events, if a is configured. */
   async function explained(...lines: readonly string[]): Promise<readonly string[]> {
     const getCib = async () => ({ ...emptyCib(["ip1", "ip2"]), resources: [RESOURCE] });
     const agent = { ...agentWith(exampleEvents(...lines)), getCib };

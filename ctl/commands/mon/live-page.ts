@@ -2,10 +2,10 @@ import { layOutMon, listMonLines, type MonFacts } from "../../render/mon/lay-out
 import { FIRST_VIEW, type Key, pressKey } from "../../render/mon/press-key.ts";
 import { openScreen, type Screen } from "./open-screen.ts";
 
-/** What is new stands out for this time. */
+/** Time for which a new line stays highlighted. */
 const NEWS_MS = 6_000;
 
-/** What a page shows, besides what is new in it. */
+/** The contents of a page, apart from its highlights. */
 export type PageFacts = Omit<MonFacts, "news" | "newSinceWallMs" | "changedAtWallMs">;
 
 /** A page that takes the screen when there is something to show. */
@@ -15,18 +15,18 @@ export class LivePage {
   #screen: Screen | null = null;
   #view = FIRST_VIEW;
   #offsetMax = 0;
-  /** When each line came; 0: it was there at the beginning. */
+  /** Time at which each line appeared; 0: it was there from the start. */
   #seen: ReadonlyMap<string, number> = new Map();
   #changedAtWallMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  /** `onQuit` is called when the person has seen enough. */
+  /** `onQuit` is called when the user quits. */
   constructor(onQuit: () => void) {
     this.#onQuit = onQuit;
   }
 
-  /** What is on the screen; null: nothing yet. */
+  /** The current contents of the screen; null: nothing yet. */
   get facts(): PageFacts | null {
     return this.#facts;
   }

@@ -5,12 +5,12 @@ import type { Row, Size } from "../../render/mon/lay-out-mon.ts";
 import { CTRL_C, type Key } from "../../render/mon/press-key.ts";
 import { TONE_COLOURS } from "../../terminal/terminal.ts";
 
-// Orders of ECMA-48 and xterm: another screen, no cursor, and lines that are cut, not continued.
+// Control sequences of ECMA-48 and xterm: alternate screen, no cursor, no line wrapping.
 const ENTER = "\u001b[?1049h\u001b[?25l\u001b[?7l";
 const LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
 const TO_TOP = "\u001b[H";
 const CLEAR_REST_OF_LINE = "\u001b[K";
-/** Of a terminal that does not say how large it is. */
+/** Size assumed for a terminal that does not report its own. */
 const USUAL_SIZE: Size = { columns: 80, rows: 24 };
 
 /** A screen that is open. */
@@ -69,7 +69,7 @@ export function openScreen(events: {
   };
 }
 
-/** What ends the process from outside. */
+/** Signals that end the process. */
 const ENDS = ["SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
 function inColour({ text, tone, isNew }: Row): string {

@@ -17,8 +17,8 @@ const RETRY_MS = 1_000;
 type Chosen = Omit<MonOptions, "thresholds">;
 
 /**
- * Shows the cluster until the person has seen enough, also while the agent is gone. Throws
- * `CtlError` when there is none at the beginning.
+ * Shows the cluster until the user quits, also while the agent is gone. Throws `CtlError` when
+ * there is none at the beginning.
  */
 export async function showLive(session: Session, chosen: Chosen): Promise<void> {
   const quit = new AbortController();
@@ -78,7 +78,7 @@ async function follow(
       }
     });
   }, signal);
-  // Whoever still reads finds the connection closed.
+  // Any read still in progress finds the connection closed.
   await watched.finally(() => {
     isOver = true;
   });

@@ -1,6 +1,6 @@
 /**
  * `lbctl resource check`: checks now whether the nodes could run what they should. It is a command
- * of `resource` and no option of `status`: as with pcs, `status` shows what is known and starts
+ * of `resource` and not an option of `status`: as with pcs, `status` shows what is known and starts
  * nothing, and commands that make agents work belong to `resource`, as `refresh` and
  * `debug-monitor` do.
  */

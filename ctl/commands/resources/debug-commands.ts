@@ -27,7 +27,7 @@ const OPERATIONS: readonly (readonly [HandOperation, string])[] = [
   ["promote", "promote a resource on this host, outside the cluster's control"],
   ["demote", "demote a resource on this host, outside the cluster's control"],
 ];
-/** Statuses of a monitor that tell a state and no failure: running, not running, promoted. */
+/** Monitor statuses that report a state rather than a failure: running, not running, promoted. */
 const STATES: ReadonlySet<number> = new Set([0, 7, 8]);
 
 /** Last lines of an operation's output that are shown: the cause of a failure stands there. */
@@ -104,7 +104,7 @@ async function run(
   return runOperation({ ...call, agent, node, runFolder: session.paths.run });
 }
 
-/** The operation that the cluster would run; throws for an id that is no single resource. */
+/** The operation that the cluster would run; throws for an id that is not a single resource. */
 async function findOrder(
   { cib, status }: Facts,
   { id, operation, verb }: { id: string; operation: HandOperation; verb: string },

@@ -1,4 +1,4 @@
-/** Ends of `--wait` as pcs has them: what was started runs then, and what was stopped does not. */
+/** Checks at the end of `--wait`, as in pcs: started resources run, and stopped ones do not. */
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";

@@ -63,7 +63,7 @@ suite("restart", () => {
     `Error: ${id}: not restarted, because the cluster leaves it as it is; "lbctl explain ${id}" ` +
     "says why";
 
-  /** What a restart of the group says, where its members are like this before and after it. */
+  /** The output of a restart of the group, given its members' states before and after. */
   async function restart(...looks: readonly (readonly [address: object, server: object])[]) {
     const statuses = looks.map(([address, server]): ClusterStatus => {
       const resources = [
@@ -106,7 +106,7 @@ suite("restart", () => {
     assert.deepEqual(await restart(copies("p1"), copies("p2")), done);
   });
 
-  /** What a restart of a clone says that runs on these nodes before and after it. */
+  /** The output of a restart of a clone that runs on these nodes before and after. */
   async function restartClone(words: string, ...places: readonly (readonly string[])[]) {
     const commands: object[] = [];
     const { exitCode, out, err } = await runWithAgent(`resource restart ${words}`, {

@@ -1,4 +1,4 @@
-/** `lbctl resource manage` and `enable`: what is switched on is on, whatever the defaults say. */
+/** `lbctl resource manage` and `enable`: they take effect whatever the defaults say. */
 import {
   findResource,
   listResources,
@@ -68,8 +68,8 @@ export function unmanageResources(
 }
 
 /**
- * Lets the cluster start these resources, and what they would stay stopped with: a clone and the
- * resource in it, as with pcs, and the group of a member.
+ * Lets the cluster start these resources, and the ones that would keep them stopped: a clone and
+ * the resource in it, as with pcs, and the group of a member.
  */
 export function enableResources(
   session: Session,

@@ -1,4 +1,4 @@
-/** `lbctl resource move`, `ban`, `clear`: where people want a resource. */
+/** `lbctl resource move`, `ban`, `clear`: placing a resource by hand. */
 import type { Command } from "commander";
 import { editCib } from "../../../agent/core/configuration/index.ts";
 import type {

@@ -1,4 +1,4 @@
-/** `lbctl resource relocate …`: moves things to where they would be had nothing kept them. */
+/** `lbctl resource relocate …`: moves resources to where they would run without stickiness. */
 import type { Command } from "commander";
 import { listPrimitives } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
@@ -20,7 +20,7 @@ import {
 } from "../command-kit.ts";
 import { parseWait, untilInterrupted, waitForStatus } from "../wait-until-stable.ts";
 
-/** Begins the ids of constraints that last for one run; those of pcs begin so too. */
+/** Id prefix of constraints that last for one run; pcs uses the same one. */
 const PREFIX = "pcs-relocate-";
 /** Longest time for all moves unless `--wait` says otherwise. */
 const LIMIT_MS = 120_000;

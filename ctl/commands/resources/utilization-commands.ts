@@ -1,4 +1,4 @@
-/** `lbctl resource utilization` and `lbctl node utilization`: what there is, and what is used. */
+/** `lbctl resource utilization` and `lbctl node utilization`: capacities and their use. */
 import type { Command } from "commander";
 import { type Change, listPrimitives } from "../../../agent/core/model/index.ts";
 import { refused } from "../../ctl-error.ts";

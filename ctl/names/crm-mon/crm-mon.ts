@@ -22,13 +22,13 @@ import { followChanges } from "./follow-changes.ts";
 import { chooseView, formatOf, type MonView } from "./mon-view.ts";
 import { isInBackground, startInBackground } from "./run-in-background.ts";
 
-/** What monitoring systems make of the exit status of `crm_mon -s`. */
+/** Exit statuses of `crm_mon -s`, as monitoring systems read them. */
 const NAGIOS = { warning: 1, critical: 2 } as const;
 
 /** The version of the schema that the XML follows. */
 const API_VERSION = "2.25";
 
-/** The name of a file that is none. */
+/** The file name that stands for standard output. */
 const STANDARD_OUTPUT = "-";
 
 const FORMATS: readonly string[] = ["console", "text", "html", "xml"];
@@ -41,7 +41,7 @@ const LIVE_OPTIONS: readonly string[] = [
   "show-node-attributes",
   "timing-details",
 ];
-/** Time after which a browser reads a page again that is kept up to date. */
+/** Interval at which a browser reloads a page that is kept up to date. */
 const REFRESH_MS = 5000;
 
 /** `crm_mon`: the status of the cluster. */
@@ -121,7 +121,7 @@ async function showMon(session: Session, given: Given): Promise<number | undefin
   return status;
 }
 
-/** Keeps the page up to date, and calls the program for what happens, until somebody ends it. */
+/** Keeps the page up to date, and calls the program for each event, until it is stopped. */
 async function goOnInBackground(session: Session, given: Given): Promise<number> {
   const hasFile = outputFile(given) !== STANDARD_OUTPUT;
   const program = eventProgram(given, session);
@@ -137,7 +137,7 @@ async function goOnInBackground(session: Session, given: Given): Promise<number>
     }
   };
   if (!isInBackground()) {
-    // What cannot be written is said while somebody reads it.
+    // Write errors are reported now, while the user can still see them.
     if (hasFile) await keepPage();
     startInBackground(given.text("pid-file"));
     return STATUS.ok;

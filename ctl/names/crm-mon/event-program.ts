@@ -15,7 +15,7 @@ import { startedAtMs } from "./run-in-background.ts";
 /** The next event waits until the program has ended; one that hangs is killed. */
 const TIMEOUT_MS = 30_000;
 
-/** What the program is told in variables `CRM_notify_…`, besides the recipient. */
+/** Values passed to the program in `CRM_notify_…` variables, besides the recipient. */
 const TOLD = ["node", "rsc", "task", "desc", "rc", "target_rc", "status"] as const;
 
 /** Calls the program of `--external-agent` for what happens from now on; undefined: no program. */
@@ -36,7 +36,7 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
         const facts = tellOf(event, given.has("watch-fencing"));
         if (facts === null) continue;
         const told = { ...facts, ...(recipient === undefined ? {} : { recipient }) };
-        // What it prints would spoil a page that is drawn again and again.
+        // Its output would spoil a page that is redrawn repeatedly.
         await callProgram(path, told, terminal.isDrawable === true ? "ignore" : "inherit");
       }
     },
@@ -71,7 +71,7 @@ function tellOf(event: ClusterEvent, withFencing: boolean): NameValues | null {
   const [told] = readFacts(inLines(event), { nodes: [], members: [] });
   if (told?.subject === "resources") return told.facts;
   if (told?.subject !== "fencing" || !withFencing) return null;
-  // Of a fencing Pacemaker names the node that asked for it; the text has the other one.
+  // For a fencing, Pacemaker names the node that asked for it; the text names the other one.
   return { ...told.facts, node: event.node, target_rc: "0", status: "0" };
 }
 

@@ -6,7 +6,7 @@ import type { Session } from "../../session.ts";
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 1_000;
 
-/** What is done about the cluster again and again. */
+/** Callbacks that follow the cluster. */
 export interface Follower {
   /** Called at first, and after each change; never twice at once. */
   take(agent: AgentClient): Promise<void>;

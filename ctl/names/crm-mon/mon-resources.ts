@@ -9,7 +9,7 @@ import { type XmlTree, xml } from "../../cib-xml/xml-text.ts";
 import { isFailedOn } from "../../render/render-resource.ts";
 import type { MonView } from "./mon-view.ts";
 
-/** What runs on a node, without groups and clones around it. */
+/** The resources on a node, without groups and clones around them. */
 export function writeNodeResources(view: MonView, { name }: NodeStatus): readonly XmlTree[] {
   return view.status.resources.flatMap((resource) =>
     resource.places

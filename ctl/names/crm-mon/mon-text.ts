@@ -51,7 +51,7 @@ function sectionOf(table: readonly (readonly [RegExp, Section])[], text: string)
   return table.find(([pattern]) => pattern.test(text))?.[1] ?? null;
 }
 
-/** Whatever has another title says what is wrong, and belongs to the failures. */
+/** A part with any other title reports a problem, and belongs to the failures. */
 function titleSection(part: string): Section {
   return sectionOf(TITLES, part.split("\n", 1)[0] ?? "") ?? "failures";
 }

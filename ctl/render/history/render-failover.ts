@@ -52,7 +52,7 @@ function tellCause(failover: Failover): string {
   if (isFoundStopped(first)) {
     return `A${at.slice(1)}, lb-agent started on ${node} and found ${fields["resource"]} stopped.`;
   }
-  // A ring is told with the node that is missing in it.
+  // A ring change is reported with the node that is missing from it.
   const where = code === "ringChanged" ? "" : `, on ${node}`;
   return `A${at.slice(1)}${where}: ${wordsOf(first) ?? first.code}.`;
 }
@@ -70,7 +70,7 @@ function tellCommand(event: ClusterEvent, first: ClusterEvent | undefined): stri
   return event === first ? "of that command" : tellTyped(event);
 }
 
-/** Why the cluster acted, if a resource was the cause; what happened to a node is told before. */
+/** The reason why the cluster acted, if a resource was the cause; node events are told earlier. */
 function tellFailure({ chain: [first], outages }: Failover): string {
   if (first === undefined || readOperation(first)?.isFailure !== true) return "";
   const { resource = "" } = first.fields;

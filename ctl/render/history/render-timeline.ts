@@ -10,7 +10,7 @@ import {
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 
 const COLUMNS_MAX = 80;
-/** In the place of a node's name, for what clients noticed. */
+/** Shown in place of a node name, for events that clients noticed. */
 const CLIENTS = "clients";
 const DAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
@@ -22,7 +22,7 @@ export interface TimelineLine {
   readonly text: string;
 }
 
-/** How the timeline is shown. */
+/** Display options of the timeline. */
 export interface TimelineOptions {
   /** Details too, milliseconds, and whole lines. */
   readonly isFull: boolean;

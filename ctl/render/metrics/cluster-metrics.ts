@@ -32,7 +32,7 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set<keyof HeartbeatCounters | "e
   "eventsDropped",
 ]);
 
-/** Events behind an interruption that somebody has asked for. */
+/** Events that mark an interruption as requested. */
 const ASKED_FOR: ReadonlySet<string> = new Set<EventCode>([
   "commandGiven",
   "cibCommitted",

@@ -1,4 +1,4 @@
-/** The live view of `lbctl mon`: what is wrong comes first, and what has no room is left out. */
+/** The live view of `lbctl mon`: problems come first, and lines that do not fit are left out. */
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { placeLines, renderTime, type TimelineLine } from "../history/render-timeline.ts";
@@ -16,7 +16,7 @@ export interface MonFacts {
   readonly options: MonOptions;
   /** The last events, oldest first. */
   readonly events: readonly TimelineLine[];
-  /** Why the agent does not answer, and since when; null: it does. */
+  /** Reason why the agent does not answer, and since when; null: it does. */
   readonly lost: { readonly reason: string; readonly sinceWallMs: number } | null;
   /** Lines that are new, of those that `listMonLines` lists. */
   readonly news: ReadonlySet<string>;
@@ -42,7 +42,7 @@ export interface Row {
 type Section = readonly ShownLine[];
 type Shown = Pick<MonFacts, "status" | "options" | "lost">;
 
-/** What the screen shows, and how far it can be scrolled. */
+/** The contents of the screen, and how far it can be scrolled. */
 export interface Page {
   /** Exactly as many as the screen has, none wider than it. */
   readonly rows: readonly Row[];

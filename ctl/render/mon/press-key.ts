@@ -1,4 +1,4 @@
-/** What a person has chosen by keys. */
+/** The view that the user has chosen with keys. */
 export interface View {
   /** All parts, in as many lines as they need, in place of what fits. */
   readonly isFull: boolean;
@@ -16,18 +16,18 @@ export interface Key {
   readonly text: string;
 }
 
-/** What the terminal sends for Ctrl-C when nothing else is done with it. */
+/** The character that the terminal sends for Ctrl-C in raw mode. */
 export const CTRL_C = "\u0003";
-/** As `lbctl mon` begins. */
+/** The view with which `lbctl mon` starts. */
 export const FIRST_VIEW: View = { isFull: false, offset: 0, filter: "", isTyping: false };
 
-/** How far a key may scroll. */
+/** The limits of scrolling. */
 export interface Reach {
   readonly pageRows: number;
   readonly offsetMax: number;
 }
 
-/** The next view; null: the person has seen enough. Keys without a meaning change nothing. */
+/** The next view; null: the user has quit. Keys without a meaning change nothing. */
 export function pressKey(view: View, key: Key, { pageRows, offsetMax }: Reach): View | null {
   if (key.text === CTRL_C) return null;
   if (view.isTyping) return typeFilter(view, key);

@@ -1,4 +1,4 @@
-/** `lbctl drift`: what differs between the nodes, since when, and how. */
+/** `lbctl drift`: the differences between the nodes, with their age and details. */
 import type {
   ClusterStatus,
   DifferenceStatus,

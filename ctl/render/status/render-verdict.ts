@@ -15,10 +15,10 @@ import type { ShownLine } from "../shown-line.ts";
 import { findingsOf } from "./findings-of.ts";
 import { startedAtMs } from "./started-at.ts";
 
-/** Of more resources only the number is told. */
+/** Most resources that are named; beyond that only their number is shown. */
 const NAMED_MAX = 3;
 const DAY_MS = 86_400_000;
-/** Clocks of two nodes that a time server sets are closer. */
+/** Clocks of two nodes that use a time server differ by less than this. */
 const CLOCK_ERROR_MS = 60_000;
 
 /** One sentence; what is wrong comes first. */
@@ -30,7 +30,7 @@ export function renderVerdict(status: ClusterStatus): ShownLine {
     )
     .map(withoutStarting);
   const stakes = findingsOf(status).map(({ affects }) => affects);
-  // What starts or was disabled is no finding, and clients may miss it all the same.
+  // A starting or disabled resource is not a finding, but clients may still miss it.
   const interruption = status.lastInterruption ?? null;
   const isBack = interruption !== null && hasComeBack(interruption, wanted);
   const isOpen = interruption?.untilWallMs === 0 && !isBack;
@@ -52,7 +52,7 @@ export function renderVerdict(status: ClusterStatus): ShownLine {
   return { text, tone };
 }
 
-/** A start may take a minute and fail: until it is over, clients have nothing of it. */
+/** A start may take a minute and then fail: until it completes, clients are not served. */
 function withoutStarting(resource: ResourceStatus): ResourceStatus {
   const starting = resource.places.filter(({ role }) => role === "Starting");
   const nodes = resource.nodes.filter((node) => starting.every((place) => place.node !== node));
@@ -111,7 +111,7 @@ function tellRunning(status: ClusterStatus, wanted: readonly ResourceStatus[]): 
     return `${nameAll(ones, wanted)} ${verb} on ${place}${tellSince(status, ones)}`;
   });
   const isServed = active.length === wanted.length;
-  // Where nothing is configured there is nothing to go on with "but".
+  // With nothing configured, there is no clause for "but" to follow.
   const isTold = trouble !== undefined && isServed && told.length > 0;
   return isTold ? [...told, `but ${trouble.text}`] : told;
 }
@@ -157,8 +157,8 @@ function tellStandby(status: ClusterStatus): readonly string[] {
 }
 
 /**
- * The agent looks for interruptions once it has time, and may still tell one as open that is over:
- * its length is known a moment later.
+ * The agent looks for interruptions when it has time, so it may still report a finished one as
+ * open: its length is known a moment later.
  */
 function hasComeBack(
   { untilWallMs, resources }: Interruption,

@@ -63,7 +63,7 @@ function maintenanceNotice({ isMaintenance }: ClusterStatus): readonly string[] 
   ];
 }
 
-/** The nodes: those out of the ordinary one a line, then who is online and who is not. */
+/** The nodes: one line for each in an unusual state, then the online and offline ones. */
 export function nodeList(status: ClusterStatus, isFull: boolean): readonly string[] {
   if (isFull) {
     return [

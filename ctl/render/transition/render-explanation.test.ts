@@ -24,7 +24,7 @@ const FAILED = nodeStatus(
   { "fail-count-server#monitor_10000": "1", "last-failure-server#monitor_10000": "1767600000" },
 );
 
-/** What a status says of the cluster, where it names a command. */
+/** A status message about the cluster that names a command. */
 const STANDBY = "node ip2 is in standby; to fix: lbctl node unstandby ip2";
 
 function meta(id: string, name: string, value: string): string {

@@ -17,7 +17,7 @@ const VERBS: Readonly<Record<string, string>> = {
   "reload-agent": "reloaded",
 };
 
-/** Operations in the order in which they ended, and failures meanwhile; one line each. */
+/** Operations in the order in which they ended, and failures in that period; one line each. */
 export function tellHappened(
   before: ClusterStatus,
   after: ClusterStatus,

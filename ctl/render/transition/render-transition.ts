@@ -18,7 +18,7 @@ export interface SimulationView {
   readonly isRepeated: boolean;
 }
 
-/** State before, what would happen in order and why, state after. */
+/** The state before, the actions in sequence with their reasons, and the state after. */
 export function renderSimulation(simulation: Simulation, view: SimulationView): string {
   const { steps, end, next } = simulation;
   const [first] = steps;

@@ -1,4 +1,4 @@
-/** Wishes of the companions that run beside a resource: they count for it too. */
+/** Preferences of the companions that run beside a resource: they count for it too. */
 import {
   type NodeName,
   type PlaceCause,

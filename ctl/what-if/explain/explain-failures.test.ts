@@ -6,7 +6,7 @@ import { remediesOfFailures } from "./explain-failures.ts";
 
 const CLEANUP = "lbctl resource cleanup web node=alpha";
 
-/** The commands where the look at alpha has found this; null: nobody has looked. */
+/** The commands when the check of alpha has found this; null: it was not checked. */
 function commands(found: readonly (readonly [problem: string, remedy: string])[] | null) {
   const input = smallInput({
     resources: [dummy("web")],

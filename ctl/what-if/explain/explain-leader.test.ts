@@ -7,7 +7,7 @@ const dummy = (id: string): string =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="apache"/>`;
 const RUNNING = { address: ["start 0"], server: ["start 0"] };
 
-/** What would bring `server`, which is beside `address` on ip1, to ip2. */
+/** Remedies that would bring `server`, which is beside `address` on ip1, to ip2. */
 function remedies(constraints: string, resource = "server") {
   const input = exampleInput({
     resources: dummy("address") + dummy("server"),

@@ -200,8 +200,8 @@ function summarize(
 }
 
 /**
- * The reason from its colon on: in `stays on ip1: …` the summary has said the rest. Without a
- * colon, only the reason of a blocked decision is news.
+ * The reason after its colon: in `stays on ip1: …` the summary has said the rest. Without a colon,
+ * only the reason of a blocked decision is news.
  */
 function reasonOf({ reason, isBlocked }: Decision): string {
   const at = reason.indexOf(": ");

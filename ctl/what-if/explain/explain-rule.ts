@@ -54,7 +54,7 @@ function remediesOfAttribute(
   return [{ command: "", effect }];
 }
 
-/** Names of attributes that somebody can set; each once. */
+/** Names of attributes that can be set; each once. */
 function attributesOf({ rule, score }: LocationRule): readonly string[] {
   const scored = typeof score === "number" ? [] : [score.attribute];
   return [...new Set([...conditionsOf(rule), ...scored])].filter((name) => !name.startsWith("#"));

@@ -1,4 +1,4 @@
-/** Reasons that keep resources as they are, in clauses: for people who waited in vain. */
+/** Reasons that keep resources as they are, in clauses: shown when a wait ends without a change. */
 
 import {
   type Decision,

@@ -69,7 +69,7 @@ function idealInput(input: SchedulerInput): SchedulerInput {
   };
 }
 
-/** What somebody keeps from being started keeps nothing else from running. */
+/** A resource that is deliberately kept from starting does not keep others from running. */
 function startable(cib: Cib): Cib {
   return mapValues(cib, (values, { noun }) => {
     if (noun !== "meta attribute") return values;
