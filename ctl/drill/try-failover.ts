@@ -2,7 +2,7 @@
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { readHistory } from "../commands/history/read-history.ts";
+import { readHistory } from "../agent-client/read-history.ts";
 import { failed, refused } from "../ctl-error.ts";
 import { type Session, whoAsks } from "../session.ts";
 import { type DrillPlan, firstPage, planDrill } from "./plan-drill.ts";

@@ -1,5 +1,7 @@
 /** A line or two about the effect of a command on running resources. */
+
 import type { Absence } from "../../agent/core/model/index.ts";
+import { listWords } from "../list-words.ts";
 import { renderSeconds } from "../render/transition/render-transition-plan.ts";
 import type { Blow, Impact } from "./judge-impact.ts";
 
@@ -59,8 +61,7 @@ function listNames(blows: readonly Blow[]): string {
   const names = [...new Set(blows.map(({ resource }) => resource ?? ""))];
   const more = names.length - NAMES_SHOWN_MAX;
   if (more > 0) return `${names.slice(0, NAMES_SHOWN_MAX).join(", ")} and ${more} more`;
-  const last = names.at(-1) ?? "";
-  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
+  return listWords(names);
 }
 
 /** The time for which resources are away, told only where some of them come back. */

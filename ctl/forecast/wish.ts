@@ -1,4 +1,5 @@
 /** The intent behind changes or a command, as far as they stop or move anything. */
+import { readBoolean } from "../../agent/core/configuration/index.ts";
 import type {
   Change,
   Cib,
@@ -28,8 +29,6 @@ const NOTHING: Wish = {
   restarts: new Set(),
   stopsAll: false,
 };
-
-const ON = /^(?:on|true|yes|y|1)$/i;
 
 /** `cib` is the configuration before the changes, `nodes` are all there are. */
 export function wishOfChanges(
@@ -71,7 +70,7 @@ function wishOf(change: Change, cib: Cib): Wish {
     case "banResource":
       return { ...NOTHING, moves: primitivesNamed(cib, [change.id]) };
     case "setProperties":
-      return { ...NOTHING, stopsAll: ON.test(change.values["stop-all-resources"] ?? "") };
+      return { ...NOTHING, stopsAll: readBoolean(change.values, "stop-all-resources", false) };
     default:
       return NOTHING;
   }
@@ -84,7 +83,7 @@ function stopping(cib: Cib, ids: readonly string[], meta: NameValues): Wish {
 }
 
 function leaving(node: NodeName, values: NameValues): Wish {
-  return ON.test(values["standby"] ?? "") ? { ...NOTHING, leaves: new Set([node]) } : NOTHING;
+  return readBoolean(values, "standby", false) ? { ...NOTHING, leaves: new Set([node]) } : NOTHING;
 }
 
 function join(one: Wish, other: Wish): Wish {

@@ -1,8 +1,10 @@
 /** Commands of other cluster managers as `lbctl as NAME` answers them: their options as data. */
+
 import { Command, CommanderError } from "commander";
 import { visibleLine } from "../../agent/core/base/index.ts";
 import { RELEASE } from "../../agent/core/model/index.ts";
 import { CtlError, EXIT, systemCode } from "../ctl-error.ts";
+import { oneLine } from "../local-agents/one-line.ts";
 import type { Session } from "../session.ts";
 
 /** Exit statuses of Pacemaker's tools, as its `crm_error --list --exit` names them. */
@@ -122,7 +124,7 @@ export async function runTool(
   } catch (error) {
     if (error instanceof CommanderError) {
       if (error.exitCode === 0) return STATUS.ok;
-      terminal.err(`${tool.name}: ${error.message.replace(/^error: /, "").replace(/\s+/g, " ")}`);
+      terminal.err(`${tool.name}: ${oneLine(error.message.replace(/^error: /, ""))}`);
       return STATUS.usage;
     }
     if (error instanceof Error && systemCode(error) !== "") {

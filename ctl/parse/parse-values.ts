@@ -1,3 +1,4 @@
+import { parseBoolean } from "../../agent/core/configuration/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { refused } from "../ctl-error.ts";
 
@@ -39,8 +40,8 @@ export function onlyKnown(words: readonly string[], known: readonly string[]): N
 
 /** One of the words for true and false; throws otherwise. */
 export function parseYesNo(name: string, text: string): boolean {
-  if (/^(true|on|yes|y|1)$/i.test(text)) return true;
-  if (/^(false|off|no|n|0)$/i.test(text)) return false;
+  const value = parseBoolean(text);
+  if (value !== null) return value;
   throw refused(`'${text}' is not a valid ${name} value, use true or false`);
 }
 

@@ -1,10 +1,12 @@
 /** Resource agents as `pcs resource list` and `describe` print them. */
+
 import { renderDuration } from "../../agent/core/configuration/index.ts";
 import type {
   NamedAgent,
   ResourceAgentMetadata,
   ResourceAgentParameter,
 } from "../local-agents/index.ts";
+import { oneLine } from "../local-agents/one-line.ts";
 
 /** Actions that are not operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
@@ -63,8 +65,4 @@ function renderOperation(action: ResourceAgentMetadata["actions"][number]): read
     ...(role === undefined ? [] : [`    role=${role}`]),
     ...(depth === 0 ? [] : [`    OCF_CHECK_LEVEL=${depth}`]),
   ];
-}
-
-function oneLine(text: string): string {
-  return text.replace(/\s+/g, " ").trim();
 }

@@ -76,10 +76,17 @@ const IMPORT_TABLE: readonly Row[] = [
     ],
   },
   // Commands use both of these: the answers to what-if questions, and the texts made of answers.
-  { files: "ctl/what-if/", mayImport: [CORE, WIRE, "ctl/parse/"] },
+  { files: "ctl/what-if/", mayImport: [CORE, WIRE, "ctl/list-words.ts", "ctl/parse/"] },
   {
     files: "ctl/render/",
-    mayImport: [CORE, "ctl/cib-xml/", "ctl/local-agents/", "ctl/parse/", "ctl/what-if/"],
+    mayImport: [
+      CORE,
+      "ctl/cib-xml/",
+      "ctl/list-words.ts",
+      "ctl/local-agents/",
+      "ctl/parse/",
+      "ctl/what-if/",
+    ],
   },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.

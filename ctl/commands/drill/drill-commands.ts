@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listDrills, listFailovers } from "../../../agent/core/journal/index.ts";
 import { DRILL_SCENARIOS } from "../../../agent/core/model/index.ts";
+import { readHistory } from "../../agent-client/read-history.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import type { DrillPlan } from "../../drill/plan-drill.ts";
 import { expectWords } from "../../parse/parse-values.ts";
@@ -21,7 +22,6 @@ import {
   show,
 } from "../command-kit.ts";
 import { parseMoment } from "../history/parse-moment.ts";
-import { readHistory } from "../history/read-history.ts";
 
 const INTERVAL_DEFAULT = "5ms";
 const INTERVAL_BOUNDS_MS = [1, 60_000] as const;

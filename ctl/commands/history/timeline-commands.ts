@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { findCauses, findDrill, findFailover } from "../../../agent/core/journal/index.ts";
+import { type History, readHistory } from "../../agent-client/read-history.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
@@ -17,7 +18,6 @@ import {
 } from "../command-kit.ts";
 import { followAgent } from "../follow-agent.ts";
 import { parseMoment } from "./parse-moment.ts";
-import { type History, readHistory } from "./read-history.ts";
 
 const DAY_MS = 86_400_000;
 /** Time between two looks with `--follow`. */

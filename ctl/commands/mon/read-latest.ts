@@ -1,7 +1,7 @@
 import type { AgentClient } from "../../agent-client/connect.ts";
+import { readHistory } from "../../agent-client/read-history.ts";
 import { listLines, type TimelineLine } from "../../render/history/render-timeline.ts";
 import { inLines } from "../../shown-facts.ts";
-import { readHistory } from "../history/read-history.ts";
 
 const HOUR_MS = 3_600_000;
 /** Spans in which events are looked for, one after the other. */

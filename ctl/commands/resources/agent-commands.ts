@@ -1,8 +1,10 @@
 /** `lbctl resource standards`, `providers`, `agents`, `list`, `describe`: this host's agents. */
+
 import type { Command } from "commander";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { KnownAgents, NamedAgent } from "../../local-agents/index.ts";
+import { oneLine } from "../../local-agents/one-line.ts";
 import { renderAgentDescription, renderAgentLine } from "../../render/render-agents.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, FORMAT, isGiven, type Options, show } from "../command-kit.ts";
@@ -178,10 +180,7 @@ async function unknownAgent(agents: KnownAgents, name: string, reason: string): 
   const names = await agents.names(isFenceAgent ? { standard: "stonith" } : {});
   const near = names.includes(name) ? null : nearestAgent(name, names);
   const hint = near === null ? "" : `; did you mean ${near}?`;
-  const why = reason
-    .replace(/^agent "[^"]*":? /, "")
-    .replace(/\s+/g, " ")
-    .trim();
+  const why = oneLine(reason.replace(/^agent "[^"]*":? /, ""));
   return refused(`agent '${name}': ${why}${hint}`);
 }
 
@@ -195,7 +194,7 @@ async function describeEach(
   const described = await agents.describeAll(names);
   return described.map(({ name, shortDescription }) => ({
     name,
-    shortDescription: shortDescription.replace(/\s+/g, " ").trim(),
+    shortDescription: oneLine(shortDescription),
   }));
 }
 

@@ -1,6 +1,6 @@
 /** `lbctl resource debug-start` and its like: an operation here, outside of the cluster. */
 import type { Command } from "commander";
-import { visibleLine } from "../../../agent/core/base/index.ts";
+import { OCF_STATUS, visibleLine } from "../../../agent/core/base/index.ts";
 import { findResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -27,8 +27,12 @@ const OPERATIONS: readonly (readonly [HandOperation, string])[] = [
   ["promote", "promote a resource on this host, outside the cluster's control"],
   ["demote", "demote a resource on this host, outside the cluster's control"],
 ];
-/** Monitor statuses that report a state rather than a failure: running, not running, promoted. */
-const STATES: ReadonlySet<number> = new Set([0, 7, 8]);
+/** Monitor statuses that report a state rather than a failure. */
+const STATES: ReadonlySet<number> = new Set([
+  OCF_STATUS.ok,
+  OCF_STATUS.notRunning,
+  OCF_STATUS.promoted,
+]);
 
 /** Last lines of an operation's output that are shown: the cause of a failure stands there. */
 const LINES_SHOWN = 10;

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { orderEvents, readFacts } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent, NameValues } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { readEvents } from "../../commands/history/read-history.ts";
+import { readEvents } from "../../agent-client/read-history.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { badUsage, type Given } from "../tool.ts";

@@ -1,4 +1,5 @@
 /** One interruption of the service in three sentences: what failed, what was decided, how long. */
+
 import {
   deedOf,
   type Failover,
@@ -13,6 +14,7 @@ import {
   wordsOf,
 } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
+import { listWords } from "../../list-words.ts";
 import { renderDay, renderTime } from "./render-timeline.ts";
 
 /** The three sentences, one a line; the first one says if it was a drill. */
@@ -143,7 +145,5 @@ function tellOutage(failover: Failover, nowMs: number): string {
 }
 
 function joinNames(resources: readonly string[]): string {
-  const names = [...new Set(resources)];
-  const last = names.pop() ?? "";
-  return names.length === 0 ? last : `${names.join(", ")} and ${last}`;
+  return listWords([...new Set(resources)]);
 }

@@ -1,4 +1,5 @@
 /** The first lines of `lbctl status`: does the service run, and what if its node fails now? */
+
 import {
   deedOf,
   isFoundStopped,
@@ -10,6 +11,7 @@ import type {
   Interruption,
   ResourceStatus,
 } from "../../../agent/core/model/index.ts";
+import { listWords } from "../../list-words.ts";
 import { renderDay, renderTime } from "../history/render-timeline.ts";
 import type { ShownLine } from "../shown-line.ts";
 import { findingsOf } from "./findings-of.ts";
@@ -204,9 +206,7 @@ function nameAll(some: readonly ResourceStatus[], all: readonly ResourceStatus[]
   if (some.length > NAMED_MAX) {
     return some.length === all.length ? `all ${all.length} resources` : `${some.length} resources`;
   }
-  const ids = some.map(({ id }) => id);
-  const last = ids.pop() ?? "";
-  return ids.length === 0 ? last : `${ids.join(", ")} and ${last}`;
+  return listWords(some.map(({ id }) => id));
 }
 
 function capital(word: string): string {

@@ -1,4 +1,5 @@
 /** Actions of a transition in words. */
+import { OCF_STATUS } from "../../../agent/core/base/index.ts";
 import type { Action } from "../../../agent/core/model/index.ts";
 import type { Happening } from "../../what-if/index.ts";
 import { renderReadable } from "../wall-time.ts";
@@ -8,16 +9,16 @@ import { renderReadable } from "../wall-time.ts";
  * everything that keeps a resource from running on one host, not only for a missing program.
  */
 const STATUS_WORDS: Readonly<Record<number, string>> = {
-  0: "ok",
-  1: "error",
-  2: "invalid parameter",
-  3: "unimplemented",
-  4: "insufficient privileges",
-  5: "cannot run here",
-  6: "not configured",
-  7: "not running",
-  8: "promoted",
-  9: "promoted and failed",
+  [OCF_STATUS.ok]: "ok",
+  [OCF_STATUS.error]: "error",
+  [OCF_STATUS.invalidParameter]: "invalid parameter",
+  [OCF_STATUS.unimplemented]: "unimplemented",
+  [OCF_STATUS.insufficientPrivileges]: "insufficient privileges",
+  [OCF_STATUS.notInstalled]: "cannot run here",
+  [OCF_STATUS.notConfigured]: "not configured",
+  [OCF_STATUS.notRunning]: "not running",
+  [OCF_STATUS.promoted]: "promoted",
+  [OCF_STATUS.failedPromoted]: "promoted and failed",
 };
 
 /** `7 (not running)`. */

@@ -1,4 +1,5 @@
 /** Explains why a resource is where it is, why not elsewhere, and what would change that. */
+
 import { findResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Decision,
@@ -17,6 +18,7 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
+import { listWords } from "../../list-words.ts";
 import { moveTimeTo } from "../change-input.ts";
 import type { CausePlace } from "./cause-place.ts";
 import { arrangeRemedies, explainCauses, joinCauses, remediesOf } from "./explain-cause.ts";
@@ -329,10 +331,6 @@ function joinParts(resource: Resource, parts: readonly Explanation[]): Explanati
     summary: `${kind} ${resource.id} ${where}${without}`,
     parts,
   };
-}
-
-function listWords(words: readonly string[]): string {
-  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }
 
 /** An explanation with the time at which it changes by itself. */

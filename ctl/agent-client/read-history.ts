@@ -4,9 +4,9 @@ import {
   type Outage,
   orderEvents,
   outageFacts,
-} from "../../../agent/core/journal/index.ts";
-import type { ClusterEvent } from "../../../agent/core/model/index.ts";
-import type { AgentClient } from "../../agent-client/connect.ts";
+} from "../../agent/core/journal/index.ts";
+import type { ClusterEvent } from "../../agent/core/model/index.ts";
+import type { AgentClient } from "./connect.ts";
 
 /** The events and outages of a period. */
 export interface History {
