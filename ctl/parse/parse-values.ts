@@ -1,4 +1,4 @@
-import { parseBoolean } from "../../agent/core/configuration/index.ts";
+import { parseBoolean } from "../../agent/core/base/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { refused } from "../ctl-error.ts";
 

@@ -17,4 +17,5 @@ export {
 } from "./secret-words.ts";
 export { andThen, inTurn, type Step, unchanged } from "./step.ts";
 export { canonicalJson, compareText, digestText, messageOf, quote, sortedText } from "./text.ts";
+export { parseBoolean, parseMs } from "./value-words.ts";
 export { visibleLine, visibleText } from "./visible-text.ts";

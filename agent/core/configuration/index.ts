@@ -52,7 +52,6 @@ export {
 export {
   DURATION_MAX_MS,
   normalValue,
-  parseBoolean,
   parseDuration,
   parseInteger,
   parseScore,
@@ -62,7 +61,6 @@ export {
   readScore,
   readText,
   renderDuration,
-  renderScore,
   renderValueType,
   type ValueDefinition,
   type ValueType,

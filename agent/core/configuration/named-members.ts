@@ -13,16 +13,11 @@ import {
   RESOURCE,
   RESOURCE_SET,
   type Resource,
+  renderScore,
   type Shape,
   TEMPLATE,
 } from "../model/index.ts";
-import {
-  normalValue,
-  parseScore,
-  renderScore,
-  renderValueType,
-  type ValueType,
-} from "./value-types.ts";
+import { normalValue, parseScore, renderValueType, type ValueType } from "./value-types.ts";
 
 type Kind = Constraint["kind"];
 type Bearer = Kind | Resource["kind"] | "set" | "agent" | "template";

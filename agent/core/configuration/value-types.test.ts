@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { parseBoolean } from "../base/index.ts";
+import { renderScore } from "../model/index.ts";
 import {
   normalValue,
-  parseBoolean,
   parseDuration,
   parseInteger,
   parseScore,
@@ -11,7 +12,6 @@ import {
   readScore,
   readText,
   renderDuration,
-  renderScore,
   renderValueType,
   type ValueType,
 } from "./value-types.ts";

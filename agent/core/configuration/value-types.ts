@@ -1,14 +1,9 @@
-import { INFINITY_SCORE, type NameValues } from "../model/index.ts";
+import { parseBoolean, parseMs } from "../base/index.ts";
+import { INFINITY_SCORE, type NameValues, renderScore } from "../model/index.ts";
 
 /** Longest duration that is accepted, in milliseconds: what a 32-bit timer can wait, 24.8 days. */
 export const DURATION_MAX_MS = 0x7fff_ffff;
 
-const TRUE_WORDS: readonly string[] = ["true", "on", "yes", "y", "1"];
-const FALSE_WORDS: readonly string[] = ["false", "off", "no", "n", "0"];
-
-const DURATION = /^(\d{1,15})(us|usec|ms|msec|s|sec|m|min|h|hr)?$/i;
-const ISO_DURATION = /^P(?=.)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/;
-const ISO_UNITS_MS: readonly number[] = [604_800_000, 86_400_000, 3_600_000, 60_000, 1000];
 const WHOLE_NUMBER = /^[+-]?\d{1,15}$/;
 
 /**
@@ -50,17 +45,10 @@ export interface ValueTable {
   readonly definitions: readonly ValueDefinition[];
 }
 
-/**
- * Milliseconds of a duration as Pacemaker reads it: `30`, `30s`, `1min`, `500ms`, `2h`, or ISO 8601
- * weeks to seconds (`PT1M30S`). Null when negative, not recognised, not a whole number of
- * milliseconds, or longer than `DURATION_MAX_MS`.
- */
+/** Milliseconds of a duration; null when it is none, or longer than `DURATION_MAX_MS`. */
 export function parseDuration(text: string): number | null {
-  const [, digits, unit] = DURATION.exec(text) ?? [];
-  const milliseconds =
-    digits === undefined ? parseIsoDuration(text) : toMilliseconds(Number(digits), unit);
-  if (milliseconds === null || !Number.isSafeInteger(milliseconds)) return null;
-  return milliseconds > DURATION_MAX_MS ? null : milliseconds;
+  const milliseconds = parseMs(text);
+  return milliseconds === null || milliseconds > DURATION_MAX_MS ? null : milliseconds;
 }
 
 /** A duration as pcs shows it: whole seconds as `30s`, anything finer as `500ms`. */
@@ -77,19 +65,6 @@ export function parseScore(text: string): number | null {
   if (sign !== undefined) return sign === "-" ? -INFINITY_SCORE : INFINITY_SCORE;
   const score = parseInteger(text);
   return score === null || Math.abs(score) > INFINITY_SCORE ? null : score;
-}
-
-/** A score as people write it: `INFINITY`, `-INFINITY` or the number. Saturates. */
-export function renderScore(score: number): string {
-  if (score >= INFINITY_SCORE) return "INFINITY";
-  return score <= -INFINITY_SCORE ? "-INFINITY" : String(score);
-}
-
-/** One of Pacemaker's words for true and false, in any case; null when it is neither. */
-export function parseBoolean(text: string): boolean | null {
-  const word = text.toLowerCase();
-  if (TRUE_WORDS.includes(word)) return true;
-  return FALSE_WORDS.includes(word) ? false : null;
 }
 
 /** A whole number of at most 15 digits; null when it is none. */
@@ -182,30 +157,4 @@ export function readDurationMs(values: NameValues, name: string, fallback: numbe
 
 function textOf<Value>(value: Value | null, render: (value: Value) => string): string | null {
   return value === null ? null : render(value);
-}
-
-function toMilliseconds(value: number, unit: string | undefined): number | null {
-  switch (unit?.toLowerCase()) {
-    case "us":
-    case "usec":
-      return value % 1000 === 0 ? value / 1000 : null;
-    case "ms":
-    case "msec":
-      return value;
-    case "m":
-    case "min":
-      return value * 60_000;
-    case "h":
-    case "hr":
-      return value * 3_600_000;
-    default:
-      return value * 1000;
-  }
-}
-
-// Years and months are refused: how long they are depends on the calendar.
-function parseIsoDuration(text: string): number | null {
-  const found = ISO_DURATION.exec(text);
-  if (found === null) return null;
-  return ISO_UNITS_MS.reduce((sum, unit, index) => sum + unit * Number(found[index + 1] ?? 0), 0);
 }

@@ -218,6 +218,7 @@ export {
   type Problem,
   type ResourceId,
   renderProblem,
+  renderScore,
   withoutNumber,
 } from "./names.ts";
 export { RELEASE } from "./release.ts";

@@ -12,6 +12,12 @@ export function withoutNumber(id: ResourceId): ResourceId {
 /** Infinity of scores and failcounts: sums saturate here. */
 export const INFINITY_SCORE = 1_000_000;
 
+/** A score as people write it: `INFINITY`, `-INFINITY` or the number. Saturates. */
+export function renderScore(score: number): string {
+  if (score >= INFINITY_SCORE) return "INFINITY";
+  return score <= -INFINITY_SCORE ? "-INFINITY" : String(score);
+}
+
 /** One mistake of a person: where, what was found, what was expected. Printed one a line. */
 export interface Problem {
   /** Stable code that programs read, `kebab-case`; listed in docs/codes.md. */

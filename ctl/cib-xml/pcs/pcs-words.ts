@@ -1,6 +1,7 @@
 /** Words of pcs commands: quoting for the shell, and rules in pcs's own form. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { Condition, DateSpec, NameValues, Rule } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { writeInterval } from "../write/write-values.ts";
 
 /** `name=value` words; null when pcs could not tell where a name ends. */

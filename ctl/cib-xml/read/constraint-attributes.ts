@@ -1,9 +1,7 @@
 /** Attributes that the kinds of constraints have in common: scores, roles, actions, sets. */
-import {
-  attributeNames,
-  parseBoolean,
-  parseOptions,
-} from "../../../agent/core/configuration/index.ts";
+
+import { parseBoolean } from "../../../agent/core/base/index.ts";
+import { attributeNames, parseOptions } from "../../../agent/core/configuration/index.ts";
 import {
   type ConstraintRole,
   type Members,

@@ -1,5 +1,5 @@
 /** Reads the configuration section. */
-import { parseBoolean } from "../../../agent/core/configuration/index.ts";
+import { parseBoolean } from "../../../agent/core/base/index.ts";
 import type {
   Cib,
   CibNode,

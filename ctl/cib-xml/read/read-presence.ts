@@ -5,7 +5,9 @@
  * of it (`expected`). From 2.1.7 on, the first two are times, where 0 means no; before, they were
  * words.
  */
-import { parseBoolean, readBoolean } from "../../../agent/core/configuration/index.ts";
+
+import { parseBoolean } from "../../../agent/core/base/index.ts";
+import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import type { NameValues, NodeState } from "../../../agent/core/model/index.ts";
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readIntervalText, readWholeNumber } from "./read-scalars.ts";

@@ -1,6 +1,7 @@
 /** Writes a configuration as a CIB document of Pacemaker. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { Cib, CibNode, FencingLevel } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { renderXml, type XmlText, type XmlTree, xml } from "../xml-text.ts";
 import { type IdPool, idPool } from "./id-pool.ts";
 import { writeAlert } from "./write-alerts.ts";

@@ -1,11 +1,12 @@
 /** Writes constraints. */
-import { attributesOf, renderScore } from "../../../agent/core/configuration/index.ts";
+import { attributesOf } from "../../../agent/core/configuration/index.ts";
 import type {
   Constraint,
   LocationRules,
   Problem,
   ResourceSet,
 } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 import { writeRule } from "./write-values.ts";

@@ -1,6 +1,7 @@
 /** Writes sets of names and values, and the rules in them. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { Condition, NameValues, Rule, ValueSet } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 

@@ -1,6 +1,7 @@
 /** Parts of which the listings of a configuration are made. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { NameValues, ValueSet } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { renderRuleLines } from "./render-rule.ts";
 
 /** A title and the values under it, by name; nothing when there are none. */

@@ -1,9 +1,5 @@
 /** Constraints as `pcs constraint` prints them; `withIds` as with `--full`. */
-import {
-  optionWords,
-  renderScore,
-  resourcesNamedIn,
-} from "../../../agent/core/configuration/index.ts";
+import { optionWords, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import type {
   Cib,
   ColocationConstraint,
@@ -14,6 +10,7 @@ import type {
   OrderConstraint,
   ResourceSet,
 } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { idMark, indent } from "./config-lines.ts";
 import { isExpired, renderLocationRule } from "./render-rule.ts";
 

@@ -1,6 +1,7 @@
 /** Rules as pcs lists them. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { Condition, LocationRule, Rule } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import { renderCondition, renderFields } from "../../parse/rule-text.ts";
 
 /** The rule as lines of a listing, with its score when it has one. */

@@ -1,6 +1,7 @@
 /** A simulation as text, and as a graph for graphviz. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
+
 import type { Action, Decision, Transition } from "../../../agent/core/model/index.ts";
+import { renderScore } from "../../../agent/core/model/index.ts";
 import {
   type Fault,
   pictureBefore,

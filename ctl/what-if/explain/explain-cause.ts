@@ -1,5 +1,4 @@
 /** Constraints and other causes in sentences, with what a person can do about each. */
-import { renderScore } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type Constraint,
@@ -9,6 +8,7 @@ import {
   type NodeName,
   type PlaceCause,
   type ResourceId,
+  renderScore,
   type SchedulerInput,
   tellOwnConstraint,
   withoutNumber,

@@ -1,5 +1,5 @@
 /** Matters that keep the whole cluster from acting, and actions that are under way in it. */
-import { parseBoolean } from "../../../agent/core/configuration/index.ts";
+import { parseBoolean } from "../../../agent/core/base/index.ts";
 import {
   type ClusterStatus,
   renderFinding,

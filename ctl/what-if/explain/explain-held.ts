@@ -1,5 +1,5 @@
 /** Remedies that free a resource that is disabled, not managed or blocked, where that is set. */
-import { parseBoolean } from "../../../agent/core/configuration/index.ts";
+import { parseBoolean } from "../../../agent/core/base/index.ts";
 import {
   type Cib,
   type NameValues,

@@ -1,9 +1,7 @@
 /** Resources, fencing and properties that are allowed, and dangerous or left over. */
-import {
-  findMonitoring,
-  parseBoolean,
-  resourcesNamedIn,
-} from "../../../agent/core/configuration/index.ts";
+
+import { parseBoolean } from "../../../agent/core/base/index.ts";
+import { findMonitoring, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   listPrimitives,

@@ -3,7 +3,7 @@
  * same, and a node has at most one: it is known by the id of the primitive. Those of a unique clone
  * are `ID:N`.
  */
-import { parseBoolean } from "../../configuration/index.ts";
+import { parseBoolean } from "../../base/index.ts";
 import {
   type Cib,
   type Clone,

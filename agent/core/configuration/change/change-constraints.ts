@@ -8,12 +8,12 @@ import {
   type LocationRules,
   type OrderConstraint,
   type Problem,
+  renderScore,
 } from "../../model/index.ts";
 import { freeId } from "../listed-ids.ts";
 import { optionWords } from "../named-members.ts";
 import { quote, renderNearNames } from "../near-names.ts";
 import { findResource } from "../resource-tree.ts";
-import { renderScore } from "../value-types.ts";
 import {
   checkGivenId,
   checkOutsideClones,

@@ -1,3 +1,4 @@
+import { parseBoolean } from "../../base/index.ts";
 import {
   type Assignments,
   type Change,
@@ -14,7 +15,7 @@ import { assignValues, checkAssignments } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource, mapPrimitive } from "../resource-tree.ts";
 import { TABLES } from "../value-tables.ts";
-import { parseBoolean, type ValueTable } from "../value-types.ts";
+import type { ValueTable } from "../value-types.ts";
 import { type Edit, edited, missingNode, missingResource, refuse } from "./edit.ts";
 
 // The text of pcs, letter by letter, because scripts look for it.

@@ -1,4 +1,6 @@
 /** The words of constraints as people write them, and the problems of other words. */
+
+import { parseBoolean } from "../../base/index.ts";
 import {
   type Change,
   type Cib,
@@ -17,7 +19,7 @@ import { listIds } from "../listed-ids.ts";
 import { parseOptions, textsOf } from "../named-members.ts";
 import { quote } from "../near-names.ts";
 import { findCloneOf, findResource } from "../resource-tree.ts";
-import { parseBoolean, parseScore, readBoolean, renderValueType } from "../value-types.ts";
+import { parseScore, readBoolean, renderValueType } from "../value-types.ts";
 
 /** Meaning of a word, or the problem of one that has no meaning. */
 export interface Word<Value> {
