@@ -1,5 +1,6 @@
 export { assert, assertNever, InvariantError } from "./assert.ts";
 export { earlier, earliest, type Instant } from "./instant.ts";
+export { md5 } from "./md5.ts";
 export { OCF_STATUS } from "./ocf-status.ts";
 export { nextRandom, type Random, seededRandom } from "./random.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";

@@ -1,14 +1,9 @@
-export {
-  digestCall,
-  digestOperation,
-  digestOrder,
-  digestRestart,
-  planOperation,
-} from "./read/index.ts";
+export { digestCall, digestOrder, digestRestart } from "./calls/call-digests.ts";
+export { digestOperation, planOperation } from "./calls/operation-order.ts";
 export {
   assignPlacements,
   describePresent,
+  listCloned,
   schedulePlacements,
   scheduleTransition,
 } from "./schedule-transition.ts";
-export { listCloned } from "./words/operation-orders.ts";

@@ -1,23 +1,22 @@
-import type { SchedulerInput, Transition } from "../model/index.ts";
-import {
-  clearOrphanFailcounts,
-  createActions,
-  handleConfigurationChanges,
-  scheduleFencingAndShutdowns,
-  scheduleProbes,
-} from "./act/index.ts";
-import { assignResources } from "./assign/assign.ts";
-import { unpackColocation, unpackColocationSets } from "./assign/unpack-colocations.ts";
-import { indexTargets } from "./constraints/constraint-targets.ts";
-import { addInternalConstraints } from "./constraints/internal-constraints.ts";
-import { unpackOrder, unpackOrderSets } from "./constraints/unpack-orders.ts";
-import { findFutile } from "./futile-steps.ts";
-import { applyOrderings } from "./order/apply-orderings.ts";
-import { createGraph } from "./order/graph.ts";
-import { withoutUnderWay } from "./order/under-way.ts";
-import { applyNodeCriteria, leaveWithoutDevice, readWorking } from "./read/index.ts";
-import { describeTransition } from "./words/describe-transition.ts";
-import type { Working } from "./working.ts";
+import type { ClonedResource, SchedulerInput, Transition } from "../model/index.ts";
+import { planOperations } from "./act/plan-operations.ts";
+import { assignResources } from "./assign/assign-resources.ts";
+import { primitivesIn } from "./fact-questions.ts";
+import { findFutile, orderActions } from "./order/order-actions.ts";
+import { completeFacts, readPresent } from "./read/read-input.ts";
+import { parametersOn } from "./values/resource-values.ts";
+import { PRESENT } from "./words/activity.ts";
+import { describeMeta, describePlacements, describePlan } from "./words/describe-plan.ts";
+import { describeNodes, describeStates } from "./words/describe-states.ts";
+
+// A plan is made in four phases. Each returns a value, and the later ones only read it:
+//
+//   read/    input        → facts        nodes, resources, what runs where, failures that count
+//   assign/  facts        → assignment   a node and a role for each resource
+//   act/     assignment   → operations   the actions that may be needed to get there
+//   order/   operations   → plan         the actions that are needed and possible, in order
+//
+// `words/` turns these values into the answer.
 
 /**
  * Decides what the cluster does next: where every resource should be and in which role, and the
@@ -26,13 +25,21 @@ import type { Working } from "./working.ts";
  * where docs/decisions/0009-scheduler-follows-pacemaker.md says otherwise.
  */
 export function scheduleTransition(input: SchedulerInput): Transition {
-  const { transition, futile } = plan(input, new Set());
-  return futile.size === 0 ? transition() : plan(input, futile).transition();
+  const present = readPresent(input);
+  const states = describeStates(present, PRESENT);
+  const nodeStates = describeNodes(present, PRESENT);
+  const facts = completeFacts(present);
+  const assignment = assignResources(facts);
+  const first = orderActions(planOperations(facts, assignment));
+  const futile = findFutile(first);
+  const plan =
+    futile.length === 0 ? first : orderActions(planOperations(facts, assignment, futile));
+  return { states, nodeStates, ...describePlan(plan) };
 }
 
 /** The `states` of the transition: what holds now, whatever is planned. */
 export function describePresent(input: SchedulerInput): Transition["states"] {
-  return describeTransition.before(readWorking(input)).states;
+  return describeStates(readPresent(input), PRESENT);
 }
 
 /** The `placements` of the transition, where nothing else of it is needed. */
@@ -46,61 +53,17 @@ export function schedulePlacements(input: SchedulerInput): Transition["placement
  * still lose its place when the actions are ordered; nothing else does.
  */
 export function assignPlacements(input: SchedulerInput): Transition["placements"] {
-  const working = readWorking(input);
-  place(working);
-  return describeTransition.placements(working);
+  const facts = completeFacts(readPresent(input));
+  return describePlacements(facts, assignResources(facts));
 }
 
-interface Plan {
-  readonly transition: () => Transition;
-  readonly futile: ReadonlySet<string>;
-}
-
-function plan(input: SchedulerInput, futile: ReadonlySet<string>): Plan {
-  const working = readWorking(input);
-  for (const step of futile) working.futile.add(step);
-  const before = describeTransition.before(working);
-  place(working);
-  scheduleProbes(working);
-  clearOrphanFailcounts(working);
-  for (const resource of working.resources) createActions(working, resource);
-  scheduleFencingAndShutdowns(working);
-  applyOrderings(working);
-  const graph = withoutUnderWay(working, createGraph(working));
-  return {
-    transition: () => describeTransition.whole(working, before, graph),
-    futile: findFutile(working),
-  };
-}
-
-function place(working: Working): void {
-  unpackConstraints(working);
-  applyNodeCriteria(working);
-  addInternalConstraints(working);
-  handleConfigurationChanges(working);
-  leaveWithoutDevice(working);
-  assignResources(working);
-}
-
-function unpackConstraints(working: Working): void {
-  const targets = indexTargets(working);
-  for (const constraint of working.cib.constraints) {
-    switch (constraint.kind) {
-      case "colocation":
-        unpackColocation(working, targets, constraint);
-        break;
-      case "colocationSets":
-        unpackColocationSets(working, targets, constraint);
-        break;
-      case "order":
-        unpackOrder(working, targets, constraint);
-        break;
-      case "orderSets":
-        unpackOrderSets(working, targets, constraint);
-        break;
-      case "location":
-      case "locationRules":
-        break;
-    }
-  }
+/** The primitives in clones, once each, as their agents are called for the first instance. */
+export function listCloned(input: SchedulerInput): readonly ClonedResource[] {
+  const present = readPresent(input);
+  const instances = present.resources.flatMap((top) => (top.clone && top.children[0]) ?? []);
+  return instances.flatMap(primitivesIn).flatMap((each) => {
+    if (each.primitive === null) return [];
+    const call = { agent: each.primitive.agent, parameters: parametersOn(present, each, null) };
+    return [{ resource: each.baseId, ...call, meta: describeMeta(each, {}) }];
+  });
 }

@@ -15,7 +15,7 @@ import { largeSpec, type Situation } from "./large-spec.ts";
 const SIZES = [100, 300, 1000] as const;
 const SITUATIONS: readonly Situation[] = ["settled", "start", "move"];
 
-const RATIO_MAX = 0.5;
+const RATIO_MAX = 0.25;
 const GROWTH_MAX = 1.5;
 const GUIDE_MS_MAX = 1;
 
@@ -96,7 +96,7 @@ function benchSituation(folder: string, situation: Situation): readonly string[]
     const [own, other] = [ownMs, oracleMs].map((ms) => `${ms.toFixed(1).padStart(8)} ms`);
     const times = `${own} ${other} ${mode}`;
     console.log(`${situation.padEnd(8)}${counts} ${times}  ratio ${ratio.toFixed(2)}`);
-    if (mode === "-S" && ratio > RATIO_MAX) {
+    if (size === SIZES.at(-1) && ratio > RATIO_MAX) {
       missed.push(`${situation}, ${size} primitives: ratio ${ratio.toFixed(2)} > ${RATIO_MAX}`);
     }
   }

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
 import type { OperationRecord, Primitive, SchedulerInput } from "../../model/index.ts";
-import { buildOrder, digestOrder, resolveOperation } from "../read/index.ts";
-import { readOptions } from "../read/resources/options.ts";
+import { digestOrder } from "../calls/call-digests.ts";
+import { buildOrder } from "../calls/operation-order.ts";
+import { resolveOperation } from "../calls/operation-settings.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
+import { readOptions } from "../values/cluster-options.ts";
 
 const WEB = dummy("web", {}, ["start 0s timeout=10", "monitor 10s"]);
 const FAILED_START = { history: ["start 1", "stop 0"], failcounts: ["web start 1000000"] };
@@ -77,10 +79,10 @@ function failedOn(node: string, failure: typeof FAILED_START): SmallInput {
 function failedWith(small: SmallInput, before: Primitive): SchedulerInput {
   const input = smallInput(small);
   const { cib } = input;
-  const context = { cib, options: readOptions(cib.properties, { isQuorate: true }) };
+  const context = { cib, options: readOptions(cib.properties, { isQuorate: true }), nowS: null };
   const noted = ({ operation, intervalMs }: Pick<OperationRecord, "operation" | "intervalMs">) => {
-    const resolved = resolveOperation(context, before, { name: operation, intervalMs });
-    const order = buildOrder(before, resolved, before);
+    const resolved = resolveOperation(context, before, { task: operation, intervalMs });
+    const order = buildOrder(before.id, resolved, before);
     return { definition: digestOrder(order), digest: order.digest };
   };
   const isFailed = ({ outcome, expectedStatus }: OperationRecord): boolean =>

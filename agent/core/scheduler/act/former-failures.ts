@@ -1,84 +1,62 @@
-import { type NodeHistory, type OperationRecord, withoutNumber } from "../../model/index.ts";
-import { isFormerDefinition, type KnownFailure } from "../read/index.ts";
-import { primitivesBelow } from "../tree.ts";
-import type { Working, WorkingNode, WorkingResource } from "../working.ts";
-import { setReason } from "./new-action.ts";
-import { isConfigured } from "./operations/configured-operations.ts";
-import { clearFailcount } from "./resource-actions.ts";
+import { type ResourceHistory, withoutNumber } from "../../model/index.ts";
+import { ORDER } from "../binding.ts";
+import { isRedefined, type KnownFailure } from "../calls/changed-calls.ts";
+import { isConfigured } from "../calls/operation-settings.ts";
+import type { Copy, Facts } from "../facts.ts";
+import { countFailures, isOfResource } from "../failcounts.ts";
+import { memo } from "../memo.ts";
+import type { Operations } from "../operations.ts";
+import { requireAction } from "./add-action.ts";
 
 /**
- * Forgets failures of operations whose definition has changed since: whoever corrects a parameter
- * or a timeout need not clean up as well. A resource that a failure may have left active is stopped
- * first.
+ * Forgets the failures of removed resources, and of operations whose definition has changed since:
+ * whoever corrects a parameter or a timeout need not clean up as well.
  */
-export function clearFormerFailures(working: Working): void {
-  const primitives = working.resources.flatMap(primitivesBelow).filter((one) => !one.isOrphan);
-  for (const node of working.nodes) {
-    // A node in standby is asked as well: it may be so because of the failure.
-    if (!node.isOnline || node.isUnclean || node.isLeaving || node.history === null) continue;
-    const histories = groupByBase(node.history.resources);
-    const counts = groupByBase(node.history.failcounts);
-    for (const resource of primitives) {
-      const base = withoutNumber(resource.id);
-      const known = { resources: histories.get(base) ?? [], failcounts: counts.get(base) ?? [] };
-      if (!hasFormerFailure(working, { resource, node }, known)) continue;
-      const reason = "what failed is defined otherwise by now";
-      setReason(clearFailcount(working, resource, node), reason);
+export function clearFormerFailures(operations: Operations): void {
+  const { facts, orderings } = operations;
+  for (const node of facts.nodes.filter(({ isOnline }) => isOnline)) {
+    const historiesOf = memo((_baseId: string): ResourceHistory[] => []);
+    for (const each of node.history?.resources ?? []) {
+      historiesOf(withoutNumber(each.resource)).push(each);
+    }
+    for (const resource of facts.primitives) {
+      const request = { resource, node, task: "clear_failcount" };
+      if (resource.isOrphan) {
+        const isRemoved = resource.parent === null && facts.options.stopsOrphans;
+        if (!isRemoved || countFailures(facts, request) === 0) continue;
+        orderings.push([requireAction(operations, request), [resource, "stop"], ORDER]);
+      } else if (!node.isUnclean && !node.isLeaving) {
+        // A node in standby is asked as well: it may be so because of the failure.
+        if (!hasFormerFailure(facts, request, historiesOf(resource.baseId))) continue;
+        requireAction(operations, request, "what failed is defined otherwise by now");
+      }
     }
   }
 }
 
-/** Grouped by the id without the number of an instance. */
-function groupByBase<T extends { readonly resource: string }>(
-  list: readonly T[],
-): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const one of list) {
-    const base = withoutNumber(one.resource);
-    const group = groups.get(base);
-    if (group === undefined) groups.set(base, [one]);
-    else group.push(one);
-  }
-  return groups;
-}
-
-function hasFormerFailure(
-  working: Working,
-  place: { readonly resource: WorkingResource; readonly node: WorkingNode },
-  { resources, failcounts }: Pick<NodeHistory, "resources" | "failcounts">,
-): boolean {
-  const { resource } = place;
-  const isOwn = (one: { readonly resource: string }): boolean =>
-    resource.isUnique
-      ? one.resource === resource.id
-      : withoutNumber(one.resource) === resource.baseId;
-  const histories = resources.filter(isOwn);
-  if (histories.some(({ records }) => isInDoubt(records))) return false;
-  const failures: readonly KnownFailure[] = [
-    ...failcounts.filter(isOwn).map(({ last, ...failcount }) => ({ ...failcount, ...last })),
-    ...histories.flatMap(({ records }) => records),
-  ];
-  return failures.some(
-    (failure) => isFormerDefinition(working, place, failure) || isRemoved(resource, failure),
-  );
+function hasFormerFailure(facts: Facts, copy: Copy, known: readonly ResourceHistory[]): boolean {
+  const { resource, node } = copy;
+  const histories = known.filter((each) => isOfResource(resource, each.resource));
+  const counts = node.failcounts.filter((each) => isOfResource(resource, each.resource));
+  const isFormer = (failure: KnownFailure): boolean => {
+    const { operation: task, intervalMs, definition } = failure;
+    if (definition === undefined) return false;
+    const isRemoved = intervalMs > 0 && !isConfigured(resource, { task, intervalMs });
+    return isRemoved || isRedefined(facts, copy, failure);
+  };
+  const isAnyFormer =
+    counts.some((count) => isFormer({ ...count, ...count.last })) ||
+    histories.some(({ records }) => records.some(isFormer));
+  return isAnyFormer && !histories.some(isInDoubt);
 }
 
 /**
- * True when the last operation failed, and may have left the resource active. Without that failure
- * the resource would be probed with its present parameters, and anything from the former ones would
- * stay, such as another address.
+ * True when the last operation failed, and may have left the resource active: it is stopped first.
+ * Without that failure it would be probed with its present parameters, and anything from the former
+ * ones would stay, such as another address.
  */
-function isInDoubt(records: readonly OperationRecord[]): boolean {
+function isInDoubt({ records }: ResourceHistory): boolean {
   const single = records.filter(({ intervalMs }) => intervalMs === 0);
-  const newest = single.toSorted((a, b) => a.callId - b.callId).at(-1);
+  const newest = single.sort((a, b) => a.callId - b.callId).at(-1);
   return newest?.definition !== undefined && newest.operation !== "monitor";
-}
-
-function isRemoved(
-  resource: WorkingResource,
-  { operation, intervalMs, definition }: KnownFailure,
-): boolean {
-  return (
-    definition !== undefined && intervalMs > 0 && !isConfigured(resource, operation, intervalMs)
-  );
 }

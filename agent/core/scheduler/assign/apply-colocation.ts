@@ -1,190 +1,144 @@
 import { INFINITY_SCORE } from "../../model/index.ts";
-import { bearingOf, type Pairing } from "../bearing.ts";
-import { addScores } from "../score.ts";
-import { isAnyBlocked, locationOf, roleOf } from "../tree.ts";
 import {
-  ROLE,
-  type Working,
-  type WorkingColocation,
-  type WorkingNode,
-  type WorkingResource,
-} from "../working.ts";
-import { copyTable, hasUsable } from "./candidates.ts";
+  type Assignment,
+  findPartner,
+  isAnyBlocked,
+  isUsable,
+  nextNode,
+  nextRole,
+  scoreOn,
+} from "../assignment.ts";
+import { isPromotable } from "../fact-questions.ts";
+import type { Colocation, Resource } from "../facts.ts";
+import { ROLE, type Role } from "../role.ts";
+import { addScores, isInfinite } from "../score.ts";
+import { type Assigning, forbid, giveUp, rescore } from "./assigning.ts";
 import { isSamePlace } from "./colocation-scores.ts";
-import { findCompatibleInstance } from "./compatible-instance.ts";
-import { assignResource } from "./place.ts";
+
+/** A colocation, and the parts of its two ends to which it is applied. */
+export interface Pairing {
+  readonly dependent: Resource;
+  readonly primary: Resource;
+  readonly colocation: Colocation;
+}
 
 /**
  * Applies a colocation to its dependent: to its scores while it looks for a node, to its rank
  * while roles are chosen, and not at all once both are settled.
  */
-export function applyColocation(working: Working, pairing: Pairing): void {
+export function applyColocation(run: Assigning, pairing: Pairing): void {
   const { dependent, primary, colocation } = pairing;
-  if (dependent.variant === "group") {
-    const isColocated = dependent.group?.isColocated !== false;
-    if (!isColocated && colocation.score >= INFINITY_SCORE) return;
-    const members = isColocated ? dependent.children.slice(0, 1) : dependent.children;
-    for (const member of members) applyColocation(working, { ...pairing, dependent: member });
-    return;
-  }
-  switch (primary.variant) {
-    case "primitive":
-      applyToOne(pairing);
-      break;
-    case "group":
-      applyGroup(working, pairing);
-      break;
-    case "clone":
-      applyClone(working, pairing);
-      break;
-  }
-}
-
-function applyGroup(working: Working, pairing: Pairing): void {
-  const { primary, colocation } = pairing;
-  if (!primary.assignment.isDone) return;
+  const { of } = run.assignment;
   const isMandatory = colocation.score >= INFINITY_SCORE;
-  if (primary.group?.isColocated === false) {
-    if (isMandatory) return;
-    for (const member of primary.children)
-      applyColocation(working, { ...pairing, primary: member });
+  if (!of(primary).isDone) return;
+  if (dependent.kind === "group") {
+    const members = standIns(dependent, 0, isMandatory);
+    for (const member of members) applyColocation(run, { ...pairing, dependent: member });
+  } else if (primary.kind === "group") {
+    // A mandatory dependent needs the whole group, another one is content with a part of it.
+    const members = standIns(primary, isMandatory ? -1 : 0, isMandatory);
+    for (const member of members) applyColocation(run, { ...pairing, primary: member });
+  } else if (primary.kind === "clone") {
+    applyClone(run, pairing);
+  } else if (bearsOnRole(run.assignment, pairing)) {
+    applyToRank(run, pairing);
+  } else if (!of(dependent).isDone && fitsRoles(run.assignment, pairing)) {
+    applyToScores(run, pairing);
+  }
+}
+
+/** True for a colocation of a role, when its dependent is an instance that has its node. */
+export function bearsOnRole({ of }: Assignment, { dependent, colocation }: Pairing): boolean {
+  const isInstance = dependent.parent?.clone?.isPromotable === true;
+  return colocation.dependentRole >= ROLE.unpromoted && isInstance && of(dependent).isDone;
+}
+
+/** True when both ends are to have the roles that a colocation asks for. */
+export function fitsRoles({ of }: Assignment, { dependent, primary, colocation }: Pairing) {
+  const fits = (role: Role, end: Resource) => role === ROLE.unknown || role === of(end).role;
+  return fits(colocation.dependentRole, dependent) && fits(colocation.primaryRole, primary);
+}
+
+/** The members that stand for a group. One whose members may part cannot be tied to anything. */
+function standIns(group: Resource, index: number, isMandatory: boolean): readonly Resource[] {
+  if (!group.settings.colocatesMembers) return isMandatory ? [] : group.children;
+  const member = group.children.at(index);
+  return member === undefined ? [] : [member];
+}
+
+function applyClone(run: Assigning, pairing: Pairing): void {
+  const { assignment } = run;
+  const { dependent, primary: clone, colocation } = pairing;
+  const { score, primaryRole: role, dependentRole } = colocation;
+  const place = assignment.of(dependent);
+  const isMandatory = score >= INFINITY_SCORE;
+  const asksForRole = isPromotable(clone) && role !== ROLE.unknown;
+  if (asksForRole && !place.isDone) {
+    applyRoleToScores(run, pairing);
+  } else if (asksForRole && dependentRole === ROLE.promoted) {
+    if (findPartner(run, dependent, { clone, role })) place.rank = addScores(place.rank, score);
+    else if (isMandatory) place.rank = -INFINITY_SCORE;
+  } else if (isInterleaved(colocation)) {
+    const partner = findPartner(run, dependent, { clone });
+    if (partner !== null) applyColocation(run, { ...pairing, primary: partner });
+    else if (isMandatory) giveUp(run, dependent);
+  } else if (isMandatory) {
+    const free = clone.children.filter((instance) => !isAnyBlocked(instance));
+    forbid(place, (node) => !free.some((instance) => nextNode(assignment, instance) === node));
+  } else {
+    for (const primary of assignment.of(clone).children)
+      applyColocation(run, { ...pairing, primary });
+  }
+}
+
+function isInterleaved({ dependent: { clone }, primary }: Colocation): boolean {
+  return clone?.isInterleaved === true && clone.nodeMax === primary.clone?.nodeMax;
+}
+
+/** Draws a dependent to the instances that are to have the role of a colocation. */
+function applyRoleToScores({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
+  const { score, attribute, primaryRole, dependentRole } = colocation;
+  const place = assignment.of(dependent);
+  const hosts = assignment.of(primary).children.flatMap((instance) => {
+    const node = nextNode(assignment, instance);
+    if (node === null || nextRole(assignment, instance) !== primaryRole) return [];
+    return [{ node, score: assignment.of(instance.children[0] ?? instance).score }];
+  });
+  if (score < INFINITY_SCORE) {
+    rescore(place, (own) => {
+      const near = hosts.filter(({ node }) => isSamePlace(own.node, node, attribute));
+      return near.reduce((sum) => addScores(sum, score), own.score);
+    });
     return;
   }
-  // A mandatory dependent needs the whole group, another one is content with a part of it.
-  const member = isMandatory ? primary.children.at(-1) : primary.children[0];
-  if (member !== undefined) applyColocation(working, { ...pairing, primary: member });
-}
-
-function applyClone(working: Working, pairing: Pairing): void {
-  const { dependent, primary, colocation } = pairing;
-  if (!primary.assignment.isDone) return;
-  if (primary.clone?.isPromotable === true && colocation.primaryRole !== ROLE.unknown) {
-    if (!dependent.assignment.isDone) {
-      applyPromotableToScores(pairing);
-      return;
-    }
-    if (colocation.dependentRole === ROLE.promoted) {
-      applyPromotableToRank(working, pairing);
-      return;
-    }
-  }
-  if (canInterleave(colocation)) {
-    const wanted = { role: ROLE.unknown, isCurrent: false };
-    const instance = findCompatibleInstance(working, { match: dependent, clone: primary }, wanted);
-    if (instance !== null) applyColocation(working, { ...pairing, primary: instance });
-    else if (colocation.score >= INFINITY_SCORE) {
-      assignResource(working, dependent, { node: null, isForced: true, stopsIfFailed: true });
-    }
-    return;
-  }
-  if (colocation.score >= INFINITY_SCORE) {
-    const nodes = new Map<WorkingNode, number>();
-    for (const instance of primary.children) {
-      const node = locationOf(instance, "next");
-      if (node !== null && !isAnyBlocked(instance)) nodes.set(node, instance.assignment.score);
-    }
-    keepOnly(dependent, nodes, false);
-    return;
-  }
-  for (const instance of primary.children) {
-    applyColocation(working, { ...pairing, primary: instance });
-  }
-}
-
-function canInterleave({ dependent, primary }: WorkingColocation): boolean {
-  if (dependent.clone === null || !dependent.clone.isInterleaved) return false;
-  return dependent.clone.nodeMax === primary.clone?.nodeMax;
-}
-
-/** Bans a dependent from all nodes but these; `addsScores` adds the scores of the primary there. */
-function keepOnly(
-  dependent: WorkingResource,
-  nodes: ReadonlyMap<WorkingNode, number>,
-  addsScores: boolean,
-): void {
-  for (const candidate of dependent.allowed.values()) {
-    const score = nodes.get(candidate.node);
-    if (score === undefined) candidate.score = -INFINITY_SCORE;
-    else if (addsScores) candidate.score = addScores(candidate.score, score);
-  }
-}
-
-function applyPromotableToScores({ dependent, primary, colocation }: Pairing): void {
-  const nodes = new Map<WorkingNode, number>();
-  for (const instance of primary.children) {
-    const node = locationOf(instance, "next");
-    if (node === null || roleOf(instance, "next") !== colocation.primaryRole) continue;
-    if (colocation.score < INFINITY_SCORE) {
-      for (const candidate of dependent.allowed.values()) {
-        if (!isSamePlace(candidate.node, node, colocation.attribute)) continue;
-        candidate.score = addScores(candidate.score, colocation.score);
-      }
-    }
-    nodes.set(node, scoreOfInstance(instance));
-  }
-  const isPromotedWithPromoted =
-    colocation.dependentRole === ROLE.promoted && colocation.primaryRole === ROLE.promoted;
   // An instance that cannot be promoted there may still run there unpromoted.
-  if (colocation.score < INFINITY_SCORE || isPromotedWithPromoted) return;
-  keepOnly(dependent, nodes, true);
+  if (dependentRole === ROLE.promoted && primaryRole === ROLE.promoted) return;
+  hosts.reverse();
+  rescore(place, (own) => addScores(own.score, scoreOn(hosts, own.node) ?? -INFINITY_SCORE));
 }
 
-function scoreOfInstance(instance: WorkingResource): number {
-  const [first] = instance.children;
-  return first === undefined ? instance.assignment.score : scoreOfInstance(first);
-}
-
-function applyPromotableToRank(
-  working: Working,
-  { dependent, primary, colocation }: Pairing,
-): void {
-  const wanted = { role: colocation.primaryRole, isCurrent: false };
-  const instance = findCompatibleInstance(working, { match: dependent, clone: primary }, wanted);
-  if (instance !== null)
-    dependent.assignment.rank = addScores(dependent.assignment.rank, colocation.score);
-  else if (colocation.score >= INFINITY_SCORE) dependent.assignment.rank = -INFINITY_SCORE;
-}
-
-function applyToOne(pairing: Pairing): void {
-  switch (bearingOf(pairing, false)) {
-    case "role":
-      applyToRank(pairing);
-      break;
-    case "location":
-      applyToScores(pairing);
-      break;
-    case "nothing":
-      break;
-  }
-}
-
-function applyToScores({ dependent, primary, colocation }: Pairing): void {
+function applyToScores({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
   const { score, attribute } = colocation;
-  const place = primary.assignment.node;
-  if (place === null && score < 0) return;
-  const work = copyTable(dependent.allowed);
-  for (const candidate of work.values()) {
-    if (place === null) candidate.score = addScores(-score, candidate.score);
-    else if (isSamePlace(candidate.node, place, attribute)) {
-      // A mandatory colocation is no preference: it only rules the other nodes out.
-      if (score < INFINITY_SCORE) candidate.score = addScores(score, candidate.score);
-    } else if (score >= INFINITY_SCORE) {
-      candidate.score = -INFINITY_SCORE;
-    }
-  }
-  const isMandatory = score <= -INFINITY_SCORE || score >= INFINITY_SCORE;
-  if (isMandatory || hasUsable(work)) dependent.allowed = work;
+  const [place, home] = [assignment.of(dependent), assignment.of(primary).node];
+  const before = place.scores;
+  if (home === null && score < 0) return;
+  rescore(place, (own) => {
+    if (home === null) return addScores(own.score, -score);
+    const isThere = isSamePlace(own.node, home, attribute);
+    // A mandatory colocation is no preference: it only rules the other nodes out.
+    if (score >= INFINITY_SCORE) return isThere ? own.score : -INFINITY_SCORE;
+    return isThere ? addScores(own.score, score) : own.score;
+  });
+  if (!isInfinite(score) && !place.scores.some(isUsable)) place.scores = before;
 }
 
-function applyToRank({ dependent, primary, colocation }: Pairing): void {
-  if (primary.assignment.node === null || dependent.assignment.node === null) return;
+function applyToRank({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
   const { score, attribute, dependentRole, primaryRole } = colocation;
-  if (!isSamePlace(dependent.assignment.node, primary.assignment.node, attribute)) {
-    const mustBePromotedThere = score === INFINITY_SCORE && dependentRole === ROLE.promoted;
-    if (mustBePromotedThere) dependent.assignment.rank = -INFINITY_SCORE;
-    return;
+  const [own, other] = [assignment.of(dependent), assignment.of(primary)];
+  if (own.node === null || other.node === null) return;
+  if (!isSamePlace(own.node, other.node, attribute)) {
+    if (score >= INFINITY_SCORE && dependentRole === ROLE.promoted) own.rank = -INFINITY_SCORE;
+  } else if (primaryRole === ROLE.unknown || primaryRole === other.role) {
+    own.rank = addScores(own.rank, dependentRole === ROLE.unpromoted ? -score : score);
   }
-  if (primaryRole !== ROLE.unknown && primaryRole !== primary.assignment.role) return;
-  const sign = dependentRole === ROLE.unpromoted ? -1 : 1;
-  dependent.assignment.rank = addScores(sign * score, dependent.assignment.rank);
 }

@@ -1,229 +1,156 @@
 import { INFINITY_SCORE } from "../../model/index.ts";
-import { addScores, parseScore } from "../score.ts";
-import { locationOf, locationsOf, primitivesBelow, roleOf, topOf } from "../tree.ts";
+import { type Assignment, nextNode, nextRole, ROLE_REASON, scoreOn } from "../assignment.ts";
 import {
-  type Candidate,
-  ROLE,
-  type Working,
-  type WorkingNode,
-  type WorkingResource,
-} from "../working.ts";
+  isAvailable,
+  primitivesIn,
+  quorumPolicy,
+  topOf,
+  twinsOf,
+  withChildren,
+  withParents,
+} from "../fact-questions.ts";
+import type { Location, Node, Resource } from "../facts.ts";
+import { ROLE } from "../role.ts";
+import { addScores, readLeadingScore } from "../score.ts";
 import { applyColocation } from "./apply-colocation.ts";
-import { isAvailable } from "./candidates.ts";
-import { colocationsAsDependent } from "./colocation-lists.ts";
+import { compareInstances, countOn } from "./assign-instances.ts";
+import { type Assigning, rescore, setRole } from "./assigning.ts";
 import { addDependentScores, addPrimaryScores } from "./colocation-scores.ts";
-import { compareInstances } from "./instances.ts";
-import { setNextRole } from "./place.ts";
 
 /** Adds what agents say about promotion to the node scores and ranks of the instances. */
-export function addPromotionScores(clone: WorkingResource): void {
-  const settings = clone.clone;
-  if (settings === null || settings.arePromotionScoresAdded) return;
-  settings.arePromotionScoresAdded = true;
+export function addPromotionScores({ assignment }: Assigning, clone: Resource): void {
   for (const instance of clone.children) {
-    for (const candidate of instance.allowed.values()) {
-      if (!isAvailable(candidate.node)) continue;
-      const { score } = promotionScore(instance, candidate.node);
-      if (score > 0) candidate.score = addScores(candidate.score, score);
-      if (score > instance.assignment.rank) instance.assignment.rank = score;
-    }
+    const place = assignment.of(instance);
+    rescore(place, ({ node, score }) => {
+      if (!isAvailable(node)) return score;
+      const said = promotionScore(assignment, instance, node) ?? 0;
+      place.rank = Math.max(place.rank, said);
+      return said > 0 ? addScores(score, said) : score;
+    });
   }
 }
 
-/** A promotion score, and whether anybody has set one. */
-interface PromotionScore {
-  readonly score: number;
-  readonly isSet: boolean;
-}
-
-const UNSET: PromotionScore = { score: 0, isSet: false };
-
-/** The promotion score on a node; that of a group is the sum of its members' scores. */
-function promotionScore(resource: WorkingResource, node: WorkingNode): PromotionScore {
-  if (resource.children.length > 0) {
-    let score = 0;
-    let isSet = false;
-    for (const child of resource.children) {
-      const own = promotionScore(child, node);
-      score += own.score;
-      if (own.isSet) isSet = true;
-    }
-    return { score, isSet };
-  }
-  if (!countsOn(resource, node)) return UNSET;
+/** The name of the node attribute that holds the promotion score of a primitive, if it is set. */
+export function promotionAttribute(resource: Resource, { attributes }: Node): string | undefined {
   const known = resource.historyId ?? resource.id;
   const names = resource.isUnique ? [known] : [known, resource.baseId];
-  for (const name of names) {
-    const text = node.attributes.get(`master-${name}`);
-    if (text !== undefined) return { score: parseScore(text, 0), isSet: true };
+  return names.map((name) => `master-${name}`).find((name) => attributes.has(name));
+}
+
+/** The location constraints for the promoted role of an instance. */
+export function promotedLocations(instance: Resource): readonly Location[] {
+  const all = withParents(instance).flatMap(({ locations }) => locations);
+  return all.filter(({ role }) => role === ROLE.promoted);
+}
+
+/** Decides which instances of a promotable clone become promoted. */
+export function chooseRoles(run: Assigning, clone: Resource): void {
+  const { of } = run.assignment;
+  const whole = of(clone);
+  for (const instance of whole.children) rankInstance(run, instance);
+  addPreferences(run, clone);
+  const scoreOf = (instance: Resource): number => of(instance).promotion?.score ?? 0;
+  whole.children = whole.children.toSorted(
+    (a, b) => scoreOf(b) - scoreOf(a) || b.role - a.role || compareInstances(run, a, b),
+  );
+  const taken: Node[] = [];
+  for (const instance of whole.children) {
+    const node = nextNode(run.assignment, instance);
+    const isOpen = taken.length < (clone.clone?.promotedMax ?? 1) || !clone.isManaged;
+    const isFrozen = quorumPolicy(run.facts) === "freeze" && instance.role < ROLE.promoted;
+    const parts = withChildren(instance);
+    const mayBe = node !== null && scoreOf(instance) >= 0 && isOpen && !isFrozen;
+    if (mayBe && parts.every((part) => canBePromoted(run, part, taken))) {
+      taken.push(node);
+      const open = parts.map(of).filter(({ role }) => role === ROLE.unknown);
+      for (const place of open) setRole(place, ROLE.promoted, ROLE_REASON.best);
+      continue;
+    }
+    for (const part of parts) {
+      const isPlaced = primitivesIn(part).some((each) => of(each).node !== null);
+      if (isPlaced) setRole(of(part), ROLE.unpromoted, ROLE_REASON.notBest);
+      else setRole(of(part), ROLE.stopped, "this instance is not needed");
+    }
   }
-  return UNSET;
+}
+
+/** The promotion score on a node, for a group the sum of its members'; null: none is set. */
+function promotionScore(assignment: Assignment, instance: Resource, node: Node): number | null {
+  const said = primitivesIn(instance).flatMap((part) => {
+    const name = promotionAttribute(part, node);
+    const isAllowed = (scoreOn(assignment.of(part).scores, node) ?? -1) >= 0;
+    if (name === undefined || !isAllowed || !isAddressed(part, node)) return [];
+    return [readLeadingScore(node.attributes.get(name), 0)];
+  });
+  return said.length === 0 ? null : said.reduce((sum, score) => sum + score);
 }
 
 /**
  * The score that an agent left on a node counts for the instance that is active there; if none is,
- * for every instance once the node has been probed; and for all of them before anything is known at
- * all.
+ * for every instance once the node has been probed; and for all before anything is known at all.
  */
-function countsOn(instance: WorkingResource, node: WorkingNode): boolean {
-  if ((instance.allowed.get(node)?.score ?? -1) < 0) return false;
-  if (!instance.isUnique) {
-    const alike = primitivesBelow(topOf(instance)).filter((x) => x.baseId === instance.baseId);
-    const active = alike.find((other) => other.runningOn.includes(node));
-    if (active === instance) return true;
-    if (active === undefined && alike.some((other) => other.knownOn.has(node))) return true;
-  }
-  if (instance.runningOn.length === 0 && instance.knownOn.size === 0) return true;
-  return instance.knownOn.has(node) || instance.runningOn.includes(node);
+function isAddressed(instance: Resource, node: Node): boolean {
+  const { runningOn, knownOn } = instance;
+  if (runningOn.includes(node) || knownOn.includes(node)) return true;
+  if (runningOn.length === 0 && knownOn.length === 0) return true;
+  const twins = twinsOf(instance);
+  const isActive = twins.some((twin) => twin.runningOn.includes(node));
+  return !isActive && twins.some((twin) => twin.knownOn.includes(node));
 }
 
-/** Decides which instances of a promotable clone become promoted. */
-export function chooseRoles(working: Working, clone: WorkingResource): void {
-  for (const candidate of clone.allowed.values()) candidate.count = 0;
-  for (const instance of clone.children) rankInstance(working, clone, instance);
-  sortByPromotion(clone);
-  let promoted = 0;
-  for (const instance of clone.children) {
-    if (chooseRole(working, clone, { instance, promoted })) promoted++;
-  }
-}
-
-function rankInstance(working: Working, clone: WorkingResource, instance: WorkingResource): void {
-  if (roleOf(instance, "current") === ROLE.started) callUnpromoted(instance);
-  const chosen = locationOf(instance, "next");
-  if (chosen === null) return;
-  const nextRole = roleOf(instance, "next");
-  if (nextRole === ROLE.started || nextRole === ROLE.unknown) {
-    const { score, isSet } = promotionScore(instance, chosen);
+/** Ranks an instance by what agents and constraints say about the node that it has got. */
+function rankInstance(run: Assigning, instance: Resource): void {
+  const { assignment } = run;
+  const place = assignment.of(instance);
+  const [node, role] = [nextNode(assignment, instance), nextRole(assignment, instance)];
+  place.promotion = { node, score: 0 };
+  if (node === null) return;
+  if (role === ROLE.started || role === ROLE.unknown) {
     // Without a score or a constraint no instance is promoted.
-    instance.assignment.rank = isSet ? score : -1;
-  } else if (nextRole === ROLE.unpromoted || nextRole === ROLE.stopped) {
-    instance.assignment.rank = -INFINITY_SCORE;
+    place.rank = promotionScore(assignment, instance, node) ?? -1;
+  } else if (role !== ROLE.promoted) {
+    place.rank = -INFINITY_SCORE;
   }
-  for (const bearer of [instance, clone]) addPromotedLocations(instance, bearer, chosen);
-  for (const colocation of colocationsAsDependent(instance)) {
-    const { primary } = colocation;
-    applyColocation(working, { dependent: instance, primary, colocation });
+  for (const { scores } of promotedLocations(instance)) {
+    place.rank = addScores(place.rank, scores.get(node) ?? 0);
   }
-  instance.assignment.promotionScore =
-    nextRole === ROLE.promoted ? INFINITY_SCORE : instance.assignment.rank;
+  for (const colocation of instance.asDependent) {
+    applyColocation(run, { dependent: instance, primary: colocation.primary, colocation });
+  }
+  const score = role === ROLE.promoted ? INFINITY_SCORE : place.rank;
+  place.promotion = { node: nextNode(assignment, instance), score };
 }
 
-function callUnpromoted(resource: WorkingResource): void {
-  if (resource.role === ROLE.started) resource.role = ROLE.unpromoted;
-  for (const child of resource.children) callUnpromoted(child);
-}
-
-function addPromotedLocations(
-  instance: WorkingResource,
-  bearer: WorkingResource,
-  chosen: WorkingNode,
-): void {
-  for (const location of bearer.locations) {
-    if (location.role !== ROLE.promoted) continue;
-    const score = location.scores.get(chosen);
-    if (score !== undefined) instance.assignment.rank = addScores(instance.assignment.rank, score);
-  }
-}
-
-/** Sorts the best first: by the scores of agents and colocations, then by the present role. */
-function sortByPromotion(clone: WorkingResource): void {
-  const settings = clone.clone;
-  if (settings === null || settings.arePromotionsRanked) return;
-  settings.arePromotionsRanked = true;
-  for (const instance of clone.children) {
-    const place = placeOf(clone, instance);
-    if (instance.assignment.promotionScore < 0 || place === undefined) continue;
-    place.score = addScores(instance.assignment.promotionScore, place.score);
-  }
-  addRoleColocations(clone);
-  for (const instance of clone.children) {
-    if (!instance.isManaged && instance.assignment.role === ROLE.promoted) {
-      instance.assignment.promotionScore = INFINITY_SCORE;
-      continue;
-    }
-    const place = placeOf(clone, instance);
-    if (place !== undefined && instance.assignment.promotionScore >= 0)
-      instance.assignment.promotionScore = place.score;
-  }
-  clone.children.sort(
-    (a, b) =>
-      b.assignment.promotionScore - a.assignment.promotionScore ||
-      roleOf(b, "current") - roleOf(a, "current") ||
-      compareInstances(a, b),
+/** Adds the clone's own scores, and those of what is colocated with its promoted role. */
+function addPreferences(run: Assigning, clone: Resource): void {
+  const whole = run.assignment.of(clone);
+  const places = clone.children.map(run.assignment.of);
+  const hopeful = places.flatMap(({ promotion }) =>
+    (promotion?.score ?? -1) < 0 ? [] : [promotion],
   );
-  settings.promotionScores = new Map(
-    clone.children.map((instance) => {
-      return [
-        instance,
-        { node: locationOf(instance, "next"), score: instance.assignment.promotionScore },
-      ];
-    }),
+  rescore(whole, ({ node, score }) =>
+    hopeful.reduce((sum, each) => (each?.node === node ? addScores(sum, each.score) : sum), score),
   );
-}
-
-function placeOf(clone: WorkingResource, instance: WorkingResource): Candidate | undefined {
-  const node = locationOf(instance, "next");
-  return node === null ? undefined : clone.allowed.get(node);
-}
-
-function addRoleColocations(clone: WorkingResource): void {
   for (const colocation of clone.asDependent) {
-    if (colocation.dependentRole === ROLE.promoted) addPrimaryScores(clone, colocation);
+    if (colocation.dependentRole === ROLE.promoted) addPrimaryScores(run, clone, colocation);
   }
   for (const colocation of clone.asPrimary) {
-    if (colocation.primaryRole === ROLE.promoted) addDependentScores(clone, colocation);
+    if (colocation.primaryRole === ROLE.promoted) addDependentScores(run, clone, colocation);
+  }
+  for (const instance of clone.children) {
+    const place = run.assignment.of(instance);
+    const { node = null, score = 0 } = place.promotion ?? {};
+    if (!instance.isManaged && place.role === ROLE.promoted) continue;
+    if (score >= 0) place.promotion = { node, score: scoreOn(whole.scores, node) ?? score };
   }
 }
 
-function chooseRole(
-  working: Working,
-  clone: WorkingResource,
-  { instance, promoted }: { readonly instance: WorkingResource; readonly promoted: number },
-): boolean {
-  const isOpen = promoted < (clone.clone?.promotedMax ?? 1) || !clone.isManaged;
-  const mayBe = instance.assignment.promotionScore >= 0 && isOpen;
-  const place = mayBe ? promotionPlace(clone, instance) : null;
-  const isFrozen = !working.isQuorate && working.options.noQuorumPolicy === "freeze";
-  if (place === null || (isFrozen && instance.role < ROLE.promoted)) {
-    staysUnpromoted(instance);
-    return false;
-  }
-  place.count++;
-  becomesPromoted(instance);
-  return true;
-}
-
-/**
- * Node on which an instance can be promoted; null: none. A group can when all of its members can.
- */
-function promotionPlace(clone: WorkingResource, instance: WorkingResource): Candidate | null {
-  if (instance.children.some((child) => promotionPlace(clone, child) === null)) return null;
-  const node = locationOf(instance, "next");
-  if (node === null) return null;
-  if (!instance.isManaged) {
-    if (roleOf(instance, "current") !== ROLE.promoted) return null;
-  } else if (instance.assignment.rank < 0 || !isAvailable(node)) {
-    return null;
-  }
-  const place = clone.allowed.get(node);
-  if (place === undefined) return null;
-  const isFull = place.count >= (clone.clone?.promotedNodeMax ?? 1);
-  return isFull && instance.isManaged ? null : place;
-}
-
-function staysUnpromoted(resource: WorkingResource): void {
-  if (locationsOf(resource, "next").length === 0) {
-    setNextRole(resource, ROLE.stopped, "this instance is not needed");
-  } else {
-    setNextRole(resource, ROLE.unpromoted, "another instance is promoted, or none can be");
-  }
-  for (const child of resource.children) staysUnpromoted(child);
-}
-
-function becomesPromoted(resource: WorkingResource): void {
-  if (resource.assignment.role === ROLE.unknown) {
-    setNextRole(resource, ROLE.promoted, "it has the best promotion score");
-  }
-  for (const child of resource.children) becomesPromoted(child);
+/** An instance that is not managed can only stay promoted. */
+function canBePromoted({ assignment }: Assigning, part: Resource, taken: readonly Node[]): boolean {
+  const clone = topOf(part);
+  const node = nextNode(assignment, part);
+  if (node === null || scoreOn(assignment.of(clone).scores, node) === null) return false;
+  if (!part.isManaged) return part.role === ROLE.promoted;
+  const isFull = countOn(taken, node) >= (clone.clone?.promotedNodeMax ?? 1);
+  return assignment.of(part).rank >= 0 && isAvailable(node) && !isFull;
 }

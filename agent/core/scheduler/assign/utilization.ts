@@ -1,131 +1,84 @@
 import { INFINITY_SCORE } from "../../model/index.ts";
-import { bearingOf } from "../bearing.ts";
-import { addScores } from "../score.ts";
-import type { Working, WorkingNode, WorkingResource } from "../working.ts";
-import { isUsable } from "./candidates.ts";
-import { compareCapacities, releaseCapacity } from "./capacities.ts";
-import { colocationsAsDependent, colocationsAsPrimary } from "./colocation-lists.ts";
+import { type Assignment, compareCapacities, isUsable, type Room } from "../assignment.ts";
+import { withChildren } from "../fact-questions.ts";
+import type { Node, Resource } from "../facts.ts";
+import { bearsOnRole, fitsRoles, type Pairing } from "./apply-colocation.ts";
+import { type Assigning, forbid } from "./assigning.ts";
 
 /**
- * Bans a resource from nodes without enough capacity for it and for all that must run beside it; if
- * no node has that much, from nodes without enough capacity for it alone. Returns the node with the
- * most capacity when no node can take them all.
+ * Forbids the nodes without enough capacity for a resource and all that must run beside it; if no
+ * node has that much, those without enough for it alone. Then it returns the node with the most.
  */
-export function banWithoutCapacity(
-  working: Working,
-  resource: WorkingResource,
-): WorkingNode | null {
-  if (working.options.placementStrategy === "default") return null;
-  const company = companyOf(resource);
-  if (!company.includes(resource)) company.push(resource);
-  const needed = new Map<string, number>();
-  for (const each of company) addUtilization(each, company, needed);
-  let best: WorkingNode | null = null;
-  let isAnyCapable = false;
-  const usable = [...resource.allowed.values()].filter(isUsable);
-  for (const { node } of usable) {
-    if (hasCapacity(node, needed)) isAnyCapable = true;
-    if (best === null || compareCapacities(node, best) < 0) best = node;
-  }
-  for (const candidate of usable) {
-    const amounts = isAnyCapable ? needed : resource.utilization;
-    if (hasCapacity(candidate.node, amounts)) continue;
-    candidate.score = addScores(candidate.score, -INFINITY_SCORE);
-  }
-  return isAnyCapable ? null : best;
+export function forbidWithoutCapacity(run: Assigning, resource: Resource): Node | null {
+  if (run.facts.options.placementStrategy === "default") return null;
+  const { assignment } = run;
+  const { of, roomOn } = assignment;
+  const company = companyOf(assignment, resource);
+  const all = [...company].flatMap((each) => listUnplaced(assignment, each, company));
+  const usable = of(resource).scores.flatMap((each) => (isUsable(each) ? [each.node] : []));
+  const isAnyEnough = usable.some((node) => listLacking(roomOn(node), all).length === 0);
+  const lacks = (node: Node) =>
+    listLacking(roomOn(node), isAnyEnough ? all : [resource]).length > 0;
+  forbid(of(resource), (node) => usable.includes(node) && lacks(node));
+  if (isAnyEnough || usable.length === 0) return null;
+  return usable.reduce((a, b) => (compareCapacities(roomOn(b), roomOn(a)) < 0 ? b : a));
 }
 
-function hasCapacity(node: WorkingNode, needed: ReadonlyMap<string, number>): boolean {
-  for (const [name, amount] of needed) {
-    if (amount > (node.capacity.get(name) ?? 0)) return false;
+/** The capacities of which a node has too little left for some primitives together. */
+export function listLacking({ capacity }: Room, primitives: readonly Resource[]) {
+  const sums = new Map<string, number>();
+  for (const { utilization } of primitives) {
+    for (const [name, amount] of utilization) sums.set(name, (sums.get(name) ?? 0) + amount);
   }
-  return true;
+  return [...sums]
+    .map(([name, needed]) => ({ name, needed, left: capacity.get(name) ?? 0 }))
+    .filter(({ needed, left }) => needed > left);
 }
 
-/** Everything that has to be on the same node as the resource, and itself. */
-export function companyOf(resource: WorkingResource): WorkingResource[] {
-  const company: WorkingResource[] = [];
-  addCompany(resource, resource, company);
+/** A resource and everything that has to be on the same node. */
+export function companyOf(assignment: Assignment, origin: Resource): ReadonlySet<Resource> {
+  const company = new Set<Resource>();
+  const binds = (pairing: Pairing): boolean =>
+    pairing.colocation.score >= INFINITY_SCORE &&
+    !bearsOnRole(assignment, pairing) &&
+    fitsRoles(assignment, pairing);
+  const add = (resource: Resource): void => {
+    if (company.has(resource)) return;
+    company.add(resource);
+    if (isTogether(resource)) {
+      for (const member of resource.children) add(member);
+      return;
+    }
+    for (const colocation of resource.asDependent) {
+      const { primary } = colocation;
+      if (binds({ dependent: resource, primary, colocation })) add(primary);
+    }
+    for (const colocation of resource.asPrimary) {
+      const { dependent } = colocation;
+      // It is not known beside which instance a single dependent will be.
+      if (resource.kind === "clone" && dependent.kind !== "clone") continue;
+      if (binds({ dependent, primary: resource, colocation })) add(dependent);
+    }
+  };
+  add(origin);
   return company;
 }
 
-function addCompany(
-  resource: WorkingResource,
-  origin: WorkingResource,
-  company: WorkingResource[],
-): void {
-  if (company.includes(resource)) return;
-  if (resource.variant === "group") {
-    const isTogether = resource.group?.isColocated !== false || resource.parent !== null;
-    if (isTogether) {
-      company.push(resource);
-      for (const member of resource.children) addCompany(member, origin, company);
-      return;
-    }
-  }
-  company.push(resource);
-  for (const colocation of colocationsAsDependent(resource)) {
-    const { primary, score } = colocation;
-    if (primary === origin || score !== INFINITY_SCORE) continue;
-    if (bearingOf({ dependent: resource, primary, colocation }, true) !== "location") continue;
-    addCompany(primary, origin, company);
-  }
-  for (const colocation of colocationsAsPrimary(resource)) {
-    const { dependent, score } = colocation;
-    if (dependent === origin || score !== INFINITY_SCORE) continue;
-    // It is not known beside which instance a single dependent will be.
-    if (resource.variant === "clone" && dependent.variant !== "clone") continue;
-    if (bearingOf({ dependent, primary: resource, colocation }, true) !== "location") continue;
-    addCompany(dependent, origin, company);
-  }
+function isTogether({ kind, settings, parent }: Resource): boolean {
+  return kind === "group" && (settings.colocatesMembers || parent !== null);
 }
 
-function addUtilization(
-  resource: WorkingResource,
-  company: readonly WorkingResource[],
-  needed: Map<string, number>,
-): void {
-  if (resource.assignment.isDone) return;
-  switch (resource.variant) {
-    case "primitive":
-      releaseCapacity(needed, resource);
-      break;
-    case "group":
-      addGroup(resource, company, needed);
-      break;
-    case "clone":
-      addClone(resource, company, needed);
-      break;
-  }
-}
-
-function addGroup(
-  group: WorkingResource,
-  company: readonly WorkingResource[],
-  needed: Map<string, number>,
-): void {
-  const isTogether = group.group?.isColocated !== false || group.parent !== null;
-  const members = isTogether ? group.children : group.children.slice(0, 1);
-  for (const member of members) {
-    if (member.assignment.isDone || company.includes(member)) continue;
-    addUtilization(member, company, needed);
-  }
-}
-
-function addClone(
-  clone: WorkingResource,
-  company: readonly WorkingResource[],
-  needed: Map<string, number>,
-): void {
-  let isCounted = false;
-  for (const instance of clone.children) {
-    if (company.includes(instance)) {
-      isCounted = true;
-    } else if (instance.children.some((member) => company.includes(member))) {
-      addUtilization(instance, company, needed);
-      isCounted = true;
-    }
-  }
-  const [first] = clone.children;
-  if (!isCounted && first !== undefined) addUtilization(first, company, needed);
+/** The primitives without a place that one of the company brings, and that are not in it. */
+function listUnplaced(assignment: Assignment, one: Resource, company: ReadonlySet<Resource>) {
+  const list = (resource: Resource): readonly Resource[] => {
+    const { isDone, children } = assignment.of(resource);
+    if (isDone) return [];
+    if (resource.kind === "primitive") return [resource];
+    // Of a clone count the instances that are in the company, or else one.
+    const isIn = (child: Resource) => withChildren(child).some((part) => company.has(part));
+    const named = resource.kind === "clone" ? children.filter(isIn) : [];
+    const parts = isTogether(resource) ? children : named.length > 0 ? named : children.slice(0, 1);
+    return parts.filter((part) => !company.has(part)).flatMap(list);
+  };
+  return list(one);
 }

@@ -1,113 +1,111 @@
-import { locationOf } from "../tree.ts";
-import type { Working, WorkingAction, WorkingNode } from "../working.ts";
-import { applyEdge, type Changed } from "./apply-edge.ts";
-import { blockDependents } from "./block-dependents.ts";
-import { type Edge, orderActions } from "./edges.ts";
-import { isWithin } from "./orderings.ts";
+import { INFINITY_SCORE } from "../../model/index.ts";
+import { nextNode } from "../assignment.ts";
+import { isPartOf, topOf, withChildren } from "../fact-questions.ts";
+import type { Node } from "../facts.ts";
+import { type Action, DONE, type Edge, findAction, findActions, link } from "../operations.ts";
+import { ROLE } from "../role.ts";
+import { applyEdge } from "./apply-edge.ts";
+import type { Ordering } from "./ordering.ts";
 import { type Standing, standingFor } from "./standing.ts";
 
 /**
  * Updates an action by what those that come before it mean for it, and them by what it means for
  * them. Actions that change by that are updated again, until nothing changes any more.
  */
-export function updateForOrderings(working: Working, next: WorkingAction): void {
-  const { isOptional, isRunnable } = next;
-  const revisit = (action: WorkingAction): void => updateForOrderings(working, action);
-  let isChanged = false;
-  if (next.needsOnlySome) {
-    next.runnableBefore = 0;
-    if (next.requiredBefore === 0) next.requiredBefore = 1;
+export function propagate(ordering: Ordering, next: Action): void {
+  const { isOptional, isRunnable, few } = next;
+  if (next.before.length === 0 && few === null) return;
+  if (few !== null) {
+    few.found = 0;
     next.isRunnable = false;
   }
-  // That of a group takes a look at each member, and a group has an edge from each.
+  let isChanged = false;
+  // The standing of a group takes a look at each member, and a group has an edge from each.
   let known: Standing | null = null;
-  const standingOfNext = (node: WorkingNode | null): Standing => {
-    if (known === null || next.resource?.variant !== "group") known = standingFor(next, node);
+  const standingOfNext = (node: Node | null): Standing => {
+    if (known === null || next.resource?.kind !== "group")
+      known = standingFor(ordering, next, node);
     return known;
   };
   // Edges that are added meanwhile are at the end: the next update of the action looks at them.
   for (let index = next.before.length - 1; index >= 0; index--) {
     const edge = next.before[index];
     if (edge === undefined || edge.isVoid) continue;
-    const change = followEdge(working, edge, { revisit, standingOfNext });
-    if (change.first || change.next) known = null;
-    isChanged ||= change.next;
-    if (!change.first) continue;
-    const first = meantBy(edge);
-    for (const after of first.after.toReversed()) revisit(after.next);
-    revisit(first);
+    const changed = followEdge(ordering, edge, standingOfNext);
+    if (changed.first || changed.next) known = null;
+    isChanged ||= changed.next;
+    if (!changed.first) continue;
+    for (const after of edge.first.after.toReversed()) propagate(ordering, after.next);
+    propagate(ordering, edge.first);
   }
-  if (next.needsOnlySome) {
-    isChanged = next.isOptional !== isOptional || next.isRunnable !== isRunnable;
-  }
+  if (few !== null) isChanged = next.isOptional !== isOptional || next.isRunnable !== isRunnable;
   if (!isChanged) return;
-  if (isRunnable && !next.isRunnable) blockDependents(next, revisit);
-  revisit(next);
-  for (const after of next.after.toReversed()) revisit(after.next);
+  if (isRunnable) blockDependents(ordering, next);
+  propagate(ordering, next);
+  for (const after of next.after.toReversed()) propagate(ordering, after.next);
 }
 
-const UNCHANGED: Readonly<Changed> = { first: false, next: false };
-
-interface Visit {
-  readonly revisit: (action: WorkingAction) => void;
-  /** For an edge whose first action is on that node. */
-  readonly standingOfNext: (node: WorkingNode | null) => Standing;
+/**
+ * Blocks the resources that must run beside one that cannot start (or be promoted). Does nothing
+ * while the action is runnable, or another part of the same group or clone can do it.
+ */
+export function blockDependents(ordering: Ordering, action: Action): void {
+  const { resource, task } = action;
+  if (action.isRunnable || resource === null || (task !== "start" && task !== "promote")) return;
+  const primary = topOf(resource);
+  if (primary.children.some((x) => findAction(ordering, x, task)?.isRunnable !== false)) return;
+  for (const { score, primaryRole, dependentRole, dependent } of primary.asPrimary) {
+    if (score < INFINITY_SCORE || (task === "promote" && primaryRole !== ROLE.promoted)) continue;
+    const blocked = dependentRole === ROLE.promoted ? "promote" : "start";
+    for (const each of withChildren(dependent).flatMap((x) => findActions(ordering, x, blocked))) {
+      if (!each.isRunnable) continue;
+      each.isRunnable = false;
+      each.reason ||= `${resource.baseId}, beside which it has to run, cannot ${blocked}`;
+      blockDependents(ordering, each);
+      propagate(ordering, each);
+    }
+  }
 }
 
 function followEdge(
-  working: Working,
+  ordering: Ordering,
   edge: Edge,
-  { revisit, standingOfNext }: Visit,
-): Readonly<Changed> {
+  standingOfNext: (node: Node | null) => Standing,
+) {
   const { first, next, binding } = edge;
   // Finding the place of a group means asking each member.
-  const isClone = first.resource?.variant === "clone" || next.resource?.variant === "clone";
-  const isPlaceNeeded = isClone || binding.only === "sameNode";
-  const firstNode = isPlaceNeeded ? placeOf(first) : null;
-  const nextNode = isPlaceNeeded ? placeOf(next) : null;
-  if (binding.only === "sameNode" && firstNode !== null && nextNode !== null) {
-    edge.isVoid = firstNode !== nextNode;
-    if (edge.isVoid) return UNCHANGED;
-  }
+  const isClone = first.resource?.kind === "clone" || next.resource?.kind === "clone";
+  const isLocal = binding.only === "sameNode";
+  const from = isClone || isLocal ? placeOf(ordering, first) : null;
+  const to = isClone || isLocal ? placeOf(ordering, next) : null;
+  edge.isVoid = isLocal && from !== null && to !== null && from !== to;
+  if (edge.isVoid) return { first: false, next: false };
   if (binding.replaces === "first" && !next.isOptional) first.isOptional = true;
-  const meant = meantBy(edge);
+  const meant = meantBy(ordering, edge);
   if (meant !== first) {
-    // The end of the whole clone or group is what counts, not the beginning.
-    edge.isVoid = orderActions(meant, next, binding);
+    edge.isVoid = link(meant, next, binding);
     return { first: false, next: edge.isVoid };
   }
-  const standing = standingFor(first, nextNode);
-  const isNextRequired = !standingOfNext(firstNode).isOptional;
-  const changed = applyEdge({ working, first, next, binding, standing, revisit });
-  if (binding.shows === "next" && !standing.isOptional && first.isRunnable) {
-    next.isPrintedAlways = true;
-  }
-  if (binding.shows === "first" && isNextRequired) first.isPrintedAlways = true;
+  const standing = standingFor(ordering, first, to);
+  const isNextRequired = !standingOfNext(from).isOptional;
+  const changed = applyEdge({ ordering, first, next, binding, standing, revisit: propagate });
+  if (binding.shows === "next" && !standing.isOptional && first.isRunnable) next.isShown = true;
+  if (binding.shows === "first" && isNextRequired) first.isShown = true;
   return changed;
 }
 
 /** A group starts where its members do. */
-function placeOf({ resource, task, node }: WorkingAction): WorkingNode | null {
-  if (resource?.variant !== "group" || task !== "start") return node;
-  return locationOf(resource, "next") ?? node;
+function placeOf({ assignment }: Ordering, { resource, task, node }: Action): Node | null {
+  return resource?.kind === "group" && task === "start" ? nextNode(assignment, resource) : node;
 }
 
-const COMPLETED: Readonly<Record<string, string>> = {
-  stop: "stopped",
-  start: "running",
-  promote: "promoted",
-  demote: "demoted",
-};
-
-/** The action that an edge from a clone or group to something outside really starts from. */
-function meantBy({ first, next }: Edge): WorkingAction {
-  const { resource } = first;
-  if (resource === null || next.resource === null || resource === next.resource) return first;
-  if (resource.variant === "primitive" || isWithin(next.resource, resource)) return first;
-  if (first.key.includes("notify") || first.intervalMs > 0) return first;
-  const task = COMPLETED[first.task] ?? first.task;
-  const isNotified = resource.variant === "clone" && resource.isNotified;
-  const hasNotice = isNotified && Object.values(COMPLETED).includes(task);
-  const key = `${resource.id}_${hasNotice ? "confirmed-post_notify_" : ""}${task}_0`;
-  return resource.actions.findLast((action) => action.key === key) ?? first;
+/** An edge from a group or clone to something outside begins where all of it is done. */
+function meantBy({ actionsOf }: Ordering, { first, next }: Edge): Action {
+  const { resource, task } = first;
+  if (resource === null || resource.kind === "primitive" || first.about !== task) return first;
+  if (next.resource === null || isPartOf(next.resource, resource)) return first;
+  const done = DONE[task] ?? task;
+  const isNotified = resource.kind === "clone" && resource.settings.isNotified;
+  const name = isNotified ? `confirmed-post_notify_${done}` : done;
+  return actionsOf(resource).findLast((action) => action.name === name) ?? first;
 }

@@ -1,110 +1,52 @@
-import { findAction } from "../tree.ts";
-import type { WorkingAction, WorkingNode, WorkingResource } from "../working.ts";
+import type { Node, Resource } from "../facts.ts";
+import { type Action, begunBy, type Operations } from "../operations.ts";
 
-/** How an action stands: for a group or clone it follows from what is inside. */
-export type Standing = Pick<WorkingAction, "isOptional" | "isRunnable">;
+/** The marks of an action; those of a group or clone follow from the actions inside. */
+export type Standing = Pick<Action, "isOptional" | "isRunnable">;
 
 /** The standing of an action for an edge whose other end is on `node`; only clones look at it. */
-export function standingFor(action: WorkingAction, node: WorkingNode | null): Standing {
-  const { resource } = action;
-  if (resource === null) return action;
-  const standing = standingOf(resource, action, null);
-  if (node === null || resource.variant !== "clone") return standing;
-  const there = standingOf(resource, action, node);
+export function standingFor(operations: Operations, action: Action, node: Node | null): Standing {
+  const standing = standingOf(operations, action, null);
+  if (node === null || action.resource?.kind !== "clone") return standing;
+  const { isOptional, isRunnable } = standingOf(operations, action, node);
   // It is enough that any instance can do it, whichever node it is on.
-  return standing.isRunnable ? { ...there, isRunnable: true } : there;
+  return { isOptional, isRunnable: isRunnable || standing.isRunnable };
 }
 
 /**
- * The standing of an action of a resource. A point of a group or clone learns here that something
- * inside needs it, or that nothing inside can do it.
+ * The standing of an action on a node; null: anywhere. A point of a group or clone learns here that
+ * something inside needs it, or that nothing inside can do it.
  */
-export function standingOf(
-  resource: WorkingResource,
-  action: WorkingAction,
-  node: WorkingNode | null,
-): Standing {
-  switch (resource.variant) {
-    case "primitive":
-      return action;
-    case "group":
-      return groupStanding(resource, action, node);
-    case "clone":
-      return cloneStanding(resource, action, node);
-  }
-}
-
-const BEGINNING: Readonly<Record<string, string>> = {
-  stopped: "stop",
-  running: "start",
-  promoted: "promote",
-  demoted: "demote",
-};
-
-/** True for the point at which a group or clone has done something: no primitive has its like. */
-export function isEndPoint({ task }: WorkingAction): boolean {
-  return task in BEGINNING;
-}
-
-/** The task of a child that stands behind a task of its group or clone. */
-function taskOfChild(child: WorkingResource, task: string): string {
-  return child.variant === "primitive" ? (BEGINNING[task] ?? task) : task;
-}
-
-function groupStanding(
-  group: WorkingResource,
-  action: WorkingAction,
-  node: WorkingNode | null,
-): Standing {
-  const standing = { isOptional: true, isRunnable: true };
-  for (const member of group.children) {
-    const task = taskOfChild(member, action.task);
-    const own = findAction(member, { task, node });
-    if (own === null) {
+export function standingOf(operations: Operations, action: Action, node: Node | null): Standing {
+  const { resource } = action;
+  if (resource === null || resource.kind === "primitive") return action;
+  const isGroup = resource.kind === "group";
+  const standing = { isOptional: true, isRunnable: isGroup };
+  for (const child of resource.children) {
+    const task = taskInside(child, action);
+    const place = child.kind === "primitive" ? node : null;
+    const own = operations
+      .actionsOf(child)
+      .findLast((x) => x.task === task && (!place || x.node === place));
+    if (own === undefined) {
       // A group starts only as a whole; it can stop even if members are missing.
-      if (task !== "stop" && task !== "demote") standing.isRunnable = false;
+      if (isGroup && task !== "stop" && task !== "demote") standing.isRunnable = false;
       continue;
     }
-    const { isOptional, isRunnable } = standingOf(member, own, node);
-    if (!isOptional) {
-      standing.isOptional = false;
-      action.isOptional = false;
-    }
-    if (task !== action.task && !isRunnable) {
-      if (standing.isRunnable) action.isRunnable = false;
+    const { isOptional, isRunnable } = standingOf(operations, own, node);
+    standing.isOptional &&= isOptional;
+    if (!isGroup) standing.isRunnable ||= isRunnable;
+    else if (task !== action.task && !isRunnable && standing.isRunnable) {
+      action.isRunnable = false;
       standing.isRunnable = false;
     }
   }
+  action.isOptional &&= standing.isOptional;
+  if (!isGroup && node === null) action.isRunnable &&= standing.isRunnable;
   return standing;
 }
 
-function cloneStanding(
-  clone: WorkingResource,
-  action: WorkingAction,
-  node: WorkingNode | null,
-): Standing {
-  const standing = { isOptional: true, isRunnable: false };
-  for (const instance of clone.children) {
-    const task = originalTask(instance, action);
-    const instanceNode = instance.variant === "primitive" ? node : null;
-    const own = findAction(instance, { task, node: instanceNode });
-    if (own === null) continue;
-    const { isOptional, isRunnable } = standingOf(instance, own, node);
-    if (standing.isOptional && !isOptional) {
-      standing.isOptional = false;
-      action.isOptional = false;
-    }
-    if (isRunnable) standing.isRunnable = true;
-  }
-  if (!standing.isRunnable && node === null) action.isRunnable = false;
-  return standing;
-}
-
-/**
- * The task of an instance behind an action of its clone; for a notification, the task that it is
- * about.
- */
-export function originalTask(instance: WorkingResource, action: WorkingAction): string {
-  const about = /_notify_([a-z_]+)_\d+$/.exec(action.key)?.[1];
-  return taskOfChild(instance, about ?? action.task);
+/** The task of a child behind a point of its parent, or behind a notification about that point. */
+export function taskInside(child: Resource, { about }: Action): string {
+  return child.kind === "primitive" ? begunBy(about) : about;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
-import { scheduleTransition } from "../index.ts";
+import { scheduleTransition } from "../schedule-transition.ts";
 
 const BOTH = { alpha: { web: ["start 0"] }, beta: { web: ["start 0"] } };
 

@@ -1,227 +1,210 @@
 import type { Decision } from "../../model/index.ts";
-import { isAvailable } from "../assign/candidates.ts";
-import type { Graph } from "../order/graph.ts";
-import { WHY_REMOVED } from "../read/index.ts";
-import { currentNode, findAction, isInPromotable } from "../tree.ts";
+import { ROLE_REASON } from "../assignment.ts";
 import {
-  ROLE,
-  type Role,
-  type Working,
-  type WorkingAction,
-  type WorkingNode,
-  type WorkingResource,
-} from "../working.ts";
-import { allPrimitives, shownId } from "./describe-states.ts";
-import { hasPlacedSibling, isSurplus, whyElsewhere, whyHere, whyNowhere } from "./explain-place.ts";
+  currentNode,
+  failureOn,
+  instanceOf,
+  isAvailable,
+  isPromotable,
+  renderRole,
+} from "../fact-questions.ts";
+import { type Facts, type Node, type Resource, WHY_REMOVED } from "../facts.ts";
+import type { Action } from "../operations.ts";
+import type { Plan } from "../order/order-actions.ts";
+import { ROLE } from "../role.ts";
+import { shownId } from "./activity.ts";
+import { siblingOn } from "./place-causes.ts";
+import { whyElsewhere, whyHere, whyNowhere } from "./place-reasons.ts";
+
+type Words = Pick<Decision, "what" | "reason"> & Partial<Pick<Decision, "isBlocked" | "isHeld">>;
+
+/** The actions that tell what happens to one copy of a primitive. */
+interface Outlook {
+  readonly resource: Resource;
+  readonly from: Node;
+  readonly stop: Action | undefined;
+  readonly start: Action | undefined;
+}
 
 /**
  * One decision a resource, or one for each node on which it stops for good; fencing and departures
  * first, loops in the configuration last.
  */
-export function describeDecisions(working: Working, graph: Graph): readonly Decision[] {
+export function describeDecisions(plan: Plan): readonly Decision[] {
+  const { nodes, primitives } = plan.facts;
+  const downs = [...plan.inputs.keys()].filter(({ resource }) => resource === null);
   return [
-    ...working.nodes.flatMap((node) => describeNode(working, graph, node)),
-    ...allPrimitives(working)
-      .filter((each) => each.runningOn.length > 0 || !(each.isOrphan || isSurplus(working, each)))
-      .flatMap((resource) => describe(working, resource)),
-    ...graph.broken.map(([first, then]): Decision => {
-      const names = `${first.task} of ${nameOf(first)} and ${then.task} of ${nameOf(then)}`;
+    ...nodes.flatMap((node) => {
+      const words = describeDeparture(plan.facts, node, downs);
+      return words === null ? [] : [decide(words, null, [node])];
+    }),
+    ...primitives.flatMap((resource) => describePrimitive(plan, resource)),
+    ...plan.broken.map(([first, next]): Decision => {
+      const names = `${first.task} of ${nameOf(first)} and ${next.task} of ${nameOf(next)}`;
       const reason = `${names} are part of an ordering loop: the second does not wait`;
-      return { what: "leave", resource: null, from: null, to: null, isBlocked: false, reason };
+      return decide({ what: "leave", reason }, null);
     }),
   ];
 }
 
-function nameOf({ resource, key }: WorkingAction): string {
-  return resource === null ? key : shownId(resource);
+function nameOf({ resource, name }: Action): string {
+  return resource === null ? name : shownId(resource);
 }
 
-function describeNode(working: Working, graph: Graph, node: WorkingNode): readonly Decision[] {
-  const base = { resource: null, from: node.name, to: null };
-  const own = graph.actions.find((x) => x.node === node && x.task === "stonith");
-  if (own !== undefined && own.fencing !== "on") {
-    const reason = `node ${node.name}: ${node.uncleanReason || own.reason}`;
-    return [{ ...base, what: "fence", isBlocked: false, reason }];
-  }
+function because(reason: string | undefined): string {
+  return reason ? `: ${reason}` : "";
+}
+
+function describeDeparture(facts: Facts, node: Node, downs: readonly Action[]): Words | null {
+  const own = downs.filter((action) => action.node === node);
+  const reason = `node ${node.name}: ${node.uncleanReason}`;
+  if (own.some(({ fencing }) => fencing && fencing.method !== "on"))
+    return { what: "fence", reason };
   if (node.isUnclean) {
-    const obstacle = working.options.isFencingEnabled
-      ? "; it cannot be fenced, so its resources are not started elsewhere"
-      : "; fencing is off";
-    const reason = `node ${node.name}: ${node.uncleanReason}${obstacle}`;
-    return [{ ...base, what: "fence", isBlocked: true, reason }];
+    const obstacle = facts.options.isFencingEnabled
+      ? "it cannot be fenced, so its resources are not started elsewhere"
+      : "fencing is off";
+    return { what: "fence", isBlocked: true, reason: `${reason}; ${obstacle}` };
   }
-  const leaving = graph.actions.find((x) => x.node === node && x.task === "do_shutdown");
-  if (leaving === undefined) return [];
-  return [{ ...base, what: "shutdown", isBlocked: false, reason: `node ${node.name} leaves` }];
+  const leaves = own.some(({ task }) => task === "do_shutdown");
+  return leaves ? { what: "shutdown", reason: `node ${node.name} leaves` } : null;
 }
 
-/** Summary of the actions of one primitive. */
-interface Outlook {
-  readonly resource: WorkingResource;
-  readonly from: WorkingNode | null;
-  readonly to: WorkingNode | null;
-  readonly stop: WorkingAction | null;
-  readonly start: WorkingAction | null;
+function describePrimitive(plan: Plan, resource: Resource): readonly Decision[] {
+  const { runningOn, isManaged } = resource;
+  const actions = plan.actionsOf(resource);
+  // The source of a migration that is called off is one node among the others.
+  const isCalledOff = resource.migration && !actions.some(({ migration }) => migration);
+  const current = currentNode(isCalledOff ? { ...resource, migration: null } : resource);
+  const place = plan.assignment.of(resource);
+  const to = place.role === ROLE.stopped ? null : place.node;
+  const isSurplus = () => plan.facts.nodes.every((node) => siblingOn(plan, { resource, node }));
+  if (current === null && (resource.isOrphan || (instanceOf(resource) && isSurplus()))) return [];
+  const others = to === null && isManaged ? runningOn.filter((node) => node !== current) : [];
+  const start = actions.findLast(({ task, node }) => task === "start" && node === to);
+  const stops = actions.filter(({ task, isOptional }) => task === "stop" && !isOptional);
+  const wordsOn = (from: Node | null): Words => {
+    if (!isManaged) return describeUnmanaged(resource, from);
+    if (from === null) return describeStopped(plan, resource, start);
+    const stop = stops.find(({ node }) => node === from) ?? stops[0];
+    return describeActive(plan, { resource, from, stop, start }, to);
+  };
+  return [current, ...others].map((from) => decide(wordsOn(from), resource, [from, to]));
 }
 
-function describe(working: Working, resource: WorkingResource): readonly Decision[] {
-  const current = currentNode(resource);
-  const to = resource.assignment.role === ROLE.stopped ? null : resource.assignment.node;
-  const stopsForGood = to === null && resource.isManaged;
-  const others = stopsForGood ? resource.runningOn.filter((node) => node !== current) : [];
-  return [current, ...others].map((from) => describeOn(working, resource, { from, to }));
-}
-
-function describeOn(
-  working: Working,
-  resource: WorkingResource,
-  { from, to }: Pick<Outlook, "from" | "to">,
+function decide(
+  { what, reason, isBlocked = false, isHeld }: Words,
+  about: Resource | null,
+  ends: readonly (Node | null)[] = [],
 ): Decision {
-  const stop = required(resource, "stop", from);
-  const start = to === null ? null : findAction(resource, { task: "start", node: to });
-  const outlook: Outlook = { resource, from, to, stop, start };
-  const base = { resource: shownId(resource), from: from?.name ?? null, to: to?.name ?? null };
-  if (!resource.isManaged) {
-    const where = from === null ? "stays stopped" : `stays on ${from.name} untouched`;
-    // The reason for a stop does not explain why the resource is left alone.
-    const reasons = resource.reasons.filter((each) => each !== WHY_REMOVED);
-    const reason = `${where}: ${reasons.join("; ") || "it is not managed"}`;
-    return { ...base, what: "leave", isBlocked: resource.isBlocked, isHeld: true, reason };
+  const [from, to] = [ends[0]?.name ?? null, ends[1]?.name ?? null];
+  const decision = { what, resource: about && shownId(about), from, to, isBlocked, reason };
+  return isHeld ? { ...decision, isHeld } : decision;
+}
+
+function describeUnmanaged({ reasons, isBlocked }: Resource, from: Node | null): Words {
+  const where = from === null ? "stays stopped" : `stays on ${from.name} untouched`;
+  // The reason for a stop does not explain why the resource is left alone.
+  const why = reasons.filter((each) => each !== WHY_REMOVED).join("; ") || ROLE_REASON.unmanaged;
+  return { what: "leave", isBlocked, isHeld: true, reason: `${where}: ${why}` };
+}
+
+function describeStopped(plan: Plan, resource: Resource, start: Action | undefined): Words {
+  const { node, role, reason } = plan.assignment.of(resource);
+  if (node === null || role === ROLE.stopped) {
+    if (reason !== "" && reason !== ROLE_REASON.noNode) {
+      return { what: "leave", isHeld: true, reason: `stays stopped: ${reason}` };
+    }
+    const isBlocked = !plan.facts.nodes.some((each) => siblingOn(plan, { resource, node: each }));
+    return { what: "leave", isBlocked, reason: `stays stopped: ${whyNowhere(plan, resource)}` };
   }
-  if (from === null) return { ...base, ...describeStopped(working, outlook) };
-  if (stop !== null && !stop.isRunnable && !stop.isPseudo) {
-    const reason = `cannot be stopped on ${from.name}${because(whyStuck(stop))}`;
-    return { ...base, what: to === null ? "stop" : "move", isBlocked: true, reason };
+  if (start?.isRunnable !== true) {
+    const why = start && (start.reason || whyWaiting(start));
+    return { what: "start", isBlocked: true, reason: `cannot start${because(why)}` };
   }
-  return { ...base, ...describeActive(working, outlook) };
+  const starts = role === ROLE.promoted ? "starts and is promoted" : "starts";
+  return {
+    what: "start",
+    reason: `${starts} on ${node.name}: ${whyHere(plan, { resource, node })}`,
+  };
+}
+
+function whyWaiting({ before }: Action): string {
+  const obstacle = before.find(({ first }) => !first.isRunnable && !first.isOptional)?.first;
+  if (!obstacle?.node) return "";
+  const why = obstacle.node.isPending ? ", which is not ready yet" : "";
+  return `${obstacle.task} of ${nameOf(obstacle)} has to run first on ${obstacle.node.name}${why}`;
 }
 
 /** The obstacle to a stop: its own reason says only why it is wanted. */
-function whyStuck({ node, before }: WorkingAction): string {
+function whyStuck({ node, before }: Action): string {
   if (node?.isPending === true) return `${node.name} is not ready yet`;
   const stuck = before.find(({ first }) => first.resource?.isBlocked === true && !first.isRunnable);
   return stuck === undefined ? "" : `${nameOf(stuck.first)} has to stop first, and cannot`;
 }
 
-type Words = Pick<Decision, "what" | "isBlocked" | "isHeld" | "reason">;
-
-/** The required action of a task; the one on the given node comes first. */
-function required(
-  resource: WorkingResource,
-  task: string,
-  node: WorkingNode | null,
-): WorkingAction | null {
-  const own = resource.actions.filter((x) => x.task === task && !x.isOptional);
-  return own.find((x) => x.node === node) ?? own[0] ?? null;
-}
-
-function because(reason: string): string {
-  return reason === "" ? "" : `: ${reason}`;
-}
-
-function describeStopped(working: Working, { resource, to, start }: Outlook): Words {
+function describeActive(plan: Plan, outlook: Outlook, to: Node | null): Words {
+  const { resource, from, stop, start } = outlook;
+  const { name } = from;
+  if (stop !== undefined && !stop.isRunnable && !stop.isPoint) {
+    const reason = `cannot be stopped on ${name}${because(whyStuck(stop))}`;
+    return { what: to === null ? "stop" : "move", isBlocked: true, reason };
+  }
   if (to === null) {
-    const isWanted = resource.assignment.roleReason === "" || isForLackOfNode(resource);
-    const why = isWanted ? whyNowhere(working, resource) : resource.assignment.roleReason;
-    const isBlocked = isWanted && !resource.isOrphan && !hasPlacedSibling(working, resource);
-    const held = isWanted || resource.isOrphan ? {} : { isHeld: true as const };
-    return { what: "leave", isBlocked, ...held, reason: `stays stopped: ${why}` };
-  }
-  if (start === null || !start.isRunnable) {
-    const reason = `cannot start${because(start === null ? "" : whyWaiting(start))}`;
-    return { what: "start", isBlocked: true, reason };
-  }
-  const promoted = resource.assignment.role === ROLE.promoted ? " and is promoted" : "";
-  const why = whyHere(working, resource, to);
-  return { what: "start", isBlocked: false, reason: `starts${promoted} on ${to.name}: ${why}` };
-}
-
-function whyWaiting(action: WorkingAction): string {
-  if (action.reason !== "") return action.reason;
-  const obstacle = action.before.find(({ first }) => !first.isRunnable && !first.isOptional)?.first;
-  if (obstacle === undefined || obstacle.node === null) return "";
-  const { name, isPending } = obstacle.node;
-  const why = isPending ? `, which is not ready yet` : "";
-  return `${obstacle.task} of ${nameOf(obstacle)} has to run first on ${name}${why}`;
-}
-
-function isForLackOfNode({ assignment }: WorkingResource): boolean {
-  return assignment.roleReason === "no node can run it";
-}
-
-function describeActive(working: Working, outlook: Outlook): Words {
-  const { resource, from, to, stop, start } = outlook;
-  const fromName = from?.name ?? "";
-  if (to === null) {
-    const why = whyStopped(working, resource) || stop?.reason || "";
-    return { what: "stop", isBlocked: false, reason: `stops on ${fromName}${because(why)}` };
-  }
-  if (start?.isPseudo === true && start.isMigratable && from !== to) {
-    const why = from === null ? "" : whyElsewhere(working, resource, from);
-    const reason = `migrates from ${fromName} to ${to.name}${because(why)}`;
-    return { what: "migrate", isBlocked: false, reason };
+    const why = whyStopped(plan, resource) || stop?.reason;
+    return { what: "stop", reason: `stops on ${name}${because(why)}` };
   }
   if (from !== to) {
-    const why = from === null ? "" : whyElsewhere(working, resource, from);
-    const reason = `moves from ${fromName} to ${to.name}${because(why || (stop?.reason ?? ""))}`;
-    return { what: "move", isBlocked: start?.isRunnable === false, reason };
+    const [way, why] = [`from ${name} to ${to.name}`, whyElsewhere(plan, resource, [from, to])];
+    if (start?.isPoint && start.isMigratable)
+      return { what: "migrate", reason: `migrates ${way}: ${why}` };
+    return { what: "move", isBlocked: start?.isRunnable === false, reason: `moves ${way}: ${why}` };
   }
-  if (stop === null || stop.isOptional) return describeStay(working, outlook);
+  if (stop === undefined) return describeStay(plan, outlook);
   if (stop.node !== null && stop.node !== from) {
-    const reason = `stops on ${stop.node.name}, stays on ${fromName}${because(stop.reason)}`;
-    return { what: "stop", isBlocked: false, reason };
+    return {
+      what: "stop",
+      reason: `stops on ${stop.node.name}, stays on ${name}${because(stop.reason)}`,
+    };
   }
-  if (start?.isRunnable === false) {
-    return { what: "stop", isBlocked: false, reason: `stops${because(start.reason)}` };
-  }
-  const failure = from === null ? undefined : resource.failures.get(from);
+  if (start?.isRunnable === false) return { what: "stop", reason: `stops${because(start.reason)}` };
   const several = resource.runningOn.length > 1 ? "it is active on several nodes" : "";
-  const begun =
-    resource.pendingTask === "" ? "" : "the operation under way there has to start over";
-  const why = failure?.words ?? (stop.reason || start?.reason || several || begun);
-  const what = resource.isFailed ? "recover" : "restart";
-  return { what, isBlocked: false, reason: `restarts on ${fromName}${because(why)}` };
+  const begun = resource.pending === null ? "" : "the operation under way there has to start over";
+  const why =
+    failureOn(resource, from)?.words ?? (stop.reason || start?.reason || several || begun);
+  return {
+    what: resource.isFailed ? "recover" : "restart",
+    reason: `restarts on ${name}${because(why)}`,
+  };
 }
 
-function whyStopped(working: Working, resource: WorkingResource): string {
+function whyStopped(plan: Plan, resource: Resource): string {
   if (resource.isOrphan && resource.parent !== null) return "its clone has fewer instances now";
-  if (isForLackOfNode(resource)) return whyNowhere(working, resource);
-  return resource.assignment.roleReason;
+  const { reason } = plan.assignment.of(resource);
+  return reason === ROLE_REASON.noNode ? whyNowhere(plan, resource) : reason;
 }
 
-function describeStay(working: Working, { resource, from, to }: Outlook): Words {
-  const name = from?.name ?? "";
-  const reload = resource.actions.find((x) => x.task === "reload-agent" && !x.isOptional);
-  if (reload !== undefined) {
-    return { what: "reload", isBlocked: false, reason: `reloads on ${name}: ${reload.reason}` };
+function describeStay(plan: Plan, { resource, from: node }: Outlook): Words {
+  const { name } = node;
+  const required = (task: string) =>
+    plan.actionsOf(resource).find((x) => x.task === task && !x.isOptional);
+  const [reload, promote, demote] = ["reload-agent", "promote", "demote"].map(required);
+  if (reload !== undefined)
+    return { what: "reload", reason: `reloads on ${name}: ${reload.reason}` };
+  const change = promote ?? demote;
+  if (change !== undefined) {
+    const down = promote === undefined ? "is demoted" : "is demoted and promoted again";
+    const why = change.reason || plan.assignment.of(resource).reason;
+    const reason = `${demote === undefined ? "is promoted" : down} on ${name}${because(why)}`;
+    return { what: promote ? "promote" : "demote", isBlocked: !change.isRunnable, reason };
   }
-  const change = describeRoleChange(resource, name);
-  if (change !== null) return change;
-  if (resource.isFailureIgnored && from !== null) {
-    const failure = resource.failures.get(from)?.words ?? "a failure";
-    const reason = `stays on ${name}: ${failure}, but on-fail is ignore`;
-    return { what: "leave", isBlocked: false, reason };
+  if (resource.isFailureIgnored) {
+    const failure = failureOn(resource, node)?.words ?? "a failure";
+    return { what: "leave", reason: `stays on ${name}: ${failure}, but on-fail is ignore` };
   }
-  const why = to === null || !isAvailable(to) ? "" : whyHere(working, resource, to);
-  const role = renderRoleWord(resource, resource.role);
-  return { what: "leave", isBlocked: false, reason: `stays ${role}on ${name}${because(why)}` };
-}
-
-function describeRoleChange(resource: WorkingResource, name: string): Words | null {
-  const { roleReason: why } = resource.assignment;
-  const isDemotedFirst = resource.actions.some((x) => x.task === "demote" && !x.isOptional);
-  for (const task of ["promote", "demote"] as const) {
-    const action = resource.actions.find((x) => x.task === task && !x.isOptional);
-    if (action === undefined) continue;
-    const isBlocked = !action.isRunnable;
-    const again = isDemotedFirst ? "is demoted and promoted again" : "is promoted";
-    const words = task === "promote" ? again : "is demoted";
-    return { what: task, isBlocked, reason: `${words} on ${name}${because(action.reason || why)}` };
-  }
-  return null;
-}
-
-function renderRoleWord(resource: WorkingResource, role: Role): string {
-  if (!isInPromotable(resource)) return "";
-  return role === ROLE.promoted ? "promoted " : "unpromoted ";
+  const why = isAvailable(node) ? whyHere(plan, { resource, node }) : "";
+  const role = isPromotable(resource)
+    ? `${renderRole(resource, resource.role).toLowerCase()} `
+    : "";
+  return { what: "leave", reason: `stays ${role}on ${name}${because(why)}` };
 }

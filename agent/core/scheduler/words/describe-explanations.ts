@@ -1,104 +1,71 @@
-import {
-  KEPT_BY,
-  type PlaceCause,
-  type PlaceExplanation,
-  type ResourceExplanation,
-} from "../../model/index.ts";
-import { isAvailable } from "../assign/candidates.ts";
-import {
-  ROLE,
-  type Role,
-  type Working,
-  type WorkingAction,
-  type WorkingResource,
-} from "../working.ts";
-import { allPrimitives, renderRole } from "./describe-states.ts";
-import { causesAgainst, causesFor } from "./explain-place.ts";
+import { KEPT_BY, type PlaceCause, type ResourceExplanation } from "../../model/index.ts";
+import { ROLE_REASON, scoreOn } from "../assignment.ts";
+import { namesOf, quorumPolicy, renderRole } from "../fact-questions.ts";
+import type { Resource } from "../facts.ts";
+import type { Plan } from "../order/order-actions.ts";
+import { ROLE, type Role } from "../role.ts";
 import { explainPromotion } from "./explain-promotion.ts";
+import { cause, causesAgainst, causesFor, isPossible } from "./place-causes.ts";
 
 /** Explains why every primitive and instance is where it is, with everything that affects it. */
-export function describeExplanations(working: Working): readonly ResourceExplanation[] {
-  return allPrimitives(working)
-    .filter((each) => !each.isOrphan || each.runningOn.length > 0)
-    .map((resource) => ({
+export function describeExplanations(plan: Plan): readonly ResourceExplanation[] {
+  const shown = plan.facts.primitives.filter((each) => !each.isOrphan || each.runningOn.length > 0);
+  return shown.map((resource) => {
+    const place = plan.assignment.of(resource);
+    const word = (role: Role) => (role <= ROLE.stopped ? "Stopped" : renderRole(resource, role));
+    const promotion = explainPromotion(plan, resource);
+    return {
       resource: resource.id,
       baseId: resource.baseId,
-      activeOn: resource.runningOn.map(({ name }) => name),
-      goesTo:
-        resource.assignment.role === ROLE.stopped ? null : (resource.assignment.node?.name ?? null),
-      role: roleWord(resource, resource.role),
-      nextRole: roleWord(resource, resource.assignment.role),
+      activeOn: namesOf(resource.runningOn),
+      goesTo: place.role === ROLE.stopped ? null : (place.node?.name ?? null),
+      role: word(resource.role),
+      nextRole: word(place.role),
       isManaged: resource.isManaged,
-      heldBy: holders(working, resource),
-      waitsFor: waits(resource),
-      places: places(working, resource),
-      ...promotion(resource),
-    }));
+      heldBy: listHolders(plan, resource),
+      waitsFor: listWaits(plan, resource),
+      places: plan.facts.nodes.map((node) => ({
+        node: node.name,
+        isPossible: isPossible(plan, { resource, node }),
+        score: scoreOn(place.scores, node),
+        speaksFor: causesFor(plan, { resource, node }),
+        speaksAgainst: causesAgainst(plan, { resource, node }),
+      })),
+      ...(promotion && { promotion }),
+    };
+  });
 }
 
-function promotion(resource: WorkingResource): Pick<ResourceExplanation, "promotion"> {
-  const found = explainPromotion(resource);
-  return found === null ? {} : { promotion: found };
-}
-
-function roleWord(resource: WorkingResource, role: Role): string {
-  return role <= ROLE.stopped ? "Stopped" : renderRole(resource, role);
-}
-
-function holders(working: Working, resource: WorkingResource): readonly PlaceCause[] {
-  const causes: PlaceCause[] = resource.reasons.map((text) => ({
-    kind: "configuration",
-    id: "",
-    text,
-  }));
-  if (working.options.stopsAllResources) {
-    const text = KEPT_BY.stopAll;
-    causes.push({ kind: "property", id: "stop-all-resources", text });
+function listHolders({ facts, assignment }: Plan, resource: Resource): readonly PlaceCause[] {
+  const { options, hasFenceDevice } = facts;
+  const causes = resource.reasons.map((text) => cause("configuration", text));
+  const policy = quorumPolicy(facts);
+  if (options.stopsAllResources)
+    causes.push(cause("property", KEPT_BY.stopAll, "stop-all-resources"));
+  if (policy !== "ignore") {
+    const text = `there is no quorum (no-quorum-policy=${policy})`;
+    causes.push(cause("property", text, "no-quorum-policy"));
   }
-  if (!working.isQuorate && working.options.noQuorumPolicy !== "ignore") {
-    const text = `there is no quorum (no-quorum-policy=${working.options.noQuorumPolicy})`;
-    causes.push({ kind: "property", id: "no-quorum-policy", text });
+  if (options.isFencingEnabled && !hasFenceDevice) {
+    causes.push(cause("property", KEPT_BY.noFenceDevice, "stonith-enabled"));
   }
-  if (working.options.isFencingEnabled && !working.hasFenceDevice) {
-    const text = KEPT_BY.noFenceDevice;
-    causes.push({ kind: "property", id: "stonith-enabled", text });
-  }
-  const why = resource.assignment.roleReason;
+  const { role, reason } = assignment.of(resource);
   // The reason why it is not managed is among those above.
-  const isSaid = ["", "no node can run it", "it is not managed"].includes(why);
-  if (resource.assignment.role === ROLE.stopped && !isSaid) {
-    causes.push({ kind: "configuration", id: "", text: why });
-  }
-  return causes;
+  const isSaid = ["", ROLE_REASON.noNode, ROLE_REASON.unmanaged].includes(reason);
+  return role === ROLE.stopped && !isSaid ? [...causes, cause("configuration", reason)] : causes;
 }
 
 /** Actions that are needed and cannot be done, and why. */
-function waits(resource: WorkingResource): readonly string[] {
-  const blocked = resource.actions.filter(
-    (action) => !action.isRunnable && !action.isPseudo && action.node !== null,
+function listWaits({ actionsOf, assignment }: Plan, resource: Resource): readonly string[] {
+  const place = assignment.of(resource);
+  const isMissing = place.role > ROLE.stopped && resource.runningOn.length === 0;
+  const waits = actionsOf(resource).filter(
+    ({ task, node, reason, isRunnable, isPoint, isOptional }) => {
+      if (isRunnable || isPoint || node === null || reason === "") return false;
+      // A start that cannot be done counts as optional, so that nothing is stopped for it.
+      return !isOptional || (isMissing && task === "start" && node === place.node);
+    },
   );
-  const words = blocked
-    .filter((action) => action.reason !== "")
-    // A start that cannot be done counts as optional, so that nothing is stopped for it.
-    .filter((action) => !action.isOptional || isMissing(resource, action))
-    .map((action) => `${action.task} on ${action.node?.name ?? ""}: ${action.reason}`);
-  return [...new Set(words)];
-}
-
-function isMissing(resource: WorkingResource, { task, node }: WorkingAction): boolean {
-  const isWanted = resource.assignment.role > ROLE.stopped && resource.assignment.node === node;
-  return task === "start" && isWanted && resource.runningOn.length === 0;
-}
-
-function places(working: Working, resource: WorkingResource): readonly PlaceExplanation[] {
-  return working.nodes.map((node) => {
-    const score = resource.allowed.get(node)?.score ?? null;
-    return {
-      node: node.name,
-      isPossible: score !== null && score >= 0 && isAvailable(node),
-      score,
-      speaksFor: causesFor(resource, node),
-      speaksAgainst: causesAgainst(resource, node),
-    };
-  });
+  const texts = waits.map(({ task, node, reason }) => `${task} on ${node?.name}: ${reason}`);
+  return texts.filter((text, index) => texts.indexOf(text) === index);
 }

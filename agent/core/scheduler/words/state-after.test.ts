@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
 import type { NameValues, ResourceState } from "../../model/index.ts";
-import { scheduleTransition } from "../index.ts";
+import { scheduleTransition } from "../schedule-transition.ts";
 
 const NODES = { alpha: "online", beta: "online" } as const;
 

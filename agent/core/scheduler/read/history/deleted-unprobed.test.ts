@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { smallInput } from "../../../../../test/scheduler/small-input.ts";
 import type { ResourceHistory, SchedulerInput } from "../../../model/index.ts";
-import { scheduleTransition } from "../../index.ts";
+import { scheduleTransition } from "../../schedule-transition.ts";
 
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "Delay" } as const;
 

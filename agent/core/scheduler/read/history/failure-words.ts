@@ -1,12 +1,16 @@
-import type { OperationOutcome, OperationRecord } from "../../../model/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
+import {
+  describeOutcome,
+  type OperationOutcome,
+  type OperationRecord,
+} from "../../../model/index.ts";
+import { isProbe } from "../../calls/operation-settings.ts";
 
-/** A failed operation in words: `monitor every 10 s ended with status 7 (not running)`. */
-export function renderFailure(record: OperationRecord): string {
-  const every = record.intervalMs > 0 ? ` (every ${renderMs(record.intervalMs)})` : "";
-  const isProbe = record.operation === "monitor" && record.intervalMs === 0;
-  const words = record.reason === "" ? "" : `: ${record.reason}`;
-  const name = isProbe ? "probe" : record.operation;
-  return `${name}${every} ${renderOutcome(record.outcome)}${words}`;
+/** A failed operation in words: `monitor (every 10 s) ended with status 7 (not running)`. */
+export function renderFailure({ operation, intervalMs, outcome, reason }: OperationRecord): string {
+  const name = isProbe({ task: operation, intervalMs }) ? "probe" : operation;
+  const every = intervalMs > 0 ? ` (every ${renderMs(intervalMs)})` : "";
+  return `${name}${every} ${renderEnd(outcome)}${reason === "" ? "" : `: ${reason}`}`;
 }
 
 /** Milliseconds as people write them. */
@@ -14,33 +18,20 @@ export function renderMs(ms: number): string {
   return ms % 1000 === 0 ? `${ms / 1000} s` : `${ms} ms`;
 }
 
-const STATUS_WORDS: Readonly<Record<number, string>> = {
-  0: "ok",
-  1: "error",
-  2: "invalid parameter",
-  3: "not implemented",
-  4: "insufficient privileges",
+/** Statuses for which a sentence has other words than Pacemaker's tools. */
+const OWN_WORDS: Readonly<Record<number, string>> = {
+  [OCF_STATUS.unimplemented]: "not implemented",
   // The agent's own words follow: a missing interface, a broken configuration.
-  5: "cannot run here",
-  6: "not configured",
-  7: "not running",
-  8: "promoted",
-  9: "promoted and failed",
-  190: "degraded",
-  191: "promoted and degraded",
+  [OCF_STATUS.notInstalled]: "cannot run here",
+  [OCF_STATUS.failedPromoted]: "promoted and failed",
+  [OCF_STATUS.degradedPromoted]: "promoted and degraded",
 };
 
-function renderOutcome(outcome: OperationOutcome): string {
-  switch (outcome.kind) {
-    case "exited": {
-      const words = STATUS_WORDS[outcome.status];
-      return `ended with status ${outcome.status}${words === undefined ? "" : ` (${words})`}`;
-    }
-    case "timedOut":
-      return "timed out";
-    case "notSpawned":
-      return `could not be run (${outcome.reason})`;
-    case "pending":
-      return "is under way";
-  }
+function renderEnd(outcome: OperationOutcome): string {
+  if (outcome.kind === "timedOut") return "timed out";
+  if (outcome.kind === "pending") return "is under way";
+  if (outcome.kind === "notSpawned") return `could not be run (${outcome.reason})`;
+  const plain = `status ${outcome.status}`;
+  const words = OWN_WORDS[outcome.status] ?? describeOutcome(outcome);
+  return `ended with ${plain}${words === plain ? "" : ` (${words})`}`;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
 import type { ResourceState, SchedulerInput, Transition } from "../../../model/index.ts";
-import { scheduleTransition } from "../../index.ts";
+import { scheduleTransition } from "../../schedule-transition.ts";
 
 /** Alpha was stopped cleanly and left everything in its history active. */
 function leftInput(small: SmallInput): SchedulerInput {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
-import { readWorking } from "../read-working.ts";
+import { readPresent } from "../read-input.ts";
 
 /** What the histories of two nodes make of a resource that can migrate. */
 function describe(
@@ -10,16 +10,15 @@ function describe(
 ): string {
   const history = { alpha: { vm: alpha }, beta: { vm: beta } };
   const resources = [dummy("vm", { "allow-migrate": "true" })];
-  const working = readWorking(smallInput({ resources, history, ...more }));
-  const vm = working.byId.get("vm");
+  const facts = readPresent(smallInput({ resources, history, ...more }));
+  const vm = facts.byId.get("vm");
   assert.ok(vm);
-  const { partialMigrationSource: source, partialMigrationTarget: target } = vm;
+  const { migration } = vm;
   const words = [
     ...vm.runningOn.map(({ name }) => name).sort(),
-    source === null ? "" : `from ${source.name} to ${target?.name}`,
+    migration === null ? "" : `from ${migration.source.name} to ${migration.target.name}`,
     vm.isFailed ? "failed" : "",
-    vm.allowsMigration ? "" : "stays",
-    ...vm.danglingMigrations.map(({ name }) => `dangling on ${name}`),
+    ...vm.leftBehindOn.map(({ name }) => `left behind on ${name}`),
   ];
   return words.filter((word) => word !== "").join(" ");
 }
@@ -29,7 +28,7 @@ suite("migrations", () => {
   const rows: readonly (readonly [string, readonly string[], readonly string[], string])[] = [
     ["only the first half is done", away, ["probe 7 @950s"], "alpha beta from alpha to beta"],
     ["nothing is known of the target", away, [], "alpha"],
-    ["the stop is missing", away, ["migrate_from 0 @90s from alpha"], "beta dangling on alpha"],
+    ["the stop is missing", away, ["migrate_from 0 @90s from alpha"], "beta left behind on alpha"],
     ["all of it is done", [...away, "stop 0 @80s"], ["migrate_from 0 @90s from alpha"], "beta"],
     [
       "the second half failed",
@@ -37,7 +36,7 @@ suite("migrations", () => {
       ["probe 7 @950s", "migrate_from 1 @90s from alpha"],
       "alpha beta failed",
     ],
-    ["a later probe found nothing at the target", away, ["probe 7 @50s"], "alpha failed stays"],
+    ["a later probe found nothing at the target", away, ["probe 7 @50s"], "alpha failed"],
     [
       "the first half failed",
       ["start 0 @900s", "migrate_to 1 @100s to beta"],
@@ -48,7 +47,7 @@ suite("migrations", () => {
       "the first half failed, and a later probe found nothing at the target",
       ["start 0 @900s", "migrate_to 1 @100s to beta"],
       ["probe 7 @50s"],
-      "alpha failed dangling on alpha",
+      "alpha failed left behind on alpha",
     ],
     [
       "the second half failed, and both ends were stopped since",
@@ -83,7 +82,7 @@ suite("migrations", () => {
 
   test("sent to a node that has gone: it begins again at the source", () => {
     const nodes = { alpha: "online", beta: "offline" } as const;
-    assert.equal(describe(away, [], { nodes }), "alpha failed stays");
+    assert.equal(describe(away, [], { nodes }), "alpha failed");
   });
 
   test("sent to a node that may not be taken over from: it counts as active there too", () => {
@@ -93,7 +92,7 @@ suite("migrations", () => {
   });
 
   test("under way from a node that has to be fenced: both ends must be stopped", () => {
-    const working = readWorking(
+    const facts = readPresent(
       smallInput({
         nodes: { alpha: "unclean", beta: "online" },
         properties: { "stonith-enabled": "true" },
@@ -102,7 +101,7 @@ suite("migrations", () => {
       }),
     );
     assert.deepEqual(
-      working.demands.map(({ task, node }) => `${task} on ${node.name}`),
+      facts.byId.get("vm")?.demands.map(({ task, node }) => `${task} on ${node.name}`),
       ["stop on beta"],
     );
   });

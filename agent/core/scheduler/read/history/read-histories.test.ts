@@ -1,30 +1,31 @@
 import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
 import type { NameValues } from "../../../model/index.ts";
-import { ROLE, type Working, type WorkingResource } from "../../working.ts";
-import { readWorking } from "../read-working.ts";
+import type { Facts, Resource } from "../../facts.ts";
+import { ROLE } from "../../role.ts";
+import { completeFacts, readPresent } from "../read-input.ts";
 
 const ROLE_WORDS = new Map<number, string>(
   Object.entries(ROLE).map(([word, role]) => [role, word]),
 );
 
-function find(working: Working, id: string): WorkingResource {
-  const found = working.byId.get(id);
+function find(facts: Facts, id: string): Resource {
+  const found = facts.byId.get(id);
   assert.ok(found, id);
   return found;
 }
 
 /** The state of `a` in one line: role, nodes, and what is to be said of it. */
-function describe(working: Working, id = "a"): string {
-  const resource = find(working, id);
+function describe(facts: Facts, id = "a"): string {
+  const resource = find(facts, id);
   const words = [
     resource.isFailed ? "failed" : "",
     resource.isFailureIgnored ? "ignored" : "",
     resource.isBlocked ? "blocked" : "",
     resource.isManaged ? "" : "unmanaged",
-    resource.pendingTask,
-    ...working.demands.map(({ task, node }) => `${task} on ${node.name}`),
-    ...[...resource.bans.keys()].map(({ name }) => `not on ${name}`),
+    resource.pending === null ? "" : `${resource.pending.task} under way`,
+    ...resource.demands.map(({ task, node }) => `${task} on ${node.name}`),
+    ...new Set(resource.bans.map(({ node }) => `not on ${node.name}`)),
   ];
   const nodes = resource.runningOn.map(({ name }) => name);
   return [ROLE_WORDS.get(resource.role), ...nodes, ...words].filter((x) => x !== "").join(" ");
@@ -33,10 +34,10 @@ function describe(working: Working, id = "a"): string {
 function readOn(
   lines: readonly string[],
   given: { readonly operations?: readonly string[]; readonly meta?: NameValues } & SmallInput = {},
-): Working {
+): Facts {
   const { operations = ["monitor 10s"], meta = {}, ...small } = given;
   const resources = [dummy("a", meta, operations)];
-  return readWorking(smallInput({ resources, history: { alpha: { a: lines } }, ...small }));
+  return readPresent(smallInput({ resources, history: { alpha: { a: lines } }, ...small }));
 }
 
 suite("what results say of a resource", () => {
@@ -60,8 +61,8 @@ suite("what results say of a resource", () => {
     [["start 1"], "started alpha failed stop on alpha"],
     [["start 5"], "started alpha failed stop on alpha not on alpha"],
     [["start 6"], "started alpha failed stop on alpha not on alpha not on beta"],
-    [["start pending"], "started alpha Starting"],
-    [["start 0", "stop pending"], "started alpha Stopping"],
+    [["start pending"], "started alpha start under way"],
+    [["start 0", "stop pending"], "started alpha stop under way"],
     [["start 0", "stop 1"], "started alpha failed blocked unmanaged not on alpha"],
     [["start 0", "promote 0"], "promoted alpha"],
     [["start 0", "promote 0", "demote 0"], "unpromoted alpha"],
@@ -98,37 +99,37 @@ suite("what failures ask for", () => {
   for (const [onFail, expected] of rows) {
     test(`on-fail=${onFail}: ${expected}`, () => {
       const operations = [`monitor 10s on-fail=${onFail}`];
-      const working = readOn(["start 0", "monitor 10s 1"], { operations });
-      assert.equal(describe(working), expected);
-      assert.equal(working.nodeByName.get("alpha")?.isStandbyByFailure, onFail === "standby");
-      assert.equal(find(working, "a").wantedRole === ROLE.stopped, onFail === "stop");
+      const facts = readOn(["start 0", "monitor 10s 1"], { operations });
+      assert.equal(describe(facts), expected);
+      assert.equal(facts.nodes[0]?.isStandbyByFailure, onFail === "standby");
+      assert.equal(find(facts, "a").wanted.role === ROLE.stopped, onFail === "stop");
     });
   }
 
   test("a success does not bring a node out of standby", () => {
     const operations = ["monitor 10s on-fail=standby"];
-    const working = readOn(["start 0", "monitor 10s 1", "start 0"], { operations });
-    assert.equal(working.nodeByName.get("alpha")?.isStandby, true);
+    const facts = readOn(["start 0", "monitor 10s 1", "start 0"], { operations });
+    assert.equal(facts.nodes[0]?.isStandby, true);
   });
 
   test("on-fail=fence makes the node unclean, and the failure counts for nothing more", () => {
-    const working = readOn(["start 0", "monitor 10s 1"], {
+    const facts = readOn(["start 0", "monitor 10s 1"], {
       operations: ["monitor 10s on-fail=fence"],
       properties: { "stonith-enabled": "true" },
     });
-    const alpha = working.nodeByName.get("alpha");
+    const alpha = facts.nodes[0];
     assert.equal(alpha?.isUnclean, true);
     assert.match(alpha?.uncleanReason ?? "", /^a: monitor .* there, and on-fail is fence$/);
   });
 
   test("standby and stop outlive the result that a later success has replaced", () => {
     for (const onFail of ["stop", "standby"]) {
-      const working = readOn(["start 0", "monitor 10s 0"], {
+      const facts = readOn(["start 0", "monitor 10s 0"], {
         operations: [`monitor 10s on-fail=${onFail}`],
         failcounts: { alpha: ["a monitor 10s 1"] },
       });
-      assert.equal(find(working, "a").wantedRole === ROLE.stopped, onFail === "stop");
-      assert.equal(working.nodeByName.get("alpha")?.isStandby, onFail === "standby");
+      assert.equal(find(facts, "a").wanted.role === ROLE.stopped, onFail === "stop");
+      assert.equal(facts.nodes[0]?.isStandby, onFail === "standby");
     }
   });
 });
@@ -137,13 +138,12 @@ suite("failures that expire", () => {
   const meta = { "failure-timeout": "60s" };
 
   test("a failure older than the timeout is forgotten, and its failcount is to be cleared", () => {
-    const working = readOn(["start 0", "monitor 10s 1 @70s"], {
+    const facts = readOn(["start 0", "monitor 10s 1 @70s"], {
       meta,
       failcounts: { alpha: ["a monitor 10s 2 @70s"] },
     });
-    assert.equal(describe(working), "started alpha");
-    assert.equal(working.clears.length, 1);
-    const [history] = working.histories;
+    assert.equal(describe(facts), "started alpha clear_failcount on alpha");
+    const [history] = facts.histories;
     assert.deepEqual(
       history?.entries.map((entry) => entry.isExpiredFailure),
       [false, true],
@@ -151,21 +151,22 @@ suite("failures that expire", () => {
   });
 
   test("a younger failure still counts, and time alone will end it", () => {
-    const working = readOn(["start 0", "monitor 10s 1 @70s"], {
+    const facts = readOn(["start 0", "monitor 10s 1 @70s"], {
       meta,
       failcounts: { alpha: ["a monitor 10s 2 @50s"] },
     });
-    assert.equal(describe(working), "started alpha failed stop on alpha");
-    assert.equal(working.rechecks[0], working.now + 10_000);
+    assert.equal(describe(facts), "started alpha failed stop on alpha");
+    assert.equal(facts.rechecks[0], facts.now + 10_000);
   });
 
   test("a failure that is configured to block never expires", () => {
-    const working = readOn(["start 0", "monitor 10s 1 @70s"], {
+    const facts = readOn(["start 0", "monitor 10s 1 @70s"], {
       meta,
       operations: ["monitor 10s on-fail=block"],
       failcounts: { alpha: ["a monitor 10s 2 @70s"] },
     });
-    assert.equal(describe(working), "started alpha failed blocked unmanaged");
+    const { role, isFailed, isBlocked } = find(facts, "a");
+    assert.deepEqual([role, isFailed, isBlocked], [ROLE.started, true, true]);
   });
 
   const doubtful = [
@@ -175,10 +176,10 @@ suite("failures that expire", () => {
     ["probe 1 @90s"],
   ] as const;
   for (const lines of doubtful) {
-    test(`${lines.join(", ")}: the node is probed anew, since it may be active there`, () => {
-      const working = readOn(lines, { meta });
-      assert.equal(describe(working), "stopped");
-      assert.equal(find(working, "a").knownOn.size, 0);
+    test(`${lines.join(", ")}: the node is probed again, because it may be active there`, () => {
+      const facts = readOn(lines, { meta });
+      assert.equal(describe(facts), "stopped");
+      assert.equal(find(facts, "a").knownOn.length, 0);
     });
 
     test(`${lines.join(", ")}: on a held node it counts as active`, () => {
@@ -194,18 +195,18 @@ suite("failures that expire", () => {
   });
 
   test("a start under way has not failed, however long it takes", () => {
-    const working = readOn(["probe 7", "start pending @70s"], { meta });
-    assert.equal(describe(working), "started alpha Starting");
+    const facts = readOn(["probe 7", "start pending @70s"], { meta });
+    assert.equal(describe(facts), "started alpha start under way");
   });
 });
 
 suite("where resources are", () => {
   test("a node in maintenance keeps what it runs, and the cluster touches none of it", () => {
     const nodeAttributes = { alpha: { maintenance: "on" } };
-    const working = readOn(["start 0"], { nodeAttributes });
-    assert.equal(describe(working), "started alpha unmanaged");
-    assert.equal(find(working, "a").isInMaintenance, true);
-    assert.equal(find(working, "a").allowed.get(working.nodes[0] ?? assert.fail())?.score, 1e6);
+    const facts = readOn(["start 0"], { nodeAttributes });
+    assert.equal(describe(facts), "started alpha unmanaged");
+    assert.equal(find(facts, "a").isInMaintenance, true);
+    assert.deepEqual(find(facts, "a").pinnedTo, [facts.nodes[0]]);
   });
 
   test("what a held node runs stays untouched, whatever failed there", () => {
@@ -221,8 +222,8 @@ suite("where resources are", () => {
       nodes: { alpha: "held", beta: "online" },
       resources: [dummy("a")],
     });
-    const working = readWorking({ ...input, histories: [] });
-    assert.equal(describe(working), "started alpha unmanaged");
+    const facts = readPresent({ ...input, histories: [] });
+    assert.equal(describe(facts), "started alpha unmanaged");
   });
 
   test("an offline node holds nothing by the agent's own knowledge", () => {
@@ -233,10 +234,25 @@ suite("where resources are", () => {
   test("by Pacemaker's an offline node with a history is fenced where fencing is on", () => {
     const nodes = { alpha: { presence: "offline", isMember: false }, beta: "online" } as const;
     const properties = { "stonith-enabled": "true" };
-    const working = readOn(["start 0"], { nodes, properties, isForeign: true });
-    assert.equal(describe(working), "started alpha");
-    assert.equal(working.nodeByName.get("alpha")?.isUnclean, true);
+    const facts = readOn(["start 0"], { nodes, properties, isForeign: true });
+    assert.equal(describe(facts), "started alpha");
+    assert.equal(facts.nodes[0]?.isUnclean, true);
     assert.equal(describe(readOn(["start 0"], { nodes, isForeign: true })), "stopped");
+  });
+
+  test("a node is to be fenced where a resource has to be stopped and cannot be", () => {
+    const nodes = { alpha: { presence: "offline", isMember: false }, beta: "online" } as const;
+    const history = { alpha: { a: ["start 0"] } };
+    const properties = { "shutdown-lock": "true" };
+    const present = readPresent(
+      smallInput({ nodes, history, properties, resources: [dummy("a")] }),
+    );
+    assert.equal(present.nodes[0]?.isUnclean, false);
+    assert.equal(completeFacts(present).nodes[0]?.isUnclean, true);
+  });
+
+  test("a failed promotion leaves the lower role", () => {
+    assert.equal(find(readOn(["start 0", "promote 1"]), "a").wanted.role, ROLE.unpromoted);
   });
 
   const rows = [
@@ -248,8 +264,8 @@ suite("where resources are", () => {
   for (const [policy, expected] of rows) {
     test(`active on two nodes, multiple-active=${policy}: ${expected}`, () => {
       const history = { alpha: { a: ["start 0"] }, beta: { a: ["start 0"] } };
-      const working = readOn([], { history, meta: { "multiple-active": policy } });
-      assert.equal(describe(working), expected);
+      const facts = readOn([], { history, meta: { "multiple-active": policy } });
+      assert.equal(describe(facts), expected);
     });
   }
 
@@ -258,17 +274,17 @@ suite("where resources are", () => {
     const members = [dummy("a"), dummy("b")];
     const history = { alpha: { a: ["start 0"] }, beta: { a: ["start 0"] } };
     const resources = [{ kind: "group", id: "g", meta, members } as const];
-    const working = readWorking(smallInput({ resources, history }));
-    assert.equal(find(working, "b").isBlocked, true);
+    const facts = readPresent(smallInput({ resources, history }));
+    assert.equal(find(facts, "b").isBlocked, true);
   });
 
   test("what is no longer configured may run nowhere, or is left alone", () => {
     const history = { alpha: { old: ["start 0"] } };
-    const stopped = readWorking(smallInput({ history }));
+    const stopped = readPresent(smallInput({ history }));
     assert.equal(describe(stopped, "old"), "started alpha not on alpha not on beta");
     assert.equal(find(stopped, "old").isOrphan, true);
     const properties = { "stop-orphan-resources": "false" };
-    const left = readWorking(smallInput({ history, properties }));
+    const left = readPresent(smallInput({ history, properties }));
     assert.equal(describe(left, "old"), "started alpha unmanaged");
   });
 
@@ -281,9 +297,9 @@ suite("where resources are", () => {
       ...history,
       resources: history.resources.map((x) => ({ ...x, records: x.records.toReversed() })),
     }));
-    const turned = readWorking({ ...input, histories, nodes: input.nodes.toReversed() });
+    const turned = readPresent({ ...input, histories, nodes: input.nodes.toReversed() });
     for (const id of ["a:0", "a:1"]) {
-      assert.equal(describe(turned, id), describe(readWorking(input), id));
+      assert.equal(describe(turned, id), describe(readPresent(input), id));
     }
   });
 });

@@ -1,165 +1,139 @@
 import { compareText, OCF_STATUS } from "../../../base/index.ts";
+import type { OperationRecord, ResourceHistory, SchedulerInput } from "../../../model/index.ts";
+import type { AgentCall } from "../../calls/call-digests.ts";
+import { defineOrphan } from "../../calls/operation-order.ts";
+import { isProbe } from "../../calls/operation-settings.ts";
+import { instanceOf } from "../../fact-questions.ts";
+import { type Node, type Resource, WHY_REMOVED } from "../../facts.ts";
+import type { Draft } from "../../memo.ts";
+import { highestRole, ROLE } from "../../role.ts";
+import { addResource, targetOf } from "../read-resources.ts";
 import {
-  type AgentName,
-  INFINITY_SCORE,
-  type Primitive,
-  type ResourceHistory,
-} from "../../../model/index.ts";
-import { topOf } from "../../tree.ts";
-import { ROLE, type WorkingNode } from "../../working.ts";
-import type { ResourceDraft } from "../drafts.ts";
-import { findActiveSpan, sortEntries } from "../entry-order.ts";
-import { changeScore } from "../nodes/node-scores.ts";
-import { isForeignInput } from "../nodes/nodes.ts";
-import { findInstance } from "../resources/find-instance.ts";
-import { readTargetRole } from "../resources/resource-settings.ts";
-import { addOrphan, describeTargetRole, type ResourceReading } from "../resources/resources.ts";
-import { addActive, settleState, unmanage } from "./activity.ts";
-import { replayResult } from "./replay.ts";
-import { type Replay, setActive } from "./replay-state.ts";
-import { readResult } from "./results.ts";
-import { applyStandingFailcounts } from "./standing-failcounts.ts";
+  ANY_ROLE,
+  ban,
+  nodeNamed,
+  type Reading,
+  type Replay,
+  setActive,
+  unmanage,
+} from "../reading.ts";
+import { addActive, settleCopy } from "./active-copies.ts";
+import { listStandingFailures } from "./apply-failcounts.ts";
+import { findActiveSpan, listEntries } from "./entries.ts";
+import { findInstance } from "./find-instance.ts";
+import { judgeEntry } from "./judge-entry.ts";
+import { replayResult, worsen } from "./replay-results.ts";
+import { readLock } from "./shutdown-locks.ts";
 
 /**
- * Reads all histories into the working state: where resources are, in which role, what failed and
- * what follows from it. The instances of anonymous clones get their numbers by it, so the order
- * counts: that of the document where the histories come from Pacemaker, else by name.
+ * Reads where resources are, in which role, what failed and what follows from it. The instances of
+ * anonymous clones get their numbers by it, so the order counts: that of the document where the
+ * histories come from Pacemaker, else by name.
  */
-export function readHistories(reading: ResourceReading): void {
-  const { working } = reading;
-  const isForeign = isForeignInput(working.input);
-  const names = isForeign
-    ? working.input.histories.map(({ node }) => node)
-    : working.nodes.map(({ name }) => name);
-  for (const name of names) {
-    const node = working.nodeByName.get(name);
-    if (node === undefined || node.history === null) continue;
-    const { resources } = node.history;
-    for (const one of isForeign ? resources : sortById(resources)) {
-      readResourceHistory(reading, node, one);
+export function readHistories(reading: Reading, input: SchedulerInput): void {
+  const { isForeign, nodes } = reading;
+  const listed = input.histories.flatMap(({ node }) => nodeNamed(reading, node) ?? []);
+  for (const node of isForeign ? listed : nodes) {
+    const sources = [...(node.history?.resources ?? [])];
+    if (!isForeign) sources.sort((a, b) => compareText(a.resource, b.resource));
+    for (const source of sources) readHistory(reading, node, source);
+  }
+  // A held node without a history may run anything outside of clones.
+  for (const node of nodes.filter(({ isHeld, history }) => isHeld && history === null)) {
+    for (const resource of reading.primitives.filter((each) => instanceOf(each) === null)) {
+      resource.role = ROLE.started;
+      addActive(reading, resource, node);
     }
   }
-  for (const node of working.nodes) {
-    if (node.isHeld && node.history === null) holdAll(reading, node);
-  }
+  for (const resource of reading.resources) sumUp(resource);
 }
 
-function sortById(histories: readonly ResourceHistory[]): readonly ResourceHistory[] {
-  return [...histories].sort((a, b) => compareText(a.resource, b.resource));
-}
-
-function readResourceHistory(
-  reading: ResourceReading,
-  node: WorkingNode,
-  history: ResourceHistory,
-): void {
-  const { working } = reading;
-  const { isShutdownLockEnabled } = working.options;
-  const isEmpty = history.records.length === 0;
+function readHistory(reading: Reading, node: Node, source: ResourceHistory): void {
+  const { isShutdownLockEnabled } = reading.options;
+  const isEmpty = source.records.length === 0;
   if (isEmpty && !isShutdownLockEnabled) return;
-  const found = findInstance(reading, node, history.resource);
+  const found = findInstance(reading, node, source.resource);
   if (found === null && isEmpty) return;
-  const resource = found ?? readOrphan(reading, history);
-  if (isShutdownLockEnabled) readLock(reading, { resource, node }, history);
-  // It is unknown here, and no longer in the configuration: it is forgotten, not stopped.
-  const isUnknown = resource.isOrphan && resource.parent === null;
-  const isDropped = isUnknown && wasNeverHere(reading, history);
-  const entries = isDropped ? [] : sortEntries(node, history);
-  working.histories.push({ node, resource, history, entries, ...findActiveSpan(entries) });
-  const roleBefore = resource.role;
+  const resource: Draft<Resource> = found ?? addOrphan(reading, source);
+  if (isShutdownLockEnabled) readLock(reading, { resource, node }, source);
+  const isRemoved = resource.isOrphan && resource.parent === null;
+  const isForgotten = isRemoved && !reading.isForeign && wasNeverHere(source);
+  const entries = isForgotten ? [] : listEntries(node, source);
+  const roleElsewhere = resource.role;
   resource.role = ROLE.unknown;
-  const replay: Replay = { working, resource, node, response: "ignore", lastFailure: null };
+  const replay: Replay = { reading, resource, node, response: "ignore", lastFailure: null };
   for (const entry of entries) {
-    const result = readResult(entry);
+    const result = judgeEntry(entry, resource.isManaged);
     if (result !== null) replayResult(replay, result);
   }
-  applyStandingFailcounts(replay, entries);
-  // Whatever its last results were: nobody has stopped it.
-  if (node.hasLeftActive && !isEmpty && resource.role <= ROLE.stopped) setActive(resource);
-  settleState(working, { resource, node }, replay.response);
-  restoreTargetRole(resource);
-  if (roleBefore > resource.role) resource.role = roleBefore;
+  if (entries.every(({ record }) => record.pacemaker === undefined)) applyStanding(replay);
+  // Whatever its last results were: nothing has stopped it.
+  if (node.hasLeftActive && !isEmpty) setActive(resource);
+  settleCopy(replay);
+  // The target role applies again, unless failures ask for a lower one.
+  const [target, { role }] = [targetOf(resource), resource.wanted];
+  if (target !== ANY_ROLE && (role === ROLE.unknown || target.role < role))
+    resource.wanted = target;
+  if (roleElsewhere > resource.role) resource.role = roleElsewhere;
+  const { lastFailure } = replay;
+  reading.histories.push({
+    node,
+    resource,
+    source,
+    entries,
+    lastFailure,
+    ...findActiveSpan(entries),
+  });
 }
 
-/** Applies the target role again, unless failures have led to a lower next role. */
-function restoreTargetRole(resource: ResourceDraft): void {
-  const role = readTargetRole(resource);
-  if (role === null) return;
-  if (resource.wantedRole !== ROLE.unknown && role >= resource.wantedRole) return;
-  resource.wantedRole = role;
-  resource.wantedRoleReason = describeTargetRole(resource.meta);
+function applyStanding(replay: Replay): void {
+  const { reading, resource, node } = replay;
+  for (const { task, onFail } of listStandingFailures(reading, replay)) {
+    if (onFail === "stop" && replay.response !== "stop") {
+      if (resource.wanted.role === ROLE.unknown)
+        resource.wanted = { role: ROLE.stopped, reason: "" };
+      ban(resource, reading.nodes, `its ${task} failed on ${node.name}, and on-fail is stop`);
+    }
+    worsen(replay, onFail);
+  }
 }
 
-function readOrphan(reading: ResourceReading, history: ResourceHistory): ResourceDraft {
-  const { working } = reading;
-  const orphan = addOrphan(reading, definitionOf(history));
-  if (working.options.stopsOrphans) {
-    orphan.reasons.push(WHY_REMOVED);
-    changeScore(working, orphan, { node: null, score: -INFINITY_SCORE, reason: WHY_REMOVED });
+/** Gives groups and clones the state of their parts. */
+export function sumUp(resource: Draft<Resource>): void {
+  const { children } = resource;
+  if (resource.kind === "primitive") return;
+  children.forEach(sumUp);
+  resource.role = highestRole(children.map(({ role }) => role));
+  resource.runningOn = [...new Set(children.flatMap(({ runningOn }) => runningOn))];
+}
+
+const NO_CALL: AgentCall = { agent: { standard: "", provider: null, type: "" }, parameters: {} };
+
+function addOrphan(reading: Reading, { resource: id, lastCall, probedWith }: ResourceHistory) {
+  const orphan = addResource(reading, defineOrphan(id, lastCall ?? probedWith ?? NO_CALL), null);
+  orphan.isOrphan = true;
+  reading.resources.push(orphan);
+  if (reading.options.stopsOrphans) {
+    orphan.reasons = [...orphan.reasons, WHY_REMOVED];
+    ban(orphan, reading.nodes, WHY_REMOVED);
   } else {
     unmanage(orphan, "it is not in the configuration and stop-orphan-resources is off");
   }
   return orphan;
 }
 
-/** Reason why a resource that only the histories know is stopped. */
-export const WHY_REMOVED = "it is no longer in the configuration";
-
-const NO_AGENT: AgentName = { standard: "", provider: null, type: "" };
+const { ok, promoted, failedPromoted, degraded, degradedPromoted } = OCF_STATUS;
+/** Exit statuses of a probe that has found the resource active. */
+const FOUND_ACTIVE: readonly number[] = [ok, promoted, failedPromoted, degraded, degradedPromoted];
 
 /**
  * True when the cluster has only probed the resource, and no answer has shown it active. A probe
  * that timed out leaves that in doubt; but a copy that may be there was not started by the cluster,
- * which leaves it alone because the resource was deleted. If it is created again, it is probed
- * again.
+ * which leaves it alone once the resource is deleted. If it is created again, it is probed again.
  */
-function wasNeverHere({ working }: ResourceReading, history: ResourceHistory): boolean {
-  const { lastCall, records } = history;
-  if (lastCall !== undefined || isForeignInput(working.input)) return false;
-  return records.every(({ operation, intervalMs, outcome }) => {
-    const hasFound = outcome.kind === "exited" && FOUND_ACTIVE.has(outcome.status);
-    return operation === "monitor" && intervalMs === 0 && !hasFound;
-  });
-}
-
-/** Exit statuses of a probe that has found the resource active. */
-const FOUND_ACTIVE: ReadonlySet<number> = new Set([
-  OCF_STATUS.ok,
-  OCF_STATUS.promoted,
-  OCF_STATUS.failedPromoted,
-  OCF_STATUS.degraded,
-  OCF_STATUS.degradedPromoted,
-]);
-
-function definitionOf({ resource: id, lastCall, probedWith }: ResourceHistory): Primitive {
-  const { agent = NO_AGENT, parameters = {} } = lastCall ?? probedWith ?? {};
-  return { kind: "primitive", id, agent, parameters, meta: {}, operations: [] };
-}
-
-function readLock(
-  { working }: ResourceReading,
-  { resource, node }: { readonly resource: ResourceDraft; readonly node: WorkingNode },
-  { lockedSinceS }: ResourceHistory,
-): void {
-  if (lockedSinceS === undefined || lockedSinceS === 0) return;
-  const limitS = Math.ceil(working.options.shutdownLockLimitMs / 1000);
-  const nowS = working.wallNowS ?? lockedSinceS;
-  if (limitS > 0 && nowS > lockedSinceS + limitS) {
-    const reason = "the time that it was kept for the node is over";
-    working.demands.push({ task: "delete", resource, node, reason });
-    return;
-  }
-  resource.lockNode = node;
-  resource.lockTimeS = lockedSinceS;
-}
-
-/**
- * Counts every resource outside of clones as active on a node of whose activity nothing is known.
- */
-function holdAll({ working }: ResourceReading, node: WorkingNode): void {
-  for (const resource of working.byId.values()) {
-    if (resource.variant !== "primitive" || topOf(resource).variant === "clone") continue;
-    resource.role = ROLE.started;
-    addActive(working, { resource, node });
-  }
+function wasNeverHere({ lastCall, records }: ResourceHistory): boolean {
+  const isEmptyProbe = ({ operation, intervalMs, outcome }: OperationRecord): boolean =>
+    isProbe({ task: operation, intervalMs }) &&
+    !(outcome.kind === "exited" && FOUND_ACTIVE.includes(outcome.status));
+  return lastCall === undefined && records.every(isEmptyProbe);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dummy, SMALL_NOW, smallInput } from "../../../../../test/scheduler/small-input.ts";
-import { scheduleTransition } from "../../index.ts";
+import { scheduleTransition } from "../../schedule-transition.ts";
 
 /** The decision on a resource that has been kept for alpha for so long. */
 function reasonAfter(seconds: number, limit: string): string {

@@ -1,0 +1,148 @@
+import { ORDER } from "../binding.ts";
+import {
+  type CallChange,
+  compareCall,
+  hasOnlySecretsChanged,
+  isAgentChanged,
+} from "../calls/changed-calls.ts";
+import { isConfigured } from "../calls/operation-settings.ts";
+import { isAvailable, topOf, twinsOf } from "../fact-questions.ts";
+import type { Copy, Entry, Facts, History, Resource } from "../facts.ts";
+import { countFailures } from "../failcounts.ts";
+import type { Action, Operations } from "../operations.ts";
+import { addAction, addCleanup, requireAction } from "./add-action.ts";
+import { clearFormerFailures } from "./former-failures.ts";
+import { addCancel, type Outdated } from "./recurring-actions.ts";
+import { unfenceFor } from "./unfencing.ts";
+
+const CHANGED = "its definition has changed";
+const DEVICE_CHANGED = "parameters of a device changed";
+
+/** Results that tell with which parameters the resource runs. */
+const STATE_TASKS: readonly string[] = ["monitor", "start", "promote", "migrate_from"];
+
+/**
+ * Makes the actions that the histories call for, wherever the resources go. Operations that are no
+ * longer configured are cancelled, and in maintenance all are. Changed parameters lead to a restart
+ * or a reload; a changed agent leads to a restart that forgets the history.
+ */
+export function answerHistories(operations: Operations): Outdated {
+  const { facts } = operations;
+  const outdated = new Set<Action>();
+  for (const history of facts.histories) noteRecurring(operations, history);
+  for (const resource of facts.byId.values()) {
+    for (const { task, node, reason } of resource.demands) {
+      requireAction(operations, { resource, task, node }, reason);
+    }
+  }
+  clearFormerFailures(operations);
+  for (const history of facts.histories) {
+    const { node, source } = history;
+    // A node in maintenance is asked as well: its monitors are to end.
+    if (!node.isInMaintenance && !isAvailable(node)) continue;
+    // An instance that was probed under another number has not been started under it.
+    const isNamed = ({ id, historyId }: Resource) => [id, historyId].includes(source.resource);
+    for (const resource of twinsOf(history.resource).filter(isNamed)) {
+      for (const entry of checkHistory(operations, resource, history)) {
+        if (checkEntry(operations, resource, entry) === "reschedule") {
+          const { task, intervalMs } = entry;
+          outdated.add(addAction(operations, { resource, task, intervalMs, node }));
+        }
+      }
+    }
+  }
+  return outdated;
+}
+
+/** Notes the recurring operations that run, as optional actions: they go on, or are cancelled. */
+export function noteRecurring(operations: Operations, history: History): void {
+  const { resource, node, entries, startIndex, stopIndex } = history;
+  // After a stop only monitors of role Stopped go on; after a start those that began since.
+  for (const entry of node.isOnline ? entries.slice(Math.max(startIndex, stopIndex, 0)) : []) {
+    const { task, intervalMs } = entry;
+    if (intervalMs > 0 && !entry.isUnderWay)
+      addAction(operations, { resource, task, intervalMs, node });
+  }
+}
+
+/** Handles a removed resource and a changed agent; returns the entries of a copy that runs. */
+function checkHistory(operations: Operations, resource: Resource, history: History) {
+  const { node, source, entries, startIndex, stopIndex } = history;
+  if (resource.isOrphan) {
+    // A surplus instance has the history of its clone: that is still wanted.
+    if (topOf(resource).isUnique) addCleanup(operations, { resource, node }, true);
+    return [];
+  }
+  const isActive = resource.runningOn.includes(node);
+  if (isAgentChanged(resource, source)) {
+    unfenceFor(operations, { resource, node }, "the definition of a device changed");
+    // The stop uses the former agent, and the next start the present one.
+    if (isActive)
+      requireAction(operations, { resource, task: "stop", node }, "its agent has changed");
+    addCleanup(operations, { resource, node }, true);
+  }
+  return isActive && startIndex >= stopIndex ? entries.slice(Math.max(startIndex, 0)) : [];
+}
+
+/** Compares an operation that ran with the configured one, and makes the actions that follow. */
+function checkEntry(operations: Operations, resource: Resource, entry: Entry): CallChange {
+  const { facts } = operations;
+  const { task, intervalMs, node } = entry;
+  const cancel = (): void => {
+    operations.orderings.push([
+      [resource, "stop"],
+      addCancel(operations, { resource, node }, entry),
+      ORDER,
+    ]);
+  };
+  if (intervalMs > 0 && (resource.isInMaintenance || node.isInMaintenance)) {
+    cancel();
+    return "match";
+  }
+  if (intervalMs === 0 && !STATE_TASKS.includes(task)) return "match";
+  const isRemoved = intervalMs > 0 && !isConfigured(resource, entry);
+  const change = isRemoved ? "unknown" : judgeChange(facts, resource, entry);
+  if (change === "match") return change;
+  if (!isRemoved) unfenceFor(operations, { resource, node }, DEVICE_CHANGED);
+  else if (facts.options.stopsOrphanActions) cancel();
+  if (change === "restart") addRestart(operations, resource, entry);
+  if (change === "reload") addReload(operations, { resource, node });
+  // Failures of the former configuration say nothing about the present one.
+  if (countFailures(facts, { resource, node }) > 0) {
+    requireAction(operations, { resource, task: "clear_failcount", node });
+  }
+  return change;
+}
+
+/** Parameters that were not recorded count as changed, with the mildest consequence. */
+function judgeChange(facts: Facts, resource: Resource, entry: Entry): CallChange {
+  const change = compareCall(facts, resource, entry);
+  if (change === "match" || hasOnlySecretsChanged(facts, resource, entry)) return "match";
+  if (change !== "unknown") return change;
+  if (entry.intervalMs > 0) return "reschedule";
+  const { restart, pacemaker } = entry.record;
+  return (restart ?? pacemaker?.restartDigest ?? null) === null ? "restart" : "reload";
+}
+
+/** The action has no node yet: it is required wherever the resource is assigned. */
+function addRestart(operations: Operations, resource: Resource, entry: Entry): void {
+  const { intervalMs } = entry;
+  const task = intervalMs === 0 ? "start" : entry.task;
+  // One of several unmanaged copies is monitored again where it is, or it never would be.
+  const isLeftAlone = intervalMs > 0 && !resource.isManaged && resource.runningOn.length > 1;
+  const node = isLeftAlone ? entry.node : null;
+  requireAction(operations, { resource, task, intervalMs, node }).reason = CHANGED;
+}
+
+function addReload(operations: Operations, { resource, node }: Copy): void {
+  if (!resource.isManaged || resource.isFailed) return;
+  if (resource.isStartPending) {
+    // It is not known which parameters the start under way has: only a restart makes that certain.
+    requireAction(operations, { resource, task: "stop", node });
+    return;
+  }
+  const reload = requireAction(operations, { resource, task: "reload-agent", node }, CHANGED);
+  for (const task of ["stop", "demote"]) {
+    operations.orderings.push([reload, [resource, task], { replaces: "first" }]);
+  }
+}

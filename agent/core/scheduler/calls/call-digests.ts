@@ -1,0 +1,64 @@
+import { canonicalJson, compareText, digestText, md5, sortedText } from "../../base/index.ts";
+import {
+  type AgentName,
+  type NameValues,
+  type OperationOrder,
+  renderAgentName,
+} from "../../model/index.ts";
+import { type OperationSettings, toOnFail } from "./operation-settings.ts";
+
+/** Parts of a call of a resource agent besides the operation. */
+export interface AgentCall {
+  readonly agent: AgentName;
+  readonly parameters: NameValues;
+}
+
+/** Digest of agent name and parameters: another one means that the resource must restart. */
+export function digestCall({ agent, parameters }: AgentCall): string {
+  return digestText(
+    JSON.stringify({ agent: renderAgentName(agent), parameters: sorted(parameters) }),
+  );
+}
+
+/**
+ * Digest of all that an operation is told. A change of its timeout, check level or on-fail alone
+ * issues a recurring operation again without a restart, and ends a failure.
+ */
+export function digestSettings(call: AgentCall, settings: Omit<OperationSettings, "task">): string {
+  const { timeoutMs, checkLevel } = settings;
+  const parameters = sorted(call.parameters);
+  const [agent, onFail] = [renderAgentName(call.agent), toOnFail(settings.onFail)];
+  return digestText(JSON.stringify({ agent, checkLevel, onFail, parameters, timeoutMs }));
+}
+
+/** The same digest of a complete order. */
+export function digestOrder(order: OperationOrder): string {
+  return digestSettings(order, order);
+}
+
+/** Digest of the parameters for which a change needs a restart. */
+export function digestRestart(parameters: NameValues, names: readonly string[]): string {
+  return digestText(canonicalJson(onlyNamed(parameters, (name) => names.includes(name))));
+}
+
+/** The values whose names pass a test. */
+export function onlyNamed(values: NameValues, keeps: (name: string) => boolean): NameValues {
+  return Object.fromEntries(Object.entries(values).filter(([name]) => keeps(name)));
+}
+
+/** Pacemaker's digest: that of an XML element with the parameters as its sorted attributes. */
+export function digestAsPacemaker(parameters: NameValues): string {
+  const names = sortedText(Object.keys(parameters));
+  const attributes = names.map((name) => ` ${name}="${escapeXml(parameters[name] ?? "")}"`);
+  return md5(` <parameters${attributes.join("")}/>\n`);
+}
+
+/** Digests are stored, so names are always in code-unit order, here and in the objects above. */
+function sorted(values: NameValues): NameValues {
+  return Object.fromEntries(Object.entries(values).sort(([a], [b]) => compareText(a, b)));
+}
+
+function escapeXml(text: string): string {
+  const plain = text.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
+  return plain.replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+}

@@ -1,0 +1,155 @@
+import type { ActiveRole, NodeName, ResourceDiscovery } from "../model/index.ts";
+import type { Facts, Failure, Location, Node, Resource } from "./facts.ts";
+import { ROLE, type Role } from "./role.ts";
+import type { Options } from "./values/cluster-options.ts";
+
+// Questions that several phases ask of the facts.
+
+/** The outermost resource that contains this one: its clone, its group or itself. */
+export function topOf(resource: Resource): Resource {
+  return resource.parent === null ? resource : topOf(resource.parent);
+}
+
+/** The resource and those that contain it, from the inside out. */
+export function withParents(resource: Resource): readonly Resource[] {
+  const { parent } = resource;
+  if (parent === null) return [resource];
+  return parent.parent === null ? [resource, parent] : [resource, parent, parent.parent];
+}
+
+/** The resource and everything inside it, from the outside in. */
+export function withChildren(resource: Resource): readonly Resource[] {
+  return [resource, ...resource.children.flatMap(withChildren)];
+}
+
+/** True when `inner` is `outer`, or inside it at any depth. */
+export function isPartOf(inner: Resource, outer: Resource): boolean {
+  return inner === outer || (inner.parent !== null && isPartOf(inner.parent, outer));
+}
+
+/** All primitives at or below a resource. */
+export function primitivesIn(resource: Resource): readonly Resource[] {
+  if (resource.kind === "primitive") return [resource];
+  return resource.kind === "group" ? resource.children : resource.children.flatMap(primitivesIn);
+}
+
+/** A primitive in all instances of its anonymous clone; any other one by itself. */
+export function twinsOf(resource: Resource): readonly Resource[] {
+  if (resource.isUnique) return [resource];
+  return primitivesIn(topOf(resource)).filter(({ baseId }) => baseId === resource.baseId);
+}
+
+/** The instance of a clone that a resource is, or belongs to; null: it is in no clone. */
+export function instanceOf(resource: Resource): Resource | null {
+  if (resource.parent === null) return null;
+  return resource.parent.kind === "clone" ? resource : instanceOf(resource.parent);
+}
+
+/** The number of an instance: `web:2` is number 2. */
+export function instanceNumber({ id }: Resource): number {
+  return Number(id.slice(id.lastIndexOf(":") + 1)) || 0;
+}
+
+/** True for a promotable clone and for everything inside it. */
+export function isPromotable(resource: Resource): boolean {
+  return topOf(resource).clone?.isPromotable === true;
+}
+
+/** True when lost nodes have to be fenced before it may start elsewhere. */
+export function needsFencing({ settings: { requires } }: Resource): boolean {
+  return requires === "fencing" || requires === "unfencing";
+}
+
+/**
+ * The node that counts as the present one of a resource: the source of a migration under way; else,
+ * where nothing has to be fenced first, a clean node; else the first.
+ */
+export function currentNode(resource: Resource): Node | null {
+  const { runningOn, migration } = resource;
+  if (migration !== null && runningOn.includes(migration.source)) return migration.source;
+  return (needsFencing(resource) ? null : runningOn.find(isClean)) ?? runningOn[0] ?? null;
+}
+
+/** True for several copies; those on unclean nodes count only if it waits for fencing. */
+export function isMultiplyActive(resource: Resource): boolean {
+  const { runningOn } = resource;
+  return (needsFencing(resource) ? runningOn : runningOn.filter(isClean)).length > 1;
+}
+
+/** The only item of a list; null for none and for several. */
+export function onlyOf<Item>(items: readonly Item[]): Item | null {
+  return items.length === 1 ? (items[0] ?? null) : null;
+}
+
+/** The newest failure of a resource on a node. */
+export function failureOn(resource: Resource, node: Node | null): Failure | undefined {
+  return resource.failures.find((failure) => failure.node === node);
+}
+
+/** True when the node answers and need not be fenced. */
+export function isClean(node: Node): boolean {
+  return node.isOnline && !node.isUnclean;
+}
+
+/** True when a node may run resources at all; scores do not matter here. */
+export function isAvailable(node: Node): boolean {
+  return isClean(node) && !node.isLeaving && !node.isStandby && !node.isInMaintenance;
+}
+
+/** True when fencing is on, there is a device, and this partition may decide to use it. */
+export function canFence({ options, hasFenceDevice, isQuorate }: Facts, node: Node): boolean {
+  if (!options.isFencingEnabled || !hasFenceDevice) return false;
+  return isQuorate || options.noQuorumPolicy === "ignore" || node.isOnline;
+}
+
+/** The value of `no-quorum-policy` while there is no quorum; `ignore` while there is. */
+export function quorumPolicy({ isQuorate, options }: Facts): Options["noQuorumPolicy"] {
+  return isQuorate ? "ignore" : options.noQuorumPolicy;
+}
+
+/** The names of some nodes. */
+export function namesOf(nodes: Iterable<Node>): readonly NodeName[] {
+  return [...nodes].map(({ name }) => name);
+}
+
+/** The strictest `resource-discovery` among the location constraints of a resource for a node. */
+export function discoveryOn(resource: Resource, node: Node): ResourceDiscovery {
+  const said = withParents(resource)
+    .flatMap(({ locations }) => locations)
+    .filter((location) => countsFor(resource, location) && location.scores.has(node))
+    .map(({ discovery }) => discovery);
+  return (
+    (["exclusive", "never"] as const).find((discovery) => said.includes(discovery)) ?? "always"
+  );
+}
+
+/** A constraint for a role counts only for a resource that is to have that role anyway. */
+export function countsFor({ wanted }: Resource, { role }: Location): boolean {
+  return role === ROLE.unknown || role === wanted.role;
+}
+
+/** True when a resource is probed only on certain nodes, and this is none of them. */
+export function isExcluded(resource: Resource, node: Node): boolean {
+  const isExclusive = withParents(resource).some(({ locations }) =>
+    locations.some(({ discovery }) => discovery === "exclusive"),
+  );
+  return isExclusive && discoveryOn(resource, node) !== "exclusive";
+}
+
+/** A running copy of something promotable is promoted or unpromoted, never just started. */
+export function renderRole(resource: Resource, role: Role): ActiveRole {
+  if (role === ROLE.promoted) return "Promoted";
+  return role === ROLE.unpromoted || isPromotable(resource) ? "Unpromoted" : "Started";
+}
+
+/** Values of the attributes that tell the health of a node, in lower case. */
+export function healthValues(attributes: Node["attributes"]): readonly string[] {
+  const told = [...attributes].filter(([name]) => name.startsWith("#health"));
+  return told.map(([, text]) => text.toLowerCase());
+}
+
+/** True when `target-role` asks for less than a resource can have. */
+export function isDisabled(resource: Resource): boolean {
+  const { targetRole } = resource.settings;
+  return targetRole === ROLE.stopped || (targetRole === ROLE.unpromoted && isPromotable(resource));
+}

@@ -1,0 +1,102 @@
+import { addAction } from "../act/add-action.ts";
+import type { Place } from "../assignment.ts";
+import { type Binding, ORDER } from "../binding.ts";
+import { isPartOf } from "../fact-questions.ts";
+import type { Resource } from "../facts.ts";
+import { type Action, type End, findActions, link, type Operations } from "../operations.ts";
+import { ROLE } from "../role.ts";
+
+/** The operations while the edges between their actions are drawn and followed. */
+export interface Ordering extends Operations {
+  /** Draws the edges between two ends. Without a binding they say nothing but the order. */
+  readonly bind: (first: End, next: End, binding?: Binding) => void;
+  /** The orders that begin at the stop of a resource, and lead to something else. */
+  readonly afterStops: (readonly [stopped: Resource, next: End, binding: Binding])[];
+  /** Places that stand in for those of the assignment: instances that run nowhere after all. */
+  readonly dropped: Map<Resource, Place>;
+}
+
+/** Operations between whose actions no order of the configuration is drawn yet. */
+export function beginOrdering(operations: Operations): Ordering {
+  const dropped = new Map<Resource, Place>();
+  const { of, roomOn } = operations.assignment;
+  const ordering: Ordering = {
+    ...operations,
+    assignment: { of: (resource) => dropped.get(resource) ?? of(resource), roomOn },
+    bind: (first, next, binding = ORDER) => {
+      drawEdges(ordering, [first, next], binding);
+      if (resourceAt(next)?.settings.allowsMigration) orderMigrations(ordering, first, next);
+    },
+    afterStops: [],
+    dropped,
+  };
+  return ordering;
+}
+
+/** The actions that an end of an ordering stands for. */
+export function actionsAt(operations: Operations, end: End): readonly Action[] {
+  return "task" in end ? [end] : findActions(operations, end[0], end[1]);
+}
+
+/** The resource of an end of an ordering. */
+export function resourceAt(end: End): Resource | null {
+  return "task" in end ? end.resource : end[0];
+}
+
+/** The task of an end of an ordering. */
+export function taskAt(end: End): string {
+  return "task" in end ? end.task : end[1];
+}
+
+function drawEdges(ordering: Ordering, [first, next]: readonly [End, End], binding: Binding): void {
+  const [resource, task] = [resourceAt(first), taskAt(first)];
+  const isInner = resource === resourceAt(next);
+  let firsts = actionsAt(ordering, first);
+  const nexts = actionsAt(ordering, next);
+  if (resource !== null && !isInner) {
+    if (task === "stop") ordering.afterStops.push([resource, next, binding]);
+    // An action that will not happen is made anyway, because its absence may block the other end.
+    const doneIn = task === "stop" ? ROLE.stopped : task === "demote" ? ROLE.unpromoted : null;
+    if (firsts.length === 0 && resource.role !== doneIn) {
+      firsts = [addAction(ordering, { resource, node: null, task })];
+    }
+  }
+  for (const from of firsts) {
+    // The stop of a copy that a migration left behind is no restart of the resource.
+    const isLeftover =
+      isInner && task === "stop" && resource?.leftBehindOn.some((x) => x === from.node);
+    const own = isLeftover ? withoutStart(binding) : binding;
+    for (const to of nexts) link(from, to, own);
+  }
+}
+
+function withoutStart(binding: Binding): Binding {
+  if (binding.requires === "restart") return { requires: "stop" };
+  return binding.requires === "next" ? ORDER : binding;
+}
+
+/**
+ * A migration stands for a stop and a start, so actions that are ordered before these are ordered
+ * before the migration as well.
+ */
+function orderMigrations(ordering: Ordering, first: End, next: End): void {
+  const [a, b] = [resourceAt(first), resourceAt(next)];
+  if (a === null || b === null || isPartOf(a, b) || isPartOf(b, a)) return;
+  const tasks = `${taskAt(first)} ${taskAt(next)}`;
+  const goesDown = tasks === "stop stop" || tasks === "demote stop";
+  if (!goesDown && tasks !== "start start" && tasks !== "promote start") return;
+  const mayMigrate = a.settings.allowsMigration && taskAt(first) === taskAt(next);
+  if (mayMigrate && !goesDown)
+    drawEdges(
+      ordering,
+      [
+        [a, "migrate_from"],
+        [b, "migrate_to"],
+      ],
+      ORDER,
+    );
+  const halves = goesDown && b.migration !== null ? ["migrate_to", "migrate_from"] : ["migrate_to"];
+  for (const half of halves) {
+    drawEdges(ordering, [first, [b, half]], mayMigrate ? { only: "restarting" } : ORDER);
+  }
+}

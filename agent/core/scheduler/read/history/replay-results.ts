@@ -1,0 +1,206 @@
+import { OCF_STATUS } from "../../../base/index.ts";
+import { isRedefined } from "../../calls/changed-calls.ts";
+import { type FailureResponse, isProbe, settleOperation } from "../../calls/operation-settings.ts";
+import { canFence, isClean, isPromotable } from "../../fact-questions.ts";
+import type { Entry } from "../../facts.ts";
+import { ROLE, type Role } from "../../role.ts";
+import {
+  ANY_ROLE,
+  ban,
+  blamedFor,
+  block,
+  demand,
+  nodeNamed,
+  type Replay,
+  setActive,
+} from "../reading.ts";
+import { checkExpiry } from "./apply-failcounts.ts";
+import { renderFailure } from "./failure-words.ts";
+import type { Result } from "./judge-entry.ts";
+import { applyMigration } from "./migrations.ts";
+
+// States of a resource on a node while its results are replayed, oldest first:
+//   unknown, Stopped --start, monitor, migrate_from--> Started or Unpromoted
+//   Unpromoted --promote, or a monitor that answers 8--> Promoted --demote--> Unpromoted
+//   any --stop, or a monitor that should find nothing and does--> Stopped
+//   any --failure that counts--> active, with what the failure asks for in `response`
+
+/** Responses that hold until a person cleans up, weakest first. */
+const LASTING = ["ban", "stop", "standby", "fence"];
+/** All responses, weakest first. */
+const RANKS = [
+  "ignore",
+  "demote",
+  "restart",
+  "ban",
+  "block",
+  ...LASTING.slice(1),
+  "restartContainer",
+];
+
+/** Exit statuses of probes whose findings stay true, however old they are. */
+const FINDINGS: readonly number[] = [OCF_STATUS.ok, OCF_STATUS.notRunning, OCF_STATUS.promoted];
+
+const ROLE_AFTER: Readonly<Record<string, Role>> = {
+  start: ROLE.started,
+  migrate_from: ROLE.started,
+  stop: ROLE.stopped,
+  promote: ROLE.promoted,
+};
+
+/** Takes one result into account. */
+export function replayResult(replay: Replay, result: Result): void {
+  const { resource, node } = replay;
+  const { entry, verdict, status, expected } = result;
+  const isExpired = checkExpiry(replay, entry) && !(isProbe(entry) && FINDINGS.includes(status));
+  const isFormer = isExpired && status !== expected;
+  if (verdict === "absent" || verdict === "unable") {
+    resource.role = ROLE.stopped;
+    endFailure(replay);
+  } else if (result.isAnswer && !isFormer) {
+    applyAnswer(replay, result);
+  }
+  if (isFormer && passOver(replay, result)) return;
+  if (verdict === "underWay") applyPending(replay, entry);
+  else if (verdict === "success") applySuccess(replay, entry);
+  else if (verdict === "unable") ban(blamedFor(resource), [node], noteFailure(replay, entry, true));
+  else if (verdict !== "absent") judgeFailure(replay, result);
+}
+
+/** Replaces the response so far by a stronger one; a weaker one changes nothing. */
+export function worsen(replay: Replay, response: FailureResponse): void {
+  if (RANKS.indexOf(response) > RANKS.indexOf(replay.response)) replay.response = response;
+}
+
+/** Takes from an exit status what it says whether or not it was expected. */
+function applyAnswer({ reading, resource, node }: Replay, { entry, verdict, status }: Result) {
+  if (status === OCF_STATUS.promoted || status === OCF_STATUS.failedPromoted) {
+    resource.role = ROLE.promoted;
+  }
+  if (verdict !== "hard" || entry.task !== "stop" || canFence(reading, node)) return;
+  block(resource, `${renderFailure(entry.record)} on ${node.name}, which cannot be fenced`);
+}
+
+/** True when an expired failure needs no further look. */
+function passOver({ resource, node }: Replay, { entry, verdict }: Result): boolean {
+  if (entry.intervalMs > 0) {
+    // An agent reports only changes of a recurring result, so the operation has to begin again.
+    entry.isExpiredFailure = isClean(node);
+    return entry.isExpiredFailure;
+  }
+  // The failure may have left the resource active: that is probed again, and on a node that cannot
+  // be probed the resource counts as active.
+  if (verdict !== "unable" && (node.isHeld || node.isUnclean)) setActive(resource);
+  else if (resource.role <= ROLE.stopped) resource.role = ROLE.unknown;
+  return true;
+}
+
+function applyPending(replay: Replay, entry: Entry): void {
+  const { reading, resource, node } = replay;
+  const { task, record } = entry;
+  // A recurring operation that counts as under way may have failed already.
+  const failure = repeatedFailure(replay, entry);
+  if (failure !== null && failure.record.changedAt >= record.changedAt) return;
+  if (task === "start") {
+    resource.isStartPending = true;
+    resource.role = isPromotable(resource) ? ROLE.unpromoted : ROLE.started;
+  }
+  if (task === "promote") resource.role = ROLE.promoted;
+  const target = nodeNamed(reading, record.migration?.target);
+  if (task === "migrate_to" && node.isUnclean && target !== null) {
+    // It is not known how far the migration came, so both ends have to be stopped.
+    const reason = `its migration from ${node.name} was under way`;
+    demand(resource, { task: "stop", node: target, reason });
+  }
+  if (!isProbe(entry)) resource.pending ??= entry;
+}
+
+function applySuccess(replay: Replay, entry: Entry): void {
+  const { resource } = replay;
+  const { task } = entry;
+  const role = ROLE_AFTER[task];
+  if (task === "migrate_to") applyMigration(replay, entry, false);
+  else if (task === "demote") resource.role = ROLE.unpromoted;
+  else if (role === undefined) setActive(resource);
+  else resource.role = role;
+  const hasRecovered =
+    role !== undefined ||
+    (task === "demote" && replay.response === "demote") ||
+    (task === "monitor" && repeatedFailure(replay, entry) !== null);
+  if (hasRecovered && !LASTING.includes(replay.response)) endFailure(replay);
+}
+
+/** The last failure, if it was one of this very operation. */
+function repeatedFailure({ lastFailure }: Replay, { task, intervalMs }: Entry): Entry | null {
+  return lastFailure?.task === task && lastFailure.intervalMs === intervalMs ? lastFailure : null;
+}
+
+function endFailure(replay: Replay): void {
+  const { resource } = replay;
+  replay.response = "ignore";
+  resource.failures = resource.failures.filter(({ node }) => node !== replay.node);
+  resource.wanted = ANY_ROLE;
+}
+
+/** Notes the newest failure on the node, and returns it in words. */
+function noteFailure({ resource, node }: Replay, { record }: Entry, isIgnored: boolean): string {
+  const failure = { node, isIgnored, words: renderFailure(record) };
+  resource.failures = [...resource.failures.filter((each) => each.node !== node), failure];
+  return `${failure.words} on ${node.name}`;
+}
+
+function judgeFailure(replay: Replay, result: Result): void {
+  const { reading, resource, node } = replay;
+  const { entry, verdict } = result;
+  const configured = settleOperation(reading, replay, entry).onFail;
+  // A failure blocks until its operation is defined otherwise: then the resource is stopped with
+  // the parameters of its start, and started again.
+  const isLifted =
+    configured === "block" && entry.task !== "stop" && isRedefined(reading, replay, entry.record);
+  const onFail = isLifted ? "restart" : configured;
+  const words = noteFailure(replay, entry, onFail === "ignore");
+  // A resource that is stopped with its container need not be stopped by itself.
+  const isLeftToContainer = onFail === "restartContainer" && entry.task === "stop";
+  if (verdict === "missing") {
+    // A resource that is not installed cannot be left as it is.
+    if (onFail === "ignore") worsen(replay, "ban");
+    ban(blamedFor(resource), [node], words);
+  } else if (onFail === "ignore" || isLeftToContainer) {
+    if (result.expected !== OCF_STATUS.notRunning) applySuccess(replay, entry);
+    else if (!LASTING.includes(replay.response)) endFailure(replay);
+    resource.isFailureIgnored = true;
+    const isWeaker = RANKS.indexOf(replay.response) <= RANKS.indexOf("restart");
+    if (isLeftToContainer && isWeaker) replay.response = onFail;
+    return;
+  }
+  countFailure(replay, entry, { onFail, words });
+  if (verdict === "hard") ban(blamedFor(resource), [node], words);
+  if (verdict === "fatal") ban(blamedFor(resource), reading.nodes, words);
+}
+
+function countFailure(
+  replay: Replay,
+  entry: Entry,
+  { onFail, words }: { readonly onFail: FailureResponse; readonly words: string },
+): void {
+  const { reading, resource, node } = replay;
+  const { task } = entry;
+  replay.lastFailure = entry;
+  worsen(replay, onFail);
+  if (task === "stop") ban(resource, [node], words);
+  if (task === "migrate_to" || task === "migrate_from") applyMigration(replay, entry, true);
+  // After a failed demotion it is stopped before anything else is promoted, so the lower role does
+  // no harm; with the higher one its demotion would be tried for ever.
+  if (task === "demote") resource.role = ROLE.unpromoted;
+  if (task === "promote" || (task === "demote" && onFail === "block"))
+    resource.role = ROLE.promoted;
+  if (task === "demote" && onFail === "block") {
+    const reason = `its demotion failed on ${node.name}, and on-fail is block`;
+    resource.wanted = { role: ROLE.stopped, reason };
+  }
+  setActive(resource);
+  const limit = task === "promote" ? ROLE.unpromoted : ROLE.unknown;
+  const role = onFail === "stop" ? ROLE.stopped : limit;
+  if (resource.wanted.role < role) resource.wanted = { role, reason: words };
+  if (onFail === "stop") ban(blamedFor(resource), reading.nodes, `${words}, and on-fail is stop`);
+}

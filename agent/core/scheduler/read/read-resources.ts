@@ -1,0 +1,172 @@
+import { assert } from "../../base/index.ts";
+import { type Cib, KEPT_BY, primitivesOf } from "../../model/index.ts";
+import { isDisabled, topOf } from "../fact-questions.ts";
+import type { Configured, Definition, Facts, Resource } from "../facts.ts";
+import type { Draft } from "../memo.ts";
+import { ROLE } from "../role.ts";
+import { readCloneSettings, readSettings, wantsUnique } from "../values/resource-settings.ts";
+import {
+  expandTemplate,
+  resolveMeta,
+  resolveUtilization,
+  templateOf,
+} from "../values/resource-values.ts";
+import { readFlag } from "../values/scalars.ts";
+import { ANY_ROLE, type Reading, unmanage } from "./reading.ts";
+
+/** Standards whose agents can tell instances apart by their number. */
+const UNIQUE_STANDARDS: readonly string[] = ["ocf", "stonith"];
+
+/** Reads all resources of the configuration. A promotable clone that cannot promote is ignored. */
+export function readResources(reading: Reading): void {
+  const { cib, resources, byId } = reading;
+  for (const definition of cib.resources) {
+    const meta = definition.kind === "clone" ? resolveMeta(reading, definition, null) : {};
+    const isWanted = readFlag(meta["promotable"], false);
+    if (isWanted && !hasStandards(cib, definition, ["ocf"])) continue;
+    resources.push(addResource(reading, definition, null));
+  }
+  // Sorting is stable: the order of definition decides where priorities are equal.
+  resources.sort((a, b) => b.settings.priority - a.settings.priority);
+  for (const resource of reading.primitives) {
+    const container = byId.get(resource.meta["container"] ?? "");
+    if (container === undefined || container === resource) continue;
+    resource.container = container;
+    container.contents = [...container.contents, resource];
+  }
+}
+
+/** Adds one more instance to a clone; it is an orphan when all allowed instances are there. */
+export function addInstance(reading: Reading, clone: Draft<Resource>): Resource {
+  assert(clone.definition.kind === "clone", `instance of ${clone.id}, which is no clone`);
+  const instance = addResource(reading, clone.definition.child, clone);
+  clone.children = [...clone.children, instance];
+  return instance;
+}
+
+/** Makes the facts of a resource, and of everything inside it, from its definition. */
+export function addResource(reading: Reading, given: Definition, parent: Resource | null) {
+  const { cib, nodes } = reading;
+  const definition = given.kind === "primitive" ? expandTemplate(cib, given) : given;
+  const primitive = definition.kind === "primitive" ? definition : null;
+  const meta = resolveMeta(reading, definition, parent);
+  const top = parent === null ? null : topOf(parent);
+  const whole = top?.definition ?? definition;
+  const canBeUnique = whole.kind === "clone" && hasStandards(cib, whole, UNIQUE_STANDARDS);
+  const isUnique = whole.kind !== "clone" || (canBeUnique && wantsUnique(meta));
+  const clone = given.kind === "clone" ? readCloneSettings(meta, nodes.length, canBeUnique) : null;
+  if (clone !== null) {
+    // Instances prefer a little to stay, so that none moves for nothing.
+    meta["resource-stickiness"] ??= "1";
+    meta["globally-unique"] = String(isUnique);
+  }
+  const isFenceDevice = primitive?.agent.standard === "stonith";
+  // An instance joins its clone when it is complete, so the others give it its number.
+  const number = top?.clone ? top.children.length : null;
+  const resource = newResource({
+    id: number === null ? definition.id : `${definition.id}:${number}`,
+    baseId: definition.id,
+    kind: definition.kind,
+    definition,
+    primitive,
+    parent,
+    children: [],
+    container: null,
+    contents: [],
+    meta,
+    settings: readSettings(meta, reading, isFenceDevice),
+    clone,
+    isFenceDevice,
+    isUnique,
+    utilization: resolveUtilization(reading, primitive),
+  });
+  resource.isOrphan = number !== null && number >= (top?.clone?.max ?? 0);
+  applyManagement(reading, resource);
+  resource.wanted = targetOf(resource);
+  const { role, reason } = resource.wanted;
+  if (role === ROLE.stopped) resource.reasons = [...resource.reasons, reason];
+  reading.byId.set(resource.id, resource);
+  if (primitive !== null) reading.primitives.push(resource);
+  if (definition.kind === "group") {
+    resource.children = definition.members.map((member) => addResource(reading, member, resource));
+  }
+  // One instance stands for the histories of a clone that may have none.
+  while (clone && resource.children.length < Math.max(1, clone.max)) addInstance(reading, resource);
+  return resource;
+}
+
+/** The role that `target-role` asks for, where that is less than the resource can have. */
+export function targetOf(resource: Resource): Resource["wanted"] {
+  if (!isDisabled(resource)) return ANY_ROLE;
+  const reason = `it is disabled (meta attribute target-role=${resource.meta["target-role"]})`;
+  return { role: resource.settings.targetRole, reason };
+}
+
+/** A resource that runs nowhere and has no constraints. */
+function newResource(own: Configured): Draft<Resource> {
+  return {
+    id: own.id,
+    baseId: own.baseId,
+    kind: own.kind,
+    definition: own.definition,
+    primitive: own.primitive,
+    parent: own.parent,
+    children: own.children,
+    container: own.container,
+    contents: own.contents,
+    meta: own.meta,
+    settings: own.settings,
+    clone: own.clone,
+    isFenceDevice: own.isFenceDevice,
+    isUnique: own.isUnique,
+    utilization: own.utilization,
+    historyId: null,
+    isOrphan: false,
+    role: ROLE.stopped,
+    runningOn: [],
+    knownOn: [],
+    wanted: ANY_ROLE,
+    isManaged: true,
+    isInMaintenance: false,
+    isBlocked: false,
+    reasons: [],
+    isFailed: false,
+    needsStop: false,
+    isFailureIgnored: false,
+    failures: [],
+    isStartPending: false,
+    pending: null,
+    migration: null,
+    leftBehindOn: [],
+    lock: null,
+    demands: [],
+    bans: [],
+    pinnedTo: [],
+    locations: [],
+    sticksTo: null,
+    asDependent: [],
+    asPrimary: [],
+  };
+}
+
+function hasStandards(cib: Cib, definition: Definition, standards: readonly string[]): boolean {
+  const agents = primitivesOf(definition).map((each) => (templateOf(cib, each) ?? each).agent);
+  return agents.every(({ standard }) => standards.includes(standard));
+}
+
+const IN_MAINTENANCE = "in maintenance (meta attribute maintenance)";
+const NOT_MANAGED = "not managed (meta attribute is-managed)";
+
+function applyManagement({ options }: Facts, resource: Draft<Resource>): void {
+  const { meta, parent } = resource;
+  const isInMaintenance = readFlag(meta["maintenance"], false);
+  if (!readFlag(meta["is-managed"], true)) unmanage(resource, `it is ${NOT_MANAGED}`);
+  if (isInMaintenance) unmanage(resource, `it is ${IN_MAINTENANCE}`);
+  if (options.isInMaintenance) unmanage(resource, KEPT_BY.maintenance);
+  resource.isInMaintenance = isInMaintenance || options.isInMaintenance;
+  // An unmanaged group or clone is left alone as a whole, and so are its parts.
+  if (!resource.isManaged || parent === null || parent.isManaged) return;
+  const state = parent.isInMaintenance ? IN_MAINTENANCE : NOT_MANAGED;
+  unmanage(resource, `its ${parent.kind} ${parent.baseId} is ${state}`);
+  resource.isInMaintenance = parent.isInMaintenance;
+}

@@ -1,0 +1,158 @@
+import { earliest } from "../../base/index.ts";
+import type {
+  ActionTask,
+  NameValues,
+  OperationOrder,
+  ResourceId,
+  Transition,
+} from "../../model/index.ts";
+import type { Assignment } from "../assignment.ts";
+import { callOn } from "../calls/changed-calls.ts";
+import { buildOrder } from "../calls/operation-order.ts";
+import { isProbe, settleOperation } from "../calls/operation-settings.ts";
+import { instanceNumber, instanceOf, topOf } from "../fact-questions.ts";
+import type { Copy, Facts, Resource } from "../facts.ts";
+import { type Draft, memo } from "../memo.ts";
+import { type Action, keyOf } from "../operations.ts";
+import type { Plan } from "../order/order-actions.ts";
+import { type Graph, reachedFrom } from "../order/select-graph.ts";
+import { carryOut } from "./activity.ts";
+import { describeDecisions } from "./describe-decisions.ts";
+import { describeExplanations } from "./describe-explanations.ts";
+import { describeNodes, describeStates } from "./describe-states.ts";
+import { describePromotions } from "./explain-promotion.ts";
+
+/** Most edges that may replace a point that is left out. */
+const CONTRACTED_EDGES_MAX = 64;
+/** Most inputs of an action among which it is worthwhile to look for superfluous ones. */
+const REDUCED_INPUTS_MAX = 16;
+
+/** The parts of the scheduler's answer that tell of the plan and of its outcome. */
+export function describePlan(plan: Plan): Omit<Transition, "states" | "nodeStates"> {
+  const { facts, assignment } = plan;
+  const outcome = carryOut(plan);
+  const scoresOf = (resource: Resource) =>
+    Object.fromEntries(assignment.of(resource).scores.map(({ node, score }) => [node.name, score]));
+  return {
+    actions: listActions(plan),
+    decisions: describeDecisions(plan),
+    placements: describePlacements(facts, assignment),
+    scores: Object.fromEntries(facts.primitives.map((each) => [each.id, scoresOf(each)])),
+    recheckAt: earliest(facts.rechecks),
+    after: describeStates(facts, outcome),
+    nodeStatesAfter: describeNodes(facts, outcome),
+    implied: outcome.implied,
+    explanations: describeExplanations(plan),
+    promotions: describePromotions(plan),
+  };
+}
+
+/** The node of each primitive. */
+export function describePlacements(facts: Facts, { of }: Assignment): Transition["placements"] {
+  return Object.fromEntries(facts.primitives.map((each) => [each.id, of(each).node?.name ?? null]));
+}
+
+/** The variables that an agent gets besides its parameters: `own`, and the facts of its clone. */
+export function describeMeta(resource: Resource, own: NameValues): NameValues {
+  const { clone, settings, isUnique } = topOf(resource);
+  const facts = clone && {
+    clone: instanceNumber(resource),
+    clone_max: clone.max,
+    clone_node_max: clone.nodeMax,
+    globally_unique: isUnique,
+    notify: settings.isNotified,
+  };
+  const limits = clone?.isPromotable && {
+    promoted_max: clone.promotedMax,
+    promoted_node_max: clone.promotedNodeMax,
+  };
+  const named = Object.entries({ ...facts, ...limits, ...own });
+  return Object.fromEntries(named.map(([name, value]) => [`CRM_meta_${name}`, String(value)]));
+}
+
+/** The actions in their order, each with the ids of those that it waits for directly. */
+function listActions(plan: Plan): Transition["actions"] {
+  const inputs = withoutPoints(plan.inputs);
+  const inputsOf = (action: Action): readonly Action[] => inputs.get(action) ?? [];
+  const ids = new Map<Action, number>();
+  const actions: Transition["actions"][number][] = [];
+  for (const [action, before] of inputs) {
+    const id = actions.length + 1;
+    ids.set(action, id);
+    // An input that another one waits for already is left out.
+    const isWorthIt = before.length > 1 && before.length <= REDUCED_INPUTS_MAX;
+    const covered = isWorthIt ? reachedFrom(before.flatMap(inputsOf), inputsOf) : null;
+    const after = before
+      .filter((other) => !covered?.has(other))
+      .map((other) => ids.get(other) ?? 0);
+    const task = describeTask(plan.facts, action);
+    actions.push({ id, node: action.node?.name ?? "", task, after: after.sort((a, b) => a - b) });
+  }
+  return actions;
+}
+
+/** Leaves out each point where that does not multiply the edges. */
+function withoutPoints(given: Graph["inputs"]): Graph["inputs"] {
+  const inputs = new Map(given);
+  const followersOf = memo((_point: Action) => new Set<Action>());
+  const note = (action: Action, before: readonly Action[]): void => {
+    for (const other of before) if (other.isPoint) followersOf(other).add(action);
+  };
+  for (const [action, before] of given) note(action, before);
+  for (const point of [...given.keys()].filter(({ isPoint }) => isPoint).reverse()) {
+    const into = inputs.get(point) ?? [];
+    if (into.length * followersOf(point).size > CONTRACTED_EDGES_MAX) continue;
+    inputs.delete(point);
+    for (const other of into) if (other.isPoint) followersOf(other).delete(point);
+    for (const action of followersOf(point)) {
+      const own = inputs.get(action) ?? [];
+      inputs.set(
+        action,
+        own.filter((other) => other !== point && !into.includes(other)).concat(into),
+      );
+      note(action, into);
+    }
+  }
+  return inputs;
+}
+
+function describeTask(facts: Facts, action: Action): ActionTask {
+  const { node, task, intervalMs, fencing } = action;
+  if (fencing !== null) return { kind: "fence", ...fencing };
+  if (task === "do_shutdown") return { kind: "shutdown" };
+  if (action.isPoint || action.resource?.kind !== "primitive" || node === null) {
+    return { kind: "point", name: keyOf(action) };
+  }
+  // The instances of an anonymous clone share one id on their nodes.
+  const { isUnique, id, historyId, baseId } = action.resource;
+  const resource = isUnique ? id : (historyId ?? baseId);
+  if (task === "cancel") return { kind: "cancel", resource, operation: action.name, intervalMs };
+  if (task === "clear_failcount") return { kind: "clearFailcount", resource };
+  if (task === "delete") return { kind: "deleteHistory", resource };
+  if (task === "lrm_delete") return { kind: "deleteHistory", resource, isByDc: true };
+  const copy = { resource: action.resource, node, id: resource };
+  return { kind: "operation", order: describeOrder(facts, action, copy) };
+}
+
+/** The complete order for the node that carries out an action of a primitive. */
+function describeOrder(facts: Facts, action: Action, copy: Copy & { readonly id: ResourceId }) {
+  const { task, migration } = action;
+  const { resource, node, id } = copy;
+  // A stop uses the agent and parameters of the start: a changed address must not stay behind.
+  const last = task === "stop" ? node.lastCalls.get(id) : undefined;
+  const isKnown = last && (resource.isOrphan || Object.keys(last.parameters).length > 0);
+  const settings = settleOperation(facts, copy, action);
+  const order: Draft<OperationOrder> = buildOrder(
+    id,
+    settings,
+    isKnown ? last : callOn(facts, copy),
+  );
+  if (!isProbe(action)) order.expectedStatus = action.expectedStatus;
+  const hasMeta = instanceOf(resource) !== null || Object.keys(action.meta).length > 0;
+  if (hasMeta) order.meta = describeMeta(resource, action.meta);
+  if (migration) order.migration = { source: migration.source.name, target: migration.target.name };
+  // The node notes that the resource is kept for it; while it leaves, only by the stop.
+  const notesLock = task === "stop" || (task === "monitor" && !node.isLeaving);
+  if (resource.lock?.node === node && notesLock) order.lockedSinceS = resource.lock.sinceS;
+  return order;
+}
