@@ -107,7 +107,8 @@ function wordsOfColocations(assignment: Assignment, { resource, node }: Copy): r
     const isThere = placesOf(assignment, primary, primaryRole).includes(node);
     if (dependentRole !== ROLE.promoted || !isInfinite(score) || (score < 0 && !isThere)) return [];
     const bond = score > 0 ? "must run beside" : "must stay apart from";
-    const text = `what is promoted ${bond} ${shownId(primary)}, which is ${isThere ? "" : "not "}there`;
+    const where = isThere ? "is there" : "is not there";
+    const text = `what is promoted ${bond} ${shownId(primary)}, which ${where}`;
     return [{ ...cause("company", text, id), score: isThere ? score : 0 }];
   });
 }

@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { planOperations } from "../../agent/core/scheduler/act/plan-operations.ts";
-import { assignResources } from "../../agent/core/scheduler/assign/assign-resources.ts";
-import { orderActions } from "../../agent/core/scheduler/order/order-actions.ts";
-import { completeFacts, readPresent } from "../../agent/core/scheduler/read/read-input.ts";
-import { describePlan } from "../../agent/core/scheduler/words/describe-plan.ts";
-import { importsOf, isTest, readSources } from "../architecture/source.ts";
-import { readInput } from "./corpus/read-input.ts";
-import { randomSpec } from "./oracle/random/random-spec.ts";
-import { renderCib } from "./oracle/render-cib.ts";
-import { PRESENT_S } from "./oracle/spec.ts";
+import { importsOf, isTest, readSources } from "../../../test/architecture/source.ts";
+import { readInput } from "../../../test/scheduler/corpus/read-input.ts";
+import { randomSpec } from "../../../test/scheduler/oracle/random/random-spec.ts";
+import { renderCib } from "../../../test/scheduler/oracle/render-cib.ts";
+import { PRESENT_S } from "../../../test/scheduler/oracle/spec.ts";
+import { planOperations } from "./act/plan-operations.ts";
+import { assignResources } from "./assign/assign-resources.ts";
+import { orderActions } from "./order/order-actions.ts";
+import { completeFacts, readPresent } from "./read/read-input.ts";
+import { describePlan } from "./words/describe-plan.ts";
 
 const CASES = 300;
 const ROOT = "agent/core/scheduler";
