@@ -79,7 +79,11 @@ export function nextRole({ of }: Assignment, resource: Resource): Role {
 }
 
 /** Nodes where something of a resource is to run; with a role above `started`, in that role. */
-export function placesOf({ of }: Assignment, resource: Resource, wanted: Role = ROLE.unknown) {
+export function placesOf(
+  { of }: Assignment,
+  resource: Resource,
+  wanted: Role = ROLE.unknown,
+): readonly Node[] {
   const nodes: Node[] = [];
   for (const each of primitivesIn(resource)) {
     const { node, role } = of(each);
@@ -125,7 +129,11 @@ interface PartnerSearch {
 }
 
 /** The instance of a clone on the node of a resource; where that has none, on its best node. */
-export function findPartner(state: Assigned, resource: Resource, search: PartnerSearch) {
+export function findPartner(
+  state: Assigned,
+  resource: Resource,
+  search: PartnerSearch,
+): Resource | null {
   const { assignment } = state;
   const { clone, role, isPresent } = search;
   const nodeOf = (each: Resource) =>

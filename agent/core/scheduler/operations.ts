@@ -67,15 +67,20 @@ export interface Action extends Draft<Required<ActionRequest>> {
 /** One end of an ordering: an action, or all actions of a resource for a task. */
 export type End = Action | readonly [resource: Resource, task: string];
 
-/** The points before and after one task of a clone; a fencing has only those after it. */
-export interface Notice {
-  readonly task: string;
-  readonly pre: readonly [begin: Action, end: Action] | null;
-  readonly post: readonly [begin: Action, end: Action];
+/** The points at which something begins, and at which it is done. */
+export interface Span {
+  readonly begin: Action;
+  readonly end: Action;
 }
 
-/** The points at which a group or clone has done each of its tasks. */
-export const DONE: Readonly<Record<string, string>> = {
+/** The notifications before and after one task of a clone; a fencing has only those after it. */
+export interface Notice {
+  readonly task: string;
+  readonly pre: Span | null;
+  readonly post: Span;
+}
+
+const DONE: Readonly<Record<string, string>> = {
   start: "running",
   stop: "stopped",
   promote: "promoted",
@@ -84,7 +89,12 @@ export const DONE: Readonly<Record<string, string>> = {
 
 const BEGUN: ReadonlyMap<string, string> = new Map(Object.entries(DONE).map(([a, b]) => [b, a]));
 
-/** The task that a point of `DONE` completes; any other task itself. */
+/** The name of the point at which a group or clone has done a task, such as `running`. */
+export function doneAs(task: string): string {
+  return DONE[task] ?? task;
+}
+
+/** The task that such a point completes; any other task itself. */
 export function begunBy(task: string): string {
   return BEGUN.get(task) ?? task;
 }
@@ -101,7 +111,11 @@ export function findActions({ actionsOf }: Operations, resource: Resource, task:
 }
 
 /** The newest action of a resource for a task. */
-export function findAction({ actionsOf }: Operations, resource: Resource, task: string) {
+export function findAction(
+  { actionsOf }: Operations,
+  resource: Resource,
+  task: string,
+): Action | undefined {
   return actionsOf(resource).findLast((action) => action.task === task);
 }
 
@@ -136,7 +150,10 @@ export function link(
   return true;
 }
 
-function covers(known: Binding, { requires, blocks, shows, only, migrates, replaces }: Binding) {
+function covers(
+  known: Binding,
+  { requires, blocks, shows, only, migrates, replaces }: Binding,
+): boolean {
   return (
     known.only === only &&
     known.migrates === migrates &&

@@ -34,3 +34,8 @@ export function stepsBetween(from: Role, to: Role): readonly RoleStep[] {
   if (to === ROLE.promoted && from !== ROLE.promoted) steps.push("promote");
   return steps;
 }
+
+/** True for a task that raises the role of a resource. */
+export function goesUp(task: string): task is "start" | "promote" {
+  return task === "start" || task === "promote";
+}

@@ -4,13 +4,17 @@ import { type Binding, ORDER } from "../binding.ts";
 import { isClean, isPromotable, primitivesIn, quorumPolicy, topOf } from "../fact-questions.ts";
 import type { Copy, Facts, Resource } from "../facts.ts";
 import type { Action, ActionRequest, Operations } from "../operations.ts";
-import { ROLE } from "../role.ts";
+import { goesUp, ROLE } from "../role.ts";
 
 /**
  * The action of that name and node, made as an optional one when there is none. One without a node
  * gets this node. Each call judges again whether it can be done.
  */
-export function addAction(operations: Operations, request: ActionRequest, isRequired = false) {
+export function addAction(
+  operations: Operations,
+  request: ActionRequest,
+  isRequired = false,
+): Action {
   const action = findOrMake(operations, request);
   const { resource, node, isPoint, intervalMs } = action;
   // Only recurring operations are required of a resource that is not managed.
@@ -37,7 +41,11 @@ export function addPoint(operations: Operations, request: ActionRequest): Action
 }
 
 /** Lets a node forget a resource between its stop and its next start. */
-export function addCleanup(operations: Operations, { resource, node }: Copy, isRequired: boolean) {
+export function addCleanup(
+  operations: Operations,
+  { resource, node }: Copy,
+  isRequired: boolean,
+): void {
   // A failure has to stay visible.
   if (resource.isFailed || !isClean(node)) return;
   addAction(operations, { resource, task: "delete", node }, isRequired);
@@ -57,7 +65,6 @@ function findOrMake({ actions, actionsOf }: Operations, request: ActionRequest):
     known.node ??= node;
     if (node === null || known.node === node) return known;
   }
-  const goesUp = task === "start" || task === "promote";
   const action: Action = {
     id: actions.length,
     resource,
@@ -72,7 +79,7 @@ function findOrMake({ actions, actionsOf }: Operations, request: ActionRequest):
     isShown: false,
     isMigratable: false,
     few: null,
-    requires: goesUp && resource !== null ? resource.settings.requires : "nothing",
+    requires: goesUp(task) && resource !== null ? resource.settings.requires : "nothing",
     reason: "",
     before: [],
     after: [],
@@ -97,7 +104,7 @@ function judgeRunnable(operations: Operations, action: Action, resource: Resourc
   const copy = { resource, node };
   const obstacle =
     (action.requires === "nothing" ? null : lackOfQuorum(operations, resource)) ??
-    (task === "start" || task === "promote" ? rivalOf(facts, copy, task) : null) ??
+    (goesUp(task) ? rivalOf(facts, copy, task) : null) ??
     (task === "promote" ? stuckTwinOf(facts, copy) : null);
   // While the cluster is frozen, a start that was impossible once stays so.
   const isFrozen = action.requires !== "nothing" && quorumPolicy(facts) === "freeze";
@@ -118,7 +125,11 @@ function lackOfQuorum({ facts, assignment }: Operations, resource: Resource): st
 }
 
 /** Nothing starts here that a lost node may start too, while that is not known to be down. */
-function rivalOf({ nodes }: Facts, { resource, node }: Copy, task: "start" | "promote") {
+function rivalOf(
+  { nodes }: Facts,
+  { resource, node }: Copy,
+  task: "start" | "promote",
+): string | null {
   const { clone } = topOf(resource);
   const isActiveHere = resource.runningOn.includes(node);
   const isOneTooMany =

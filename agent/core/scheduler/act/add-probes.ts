@@ -13,10 +13,11 @@ import { orderAfterUnfencing } from "./unfencing.ts";
  */
 export function addProbes(operations: Operations): void {
   const { options, nodes, resources } = operations.facts;
+  if (!options.probesAtStartup) return;
   // An old document may say that a node is to be probed again; then that comes first.
   const isReady = ({ attributes }: Node) =>
     readFlag(attributes.get("probe_complete") ?? "1", false);
-  for (const node of options.probesAtStartup ? nodes.filter(isClean).filter(isReady) : []) {
+  for (const node of nodes.filter(isClean).filter(isReady)) {
     for (const top of resources) {
       for (const resource of listAsked(operations, { resource: top, node })) {
         if (needsProbe(resource, node)) addProbe(operations, { resource, node });

@@ -57,16 +57,22 @@ export function answerHistories(operations: Operations): Outdated {
 /** Notes the recurring operations that run, as optional actions: they go on, or are cancelled. */
 export function noteRecurring(operations: Operations, history: History): void {
   const { resource, node, entries, startIndex, stopIndex } = history;
+  if (!node.isOnline) return;
   // After a stop only monitors of role Stopped go on; after a start those that began since.
-  for (const entry of node.isOnline ? entries.slice(Math.max(startIndex, stopIndex, 0)) : []) {
+  for (const entry of entries.slice(Math.max(startIndex, stopIndex, 0))) {
     const { task, intervalMs } = entry;
-    if (intervalMs > 0 && !entry.isUnderWay)
+    if (intervalMs > 0 && !entry.isUnderWay) {
       addAction(operations, { resource, task, intervalMs, node });
+    }
   }
 }
 
 /** Handles a removed resource and a changed agent; returns the entries of a copy that runs. */
-function checkHistory(operations: Operations, resource: Resource, history: History) {
+function checkHistory(
+  operations: Operations,
+  resource: Resource,
+  history: History,
+): readonly Entry[] {
   const { node, source, entries, startIndex, stopIndex } = history;
   if (resource.isOrphan) {
     // A surplus instance has the history of its clone: that is still wanted.
@@ -77,8 +83,9 @@ function checkHistory(operations: Operations, resource: Resource, history: Histo
   if (isAgentChanged(resource, source)) {
     unfenceFor(operations, { resource, node }, "the definition of a device changed");
     // The stop uses the former agent, and the next start the present one.
-    if (isActive)
+    if (isActive) {
       requireAction(operations, { resource, task: "stop", node }, "its agent has changed");
+    }
     addCleanup(operations, { resource, node }, true);
   }
   return isActive && startIndex >= stopIndex ? entries.slice(Math.max(startIndex, 0)) : [];

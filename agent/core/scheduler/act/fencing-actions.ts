@@ -16,8 +16,9 @@ export function addFencingAndShutdowns(operations: Operations): void {
   const { facts } = operations;
   const hasManaged = [...facts.byId.values()].some(({ isManaged }) => isManaged);
   const downs = facts.nodes.flatMap((node) => {
-    if (hasManaged && node.isUnclean && canFence(facts, node))
+    if (hasManaged && node.isUnclean && canFence(facts, node)) {
       return [addFencing(operations, node)];
+    }
     return node.isOnline && node.isLeaving ? [addShutdown(operations, node)] : [];
   });
   const ofDc = downs.find(({ node }) => node?.isDc);

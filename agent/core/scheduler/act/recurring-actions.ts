@@ -41,7 +41,11 @@ export function addRecurring(operations: Operations, resource: Resource, outdate
  * Ends a recurring operation. It takes over the action that stands for the running operation: both
  * at once would contradict each other.
  */
-export function addCancel(operations: Operations, { resource, node }: Copy, key: OperationKey) {
+export function addCancel(
+  operations: Operations,
+  { resource, node }: Copy,
+  key: OperationKey,
+): Action {
   const { task, intervalMs } = key;
   const cancel = requireAction(operations, { resource, task, intervalMs, node });
   cancel.task = "cancel";
@@ -57,8 +61,9 @@ function listRecurring(resource: Resource): readonly Recurring[] {
     const role = options["role"] === undefined ? null : readRole(options["role"]);
     const isTwice = all.filter((x) => x.name === task && x.intervalMs === intervalMs).length > 1;
     const operation = { resource, task, intervalMs, role };
-    if (!isTwice && role !== ROLE.unknown && isConfigured(resource, operation))
+    if (!isTwice && role !== ROLE.unknown && isConfigured(resource, operation)) {
       recurring.push(operation);
+    }
   }
   return recurring;
 }
@@ -67,7 +72,7 @@ function findRunning(
   { actionsOf }: Operations,
   { resource, task, intervalMs }: Recurring,
   node: Node,
-) {
+): Action | undefined {
   return actionsOf(resource).find(
     (x) => x.name === task && x.intervalMs === intervalMs && x.node === node,
   );
@@ -90,8 +95,9 @@ function watchWhereActive(
     if (!goesOn) return;
     const cancel = addCancel(operations, { resource, node }, operation);
     const change = resource.role === ROLE.promoted ? "demote" : step;
-    if (change !== undefined && change !== "start")
+    if (change !== undefined && change !== "start") {
       orderings.push([cancel, [resource, change], NEEDS]);
+    }
     return;
   }
   const action = addAction(operations, { resource, task, intervalMs, node }, !goesOn);
@@ -112,7 +118,8 @@ function watchWhereStopped(operations: Operations, operation: Recurring): void {
   const { resource, task, intervalMs } = operation;
   const place = assignment.of(resource);
   // No node knows which instance of an anonymous clone it does not run.
-  for (const node of topOf(resource).isUnique ? facts.nodes : []) {
+  if (!topOf(resource).isUnique) return;
+  for (const node of facts.nodes) {
     const isRunning = findRunning(operations, operation, node) !== undefined;
     if (node === place.node) {
       const cancel = isRunning ? addCancel(operations, { resource, node }, operation) : null;

@@ -16,8 +16,9 @@ export function unfencingOf(operations: Operations, node: Node): Action {
 export function unfenceFor(operations: Operations, { resource, node }: Copy, reason: string): void {
   if (!resource.isFenceDevice) return;
   const others = operations.assignment.of(resource).scores.map((each) => each.node);
-  for (const each of canBeUnfenced(node) ? [node] : others)
+  for (const each of canBeUnfenced(node) ? [node] : others) {
     requireUnfencing(operations, each, reason);
+  }
 }
 
 /**

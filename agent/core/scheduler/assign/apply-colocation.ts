@@ -54,7 +54,10 @@ export function bearsOnRole({ of }: Assignment, { dependent, colocation }: Pairi
 }
 
 /** True when both ends are to have the roles that a colocation asks for. */
-export function fitsRoles({ of }: Assignment, { dependent, primary, colocation }: Pairing) {
+export function fitsRoles(
+  { of }: Assignment,
+  { dependent, primary, colocation }: Pairing,
+): boolean {
   const fits = (role: Role, end: Resource) => role === ROLE.unknown || role === of(end).role;
   return fits(colocation.dependentRole, dependent) && fits(colocation.primaryRole, primary);
 }
@@ -86,8 +89,9 @@ function applyClone(run: Assigning, pairing: Pairing): void {
     const free = clone.children.filter((instance) => !isAnyBlocked(instance));
     forbid(place, (node) => !free.some((instance) => nextNode(assignment, instance) === node));
   } else {
-    for (const primary of assignment.of(clone).children)
+    for (const primary of assignment.of(clone).children) {
       applyColocation(run, { ...pairing, primary });
+    }
   }
 }
 
@@ -96,7 +100,10 @@ function isInterleaved({ dependent: { clone }, primary }: Colocation): boolean {
 }
 
 /** Draws a dependent to the instances that are to have the role of a colocation. */
-function applyRoleToScores({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
+function applyRoleToScores(
+  { assignment }: Assigning,
+  { dependent, primary, colocation }: Pairing,
+): void {
   const { score, attribute, primaryRole, dependentRole } = colocation;
   const place = assignment.of(dependent);
   const hosts = assignment.of(primary).children.flatMap((instance) => {
@@ -117,7 +124,10 @@ function applyRoleToScores({ assignment }: Assigning, { dependent, primary, colo
   rescore(place, (own) => addScores(own.score, scoreOn(hosts, own.node) ?? -INFINITY_SCORE));
 }
 
-function applyToScores({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
+function applyToScores(
+  { assignment }: Assigning,
+  { dependent, primary, colocation }: Pairing,
+): void {
   const { score, attribute } = colocation;
   const [place, home] = [assignment.of(dependent), assignment.of(primary).node];
   const before = place.scores;
@@ -132,7 +142,7 @@ function applyToScores({ assignment }: Assigning, { dependent, primary, colocati
   if (!isInfinite(score) && !place.scores.some(isUsable)) place.scores = before;
 }
 
-function applyToRank({ assignment }: Assigning, { dependent, primary, colocation }: Pairing) {
+function applyToRank({ assignment }: Assigning, { dependent, primary, colocation }: Pairing): void {
   const { score, attribute, dependentRole, primaryRole } = colocation;
   const [own, other] = [assignment.of(dependent), assignment.of(primary)];
   if (own.node === null || other.node === null) return;

@@ -76,8 +76,9 @@ function assignPrimitive(run: Assigning, resource: Resource, trial: Node | null)
       if (isInfinite(colocation.score) === isMandatory) followPrimary(run, resource, colocation);
     }
     for (const colocation of resource.asPrimary) {
-      if (isInfinite(colocation.score) === isMandatory)
+      if (isInfinite(colocation.score) === isMandatory) {
         addDependentScores(run, resource, colocation);
+      }
     }
   }
   if (place.role === ROLE.stopped) forbid(place);

@@ -46,7 +46,11 @@ export function isSamePlace(a: Node, b: Node, attribute: string): boolean {
  * Adds the scores of the dependent of a colocation to those of its primary. They take no node away
  * from a clone as a whole, which can have other instances elsewhere.
  */
-export function addDependentScores(run: Assigning, primary: Resource, colocation: Colocation) {
+export function addDependentScores(
+  run: Assigning,
+  primary: Resource,
+  colocation: Colocation,
+): void {
   if (!hasInfluence(colocation, primary)) return;
   const place = run.assignment.of(primary);
   const walk = beginWalk(run, primary, primary.kind === "clone");
@@ -57,7 +61,11 @@ export function addDependentScores(run: Assigning, primary: Resource, colocation
  * Adds the scores of the primary of a colocation to those of its dependent. A mandatory primary
  * that can be nowhere leaves no node.
  */
-export function addPrimaryScores(run: Assigning, dependent: Resource, colocation: Colocation) {
+export function addPrimaryScores(
+  run: Assigning,
+  dependent: Resource,
+  colocation: Colocation,
+): void {
   const place = run.assignment.of(dependent);
   const [walk, share] = [beginWalk(run, dependent, false), shareOf(colocation, "primaries")];
   place.scores =
@@ -146,7 +154,11 @@ function addFollowers(scores: Scores, from: Omit<Share, "attribute">, walk: Walk
   return sum;
 }
 
-function addShare(scores: Scores, { source, strength, attribute }: Share, { of, spared }: Walk) {
+function addShare(
+  scores: Scores,
+  { source, strength, attribute }: Share,
+  { of, spared }: Walk,
+): Scores {
   const theirs = of(source).scores;
   // Nodes that a resource avoids are no better for what keeps apart from it, unless it has a single
   // node left: then the other one makes way.

@@ -26,8 +26,9 @@ export function ownScores(facts: Facts, resource: Resource): Scores {
       if (bearer.bans.some((ban) => ban.node === node)) score = -INFINITY_SCORE;
       for (const location of bearer.locations) {
         const own = countsFor(resource, location) ? location.scores.get(node) : undefined;
-        if (own !== undefined)
+        if (own !== undefined) {
           score = addScores(score ?? 0, follows && bearer !== resource ? 0 : own);
+        }
       }
     }
     if (score === null) continue;

@@ -5,6 +5,13 @@ import type { Node, Resource } from "../facts.ts";
 import { bearsOnRole, fitsRoles, type Pairing } from "./apply-colocation.ts";
 import { type Assigning, forbid } from "./assigning.ts";
 
+/** A capacity of which a node has too little. */
+export interface Lack {
+  readonly name: string;
+  readonly needed: number;
+  readonly left: number;
+}
+
 /**
  * Forbids the nodes without enough capacity for a resource and all that must run beside it; if no
  * node has that much, those without enough for it alone. Then it returns the node with the most.
@@ -25,7 +32,7 @@ export function forbidWithoutCapacity(run: Assigning, resource: Resource): Node 
 }
 
 /** The capacities of which a node has too little left for some primitives together. */
-export function listLacking({ capacity }: Room, primitives: readonly Resource[]) {
+export function listLacking({ capacity }: Room, primitives: readonly Resource[]): readonly Lack[] {
   const sums = new Map<string, number>();
   for (const { utilization } of primitives) {
     for (const [name, amount] of utilization) sums.set(name, (sums.get(name) ?? 0) + amount);
@@ -69,7 +76,11 @@ function isTogether({ kind, settings, parent }: Resource): boolean {
 }
 
 /** The primitives without a place that one of the company brings, and that are not in it. */
-function listUnplaced(assignment: Assignment, one: Resource, company: ReadonlySet<Resource>) {
+function listUnplaced(
+  assignment: Assignment,
+  one: Resource,
+  company: ReadonlySet<Resource>,
+): readonly Resource[] {
   const list = (resource: Resource): readonly Resource[] => {
     const { isDone, children } = assignment.of(resource);
     if (isDone) return [];

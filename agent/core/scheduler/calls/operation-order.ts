@@ -25,9 +25,13 @@ type PlannedOperation =
   | { readonly stopAs: AgentCall };
 
 /** A complete order for the node that runs the operation. */
-export function buildOrder(resource: ResourceId, settings: OperationSettings, call: AgentCall) {
+export function buildOrder(
+  resource: ResourceId,
+  settings: OperationSettings,
+  call: AgentCall,
+): OperationOrder {
   const { task, intervalMs, timeoutMs, checkLevel } = settings;
-  const order: OperationOrder = {
+  return {
     resource,
     agent: call.agent,
     operation: task,
@@ -39,7 +43,6 @@ export function buildOrder(resource: ResourceId, settings: OperationSettings, ca
     checkLevel,
     onFail: toOnFail(settings.onFail),
   };
-  return order;
 }
 
 /**
@@ -47,7 +50,11 @@ export function buildOrder(resource: ResourceId, settings: OperationSettings, ca
  * it runs, drops what it may no longer hold, or does what a person asks for. Null: there is no such
  * primitive.
  */
-export function planOperation(cib: Cib, id: ResourceId, what: PlannedOperation) {
+export function planOperation(
+  cib: Cib,
+  id: ResourceId,
+  what: PlannedOperation,
+): OperationOrder | null {
   const stopAs = typeof what === "object" ? what.stopAs : null;
   const configured = listPrimitives(cib).find((each) => each.id === id);
   const primitive = configured ?? (stopAs && defineOrphan(id, stopAs));

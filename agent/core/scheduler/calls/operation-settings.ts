@@ -52,7 +52,11 @@ export function resolveOperation(
 }
 
 /** The same on a node. A fence device is started and probed by its monitor, with that timeout. */
-export function settleOperation(facts: Facts, { resource, node }: Copy, key: OperationKey) {
+export function settleOperation(
+  facts: Facts,
+  { resource, node }: Copy,
+  key: OperationKey,
+): OperationSettings {
   const { primitive, container, isFenceDevice } = resource;
   const { task, intervalMs } = key;
   assert(primitive !== null, `${task} of ${resource.id}, which is no primitive`);
@@ -65,7 +69,10 @@ export function settleOperation(facts: Facts, { resource, node }: Copy, key: Ope
 }
 
 /** The definition of an operation; both halves of a migration may be named `migrate`. */
-export function findOperation(operations: Primitive["operations"], key: OperationKey) {
+export function findOperation(
+  operations: Primitive["operations"],
+  key: OperationKey,
+): OperationDefinition | undefined {
   const exact = operations.find((x) => x.name === key.task && x.intervalMs === key.intervalMs);
   if (exact !== undefined || !key.task.startsWith("migrate_")) return exact;
   return operations.find((x) => x.name === "migrate" && x.intervalMs === 0);
@@ -96,7 +103,11 @@ function monitorTimeoutMs(operations: Primitive["operations"]): number | null {
 }
 
 /** The value of `on-fail` where it is allowed; undefined: the default. */
-function allowedOnFail(operations: Primitive["operations"], key: OperationKey, text?: string) {
+function allowedOnFail(
+  operations: Primitive["operations"],
+  key: OperationKey,
+  text?: string,
+): string | undefined {
   if (key.task === "stop" && ["standby", "demote", "stop"].includes(text ?? "")) return undefined;
   if (key.task === "demote" && text === undefined) {
     // A demotion has the `on-fail` of a monitor of the promoted role.
@@ -124,7 +135,10 @@ function readOnFail(text: string | undefined, options: Options): FailureResponse
   ] as const);
 }
 
-function defaultOnFail(key: { task: string; isContained?: boolean }, options: Options) {
+function defaultOnFail(
+  key: { task: string; isContained?: boolean },
+  options: Options,
+): FailureResponse {
   if (key.isContained === true) return "restartContainer";
   if (key.task !== "stop") return "restart";
   return options.isFencingEnabled ? "fence" : "block";

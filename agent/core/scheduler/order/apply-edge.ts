@@ -21,7 +21,7 @@ interface Effect {
 }
 
 /** Ends of an edge that have changed. */
-interface Changed {
+export interface Changed {
   first: boolean;
   next: boolean;
 }
@@ -60,8 +60,9 @@ function spreadEdge(effect: Effect): Changed {
     const more = spreadEdge({ ...effect, next: own });
     changed.first ||= more.first;
     changed.next ||= more.next;
-    if (b.clone && more.next)
+    if (b.clone && more.next) {
       for (const after of own.after.toReversed()) revisit(ordering, after.next);
+    }
   }
   return changed;
 }

@@ -3,8 +3,8 @@ import { unfencingOf } from "../act/unfencing.ts";
 import { type Binding, DEPENDS, NEEDS } from "../binding.ts";
 import { isPromotable } from "../fact-questions.ts";
 import type { Node, Resource } from "../facts.ts";
-import { type Action, DONE } from "../operations.ts";
-import { ROLE } from "../role.ts";
+import { type Action, doneAs } from "../operations.ts";
+import { goesUp, ROLE } from "../role.ts";
 import type { Ordering } from "./ordering.ts";
 
 /** The point that begins a group or clone begins what is inside; it appears with that. */
@@ -27,28 +27,40 @@ function orderInside(ordering: Ordering, resource: Resource): void {
 function orderPrimitive(ordering: Ordering, resource: Resource): void {
   const { bind, facts } = ordering;
   const { container, settings } = resource;
-  const { scores } = ordering.assignment.of(resource);
   bind([resource, "stop"], [resource, "start"], { requires: "restart" });
   if (isPromotable(resource) || resource.role === ROLE.promoted) {
     bind([resource, "demote"], [resource, "stop"], { requires: "demotion" });
     bind([resource, "start"], [resource, "promote"], NEEDS);
   }
   bind([resource, "lrm_delete"], [resource, "monitor"], { only: "sameNode", replaces: "first" });
-  for (const { node } of settings.requires === "unfencing" ? scores : []) {
-    bind([resource, "stop"], unfencingOf(ordering, node), { only: "sameNode" });
-    bind(unfencingOf(ordering, node), [resource, "start"], { requires: "next", only: "sameNode" });
-  }
+  if (settings.requires === "unfencing") orderByUnfencing(ordering, resource);
   if (container !== null) {
     bind([container, "start"], [resource, "start"], DEPENDS);
     bind([resource, "stop"], [container, "stop"], { requires: "realStop" });
   }
-  if (facts.options.placementStrategy === "default" || resource.utilization.size === 0) return;
-  // A resource arrives on a node only after those that leave the node have made room.
+  const needsRoom = facts.options.placementStrategy !== "default" && resource.utilization.size > 0;
+  if (needsRoom) orderByRoom(ordering, resource);
+}
+
+/** The unfencing of a node comes between the stop and the start of a resource that needs it. */
+function orderByUnfencing(ordering: Ordering, resource: Resource): void {
+  for (const { node } of ordering.assignment.of(resource).scores) {
+    const unfencing = unfencingOf(ordering, node);
+    ordering.bind([resource, "stop"], unfencing, { only: "sameNode" });
+    ordering.bind(unfencing, [resource, "start"], { requires: "next", only: "sameNode" });
+  }
+}
+
+/** A resource arrives on a node only after those that leave the node have made room. */
+function orderByRoom(ordering: Ordering, resource: Resource): void {
+  const { bind } = ordering;
+  const { scores } = ordering.assignment.of(resource);
   const room: Binding = { only: "capacity" };
   for (const node of resource.runningOn) bind([resource, "stop"], hasRoom(ordering, node), room);
   for (const { node } of scores) {
-    for (const task of ["start", "migrate_to"])
+    for (const task of ["start", "migrate_to"]) {
       bind(hasRoom(ordering, node), [resource, task], room);
+    }
   }
 }
 
@@ -73,9 +85,8 @@ function orderGroup(ordering: Ordering, group: Resource): void {
     for (const task of isPromotable(group)
       ? ["demote", "promote", "stop", "start"]
       : ["stop", "start"]) {
-      const goesUp = task === "start" || task === "promote";
       bind([group, task], [member, task], BEGINS);
-      bind([member, task], [group, DONE[task] ?? task], goesUp ? COMPLETES : wentDown);
+      bind([member, task], [group, doneAs(task)], goesUp(task) ? COMPLETES : wentDown);
     }
     if (previous !== undefined) orderNeighbours(ordering, [previous, member], lastActive);
     if (member.runningOn.length > 0) lastActive = member;
@@ -111,12 +122,17 @@ function orderClone(ordering: Ordering, clone: Resource): void {
     bind([instance, "start"], [clone, "running"], ENDS);
     bind([clone, "stop"], [instance, "stop"], BEGINS);
     bind([instance, "stop"], [clone, "stopped"], ENDS);
-    for (const later of isOrdered ? clone.children.slice(index + 1) : []) {
+    if (!isOrdered) continue;
+    for (const later of clone.children.slice(index + 1)) {
       bind([instance, "start"], [later, "start"]);
       bind([later, "stop"], [instance, "stop"]);
     }
   }
-  if (!isPromotable(clone)) return;
+  if (isPromotable(clone)) orderPromotions(ordering, clone);
+}
+
+function orderPromotions({ bind }: Ordering, clone: Resource): void {
+  const isOrdered = clone.clone?.isOrdered === true;
   bind([clone, "running"], [clone, "promote"], NEEDS);
   bind([clone, "stopped"], [clone, "promote"]);
   bind([clone, "demote"], [clone, "demoted"]);

@@ -43,7 +43,8 @@ export function orderProbes(ordering: Ordering): void {
  */
 function blockInstances({ first: probe, next: start, binding }: Edge, clone: Resource): void {
   if (clone.kind !== "clone" || start.resource !== clone || start.task !== "start") return;
-  for (const { next } of binding.blocks === "next" ? [] : start.after) {
+  if (binding.blocks === "next") return;
+  for (const { next } of start.after) {
     const isStopped = next.resource?.runningOn.length === 0 && isPartOf(next.resource, clone);
     if (isStopped && next.task === "start") link(probe, next, NEEDS);
   }

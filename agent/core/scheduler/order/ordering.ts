@@ -86,7 +86,7 @@ function orderMigrations(ordering: Ordering, first: End, next: End): void {
   const goesDown = tasks === "stop stop" || tasks === "demote stop";
   if (!goesDown && tasks !== "start start" && tasks !== "promote start") return;
   const mayMigrate = a.settings.allowsMigration && taskAt(first) === taskAt(next);
-  if (mayMigrate && !goesDown)
+  if (mayMigrate && !goesDown) {
     drawEdges(
       ordering,
       [
@@ -95,6 +95,7 @@ function orderMigrations(ordering: Ordering, first: End, next: End): void {
       ],
       ORDER,
     );
+  }
   const halves = goesDown && b.migration !== null ? ["migrate_to", "migrate_from"] : ["migrate_to"];
   for (const half of halves) {
     drawEdges(ordering, [first, [b, half]], mayMigrate ? { only: "restarting" } : ORDER);

@@ -2,9 +2,9 @@ import { INFINITY_SCORE } from "../../model/index.ts";
 import { nextNode } from "../assignment.ts";
 import { isPartOf, topOf, withChildren } from "../fact-questions.ts";
 import type { Node } from "../facts.ts";
-import { type Action, DONE, type Edge, findAction, findActions, link } from "../operations.ts";
-import { ROLE } from "../role.ts";
-import { applyEdge } from "./apply-edge.ts";
+import { type Action, doneAs, type Edge, findAction, findActions, link } from "../operations.ts";
+import { goesUp, ROLE } from "../role.ts";
+import { applyEdge, type Changed } from "./apply-edge.ts";
 import type { Ordering } from "./ordering.ts";
 import { type Standing, standingFor } from "./standing.ts";
 
@@ -23,8 +23,9 @@ export function propagate(ordering: Ordering, next: Action): void {
   // The standing of a group takes a look at each member, and a group has an edge from each.
   let known: Standing | null = null;
   const standingOfNext = (node: Node | null): Standing => {
-    if (known === null || next.resource?.kind !== "group")
+    if (known === null || next.resource?.kind !== "group") {
       known = standingFor(ordering, next, node);
+    }
     return known;
   };
   // Edges that are added meanwhile are at the end: the next update of the action looks at them.
@@ -51,7 +52,7 @@ export function propagate(ordering: Ordering, next: Action): void {
  */
 export function blockDependents(ordering: Ordering, action: Action): void {
   const { resource, task } = action;
-  if (action.isRunnable || resource === null || (task !== "start" && task !== "promote")) return;
+  if (action.isRunnable || resource === null || !goesUp(task)) return;
   const primary = topOf(resource);
   if (primary.children.some((x) => findAction(ordering, x, task)?.isRunnable !== false)) return;
   for (const { score, primaryRole, dependentRole, dependent } of primary.asPrimary) {
@@ -71,7 +72,7 @@ function followEdge(
   ordering: Ordering,
   edge: Edge,
   standingOfNext: (node: Node | null) => Standing,
-) {
+): Changed {
   const { first, next, binding } = edge;
   // Finding the place of a group means asking each member.
   const isClone = first.resource?.kind === "clone" || next.resource?.kind === "clone";
@@ -104,7 +105,7 @@ function meantBy({ actionsOf }: Ordering, { first, next }: Edge): Action {
   const { resource, task } = first;
   if (resource === null || resource.kind === "primitive" || first.about !== task) return first;
   if (next.resource === null || isPartOf(next.resource, resource)) return first;
-  const done = DONE[task] ?? task;
+  const done = doneAs(task);
   const isNotified = resource.kind === "clone" && resource.settings.isNotified;
   const name = isNotified ? `confirmed-post_notify_${done}` : done;
   return actionsOf(resource).findLast((action) => action.name === name) ?? first;

@@ -16,8 +16,9 @@ export interface Graph {
 /** Selects the actions that are needed and possible, with the edges that matter between them. */
 export function selectGraph(operations: Operations): Graph {
   const { assignment, actions } = operations;
-  for (const action of actions)
+  for (const action of actions) {
     if (action.task === "migrate_to") voidLoopsByRoom(assignment, action);
+  }
   const wanted = new Map<Action, Action[]>();
   for (const action of actions.filter(isWanted)) {
     const edges = action.before.filter((edge) => isWanted(edge.first) && matters(assignment, edge));
@@ -38,7 +39,10 @@ export function selectGraph(operations: Operations): Graph {
 }
 
 /** Everything that some starting points lead to, themselves included. */
-export function reachedFrom<Item>(starts: Iterable<Item>, next: (item: Item) => Iterable<Item>) {
+export function reachedFrom<Item>(
+  starts: Iterable<Item>,
+  next: (item: Item) => Iterable<Item>,
+): ReadonlySet<Item> {
   const reached = new Set(starts);
   for (const item of reached) for (const other of next(item)) reached.add(other);
   return reached;

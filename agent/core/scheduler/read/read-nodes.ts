@@ -90,7 +90,11 @@ function wasLeftActive(history: ResourceHistory): boolean {
 }
 
 /** The permanent attributes, then what the cluster knows itself, then the transient ones. */
-function readAttributes(input: SchedulerInput, name: string, { options, context }: NodeReading) {
+function readAttributes(
+  input: SchedulerInput,
+  name: string,
+  { options, context }: NodeReading,
+): Node["attributes"] {
   const entry = input.cib.nodes.find((node) => node.name === name);
   const { clusterName } = options;
   const values: Record<string, string> = {

@@ -45,7 +45,11 @@ export function addInstance(reading: Reading, clone: Draft<Resource>): Resource 
 }
 
 /** Makes the facts of a resource, and of everything inside it, from its definition. */
-export function addResource(reading: Reading, given: Definition, parent: Resource | null) {
+export function addResource(
+  reading: Reading,
+  given: Definition,
+  parent: Resource | null,
+): Draft<Resource> {
   const { cib, nodes } = reading;
   const definition = given.kind === "primitive" ? expandTemplate(cib, given) : given;
   const primitive = definition.kind === "primitive" ? definition : null;

@@ -55,8 +55,9 @@ export function blamedFor(resource: Resource): Resource {
 
 /** Notes an action that a history calls for. The first reason stays. */
 export function demand(resource: Draft<Resource>, action: Demand): void {
-  if (resource.demands.some(({ task, node }) => task === action.task && node === action.node))
+  if (resource.demands.some(({ task, node }) => task === action.task && node === action.node)) {
     return;
+  }
   resource.demands = [...resource.demands, action];
 }
 

@@ -67,7 +67,11 @@ export function wantsUnique(meta: NameValues): boolean {
   return said === undefined ? Number(meta["clone-node-max"] ?? 1) > 1 : readFlag(said, false);
 }
 
-function readRequires(text: string | undefined, cluster: Surroundings, isFenceDevice: boolean) {
+function readRequires(
+  text: string | undefined,
+  cluster: Surroundings,
+  isFenceDevice: boolean,
+): "nothing" | "quorum" | "fencing" | "unfencing" {
   const { isFencingEnabled, noQuorumPolicy } = cluster.options;
   const said = readChoice(text, REQUIRES);
   if (said !== "" && said !== "unfencing") return said;

@@ -1,4 +1,10 @@
-import type { Cib, OperationDefinition, Primitive, ResourceTemplate } from "../../model/index.ts";
+import type {
+  Cib,
+  NameValues,
+  OperationDefinition,
+  Primitive,
+  ResourceTemplate,
+} from "../../model/index.ts";
 import { withParents } from "../fact-questions.ts";
 import type { Definition, Facts, Node, Resource } from "../facts.ts";
 import type { RuleContext } from "./rules.ts";
@@ -43,7 +49,11 @@ function operationKey({ name, options }: OperationDefinition): string {
  * All meta attributes of a resource: its own, then those of its parents, the nearest first, then
  * the defaults, then whatever else its parent has.
  */
-export function resolveMeta({ cib, context }: Source, own: Definition, parent: Resource | null) {
+export function resolveMeta(
+  { cib, context }: Source,
+  own: Definition,
+  parent: Resource | null,
+): Record<string, string> {
   const asked = own.kind === "primitive" ? { ...context, agent: own.agent } : context;
   const above = parent === null ? [] : withParents(parent).map(({ definition }) => definition);
   const meta: Record<string, string> = {};
@@ -59,7 +69,10 @@ export function resolveMeta({ cib, context }: Source, own: Definition, parent: R
 const NO_NEEDS: ReadonlyMap<string, number> = new Map();
 
 /** The amounts that a primitive needs of the capacities of a node. */
-export function resolveUtilization({ cib, context }: Source, primitive: Primitive | null) {
+export function resolveUtilization(
+  { cib, context }: Source,
+  primitive: Primitive | null,
+): Resource["utilization"] {
   const sources = (primitive === null ? [] : [primitive, templateOf(cib, primitive)])
     .filter((each) => each?.utilization !== undefined || each?.utilizationSets !== undefined)
     .map((each): Values => [each?.utilization, each?.utilizationSets]);
@@ -67,14 +80,21 @@ export function resolveUtilization({ cib, context }: Source, primitive: Primitiv
 }
 
 /** The parameters that the agent gets on a node; null: where no node is known. */
-export function parametersOn({ cib, nowS }: Facts, resource: Resource, node: Node | null) {
+export function parametersOn(
+  { cib, nowS }: Facts,
+  resource: Resource,
+  node: Node | null,
+): NameValues {
   const context = { nowS, attributes: node?.attributes };
   const definitions = withParents(resource).map(({ definition }) => definition);
   return resolveParameters({ cib, context }, definitions);
 }
 
 /** The parameters of a primitive, completed by those of its parents; the nearest comes first. */
-export function resolveParameters({ cib, context }: Source, definitions: readonly Definition[]) {
+export function resolveParameters(
+  { cib, context }: Source,
+  definitions: readonly Definition[],
+): NameValues {
   const parameters: Record<string, string> = {};
   for (const each of definitions) {
     const template = templateOf(cib, each);

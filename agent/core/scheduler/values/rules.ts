@@ -31,7 +31,10 @@ export function evaluateRule(rule: Rule, context: RuleContext): boolean {
 }
 
 /** The value of a node attribute; `%0` to `%9` in its name stand for what a pattern matched. */
-export function attributeIn({ attributes, matched }: RuleContext, name: string) {
+export function attributeIn(
+  { attributes, matched }: RuleContext,
+  name: string,
+): string | undefined {
   const fill = (text: string, digit: string) => (matched ? (matched[Number(digit)] ?? "") : text);
   return attributes?.get(name.replace(/%(\d)/g, fill));
 }
@@ -107,7 +110,12 @@ function evaluateDate(condition: DateCondition, { nowS, onChangeAt }: RuleContex
 }
 
 /** The first and the last second in which a condition holds; null: open at that end. */
-function spanOf({ operation, start, end, duration }: DateCondition) {
+function spanOf({
+  operation,
+  start,
+  end,
+  duration,
+}: DateCondition): readonly [number | null, number | null] {
   const [startS, endS] = [parseTimeS(start ?? ""), parseTimeS(end ?? "")];
   if (operation === "gt") return [startS === null ? null : startS + 1, null] as const;
   if (operation === "lt") return [null, endS === null ? null : endS - 1] as const;

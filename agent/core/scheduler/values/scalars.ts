@@ -18,7 +18,10 @@ export function readCount(text: string | undefined, fallback: number): number {
 }
 
 /** Reads one of some words, in any case; anything else gives the first of them. */
-export function readChoice<Word>(text: string | undefined, words: readonly [Word, ...Word[]]) {
+export function readChoice<Word>(
+  text: string | undefined,
+  words: readonly [Word, ...Word[]],
+): Word {
   const said = text?.toLowerCase();
   return words.find((word) => word === said) ?? words[0];
 }

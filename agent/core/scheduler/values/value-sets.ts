@@ -17,8 +17,9 @@ export function resolveValues(
   const layers: Pick<ValueSet, "score" | "values">[] = [];
   for (const [values, sets = []] of sources) {
     if (values !== undefined) layers.push({ score: 0, values });
-    for (const set of sets)
+    for (const set of sets) {
       if (set.rule === null || evaluateRule(set.rule, context)) layers.push(set);
+    }
   }
   // Sorting is stable: equal scores stay in the order given.
   if (layers.some(({ score }) => score !== 0)) layers.sort((a, b) => b.score - a.score);

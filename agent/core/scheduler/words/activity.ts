@@ -2,7 +2,6 @@ import type { ActiveRole, ImpliedAction } from "../../model/index.ts";
 import { renderRole } from "../fact-questions.ts";
 import type { Copy, Entry, Facts, Node, Resource } from "../facts.ts";
 import { memo } from "../memo.ts";
-import { DONE } from "../operations.ts";
 import type { Plan } from "../order/order-actions.ts";
 import { ROLE } from "../role.ts";
 
@@ -25,6 +24,9 @@ const UNDER_WAY: Readonly<Record<string, ActiveRole>> = {
   migrate_to: "Migrating",
   migrate_from: "Migrating",
 };
+
+/** Operations after which a failure is over: the next plan would find a success after it. */
+const RENEWING: readonly string[] = ["start", "stop", "promote", "demote"];
 
 /** The state that the histories tell of. */
 export const PRESENT: Activity = {
@@ -56,7 +58,7 @@ export function carryOut({ facts, inputs }: Plan): Activity {
     } else if (task === "stop") rolesOf(resource).delete(node);
     else if (task === "promote") rolesOf(resource).set(node, "Promoted");
     else if (task === "demote") rolesOf(resource).set(node, "Unpromoted");
-    if (task in DONE) renewedOn(resource).push(node);
+    if (RENEWING.includes(task)) renewedOn(resource).push(node);
     if (isPoint && (task === "start" || task === "stop" || task === "demote")) {
       implied.push({ operation: task, resource: shownId(resource), node: node.name });
     }
@@ -69,7 +71,10 @@ export function shownId({ isUnique, id, baseId }: Resource): string {
   return isUnique ? id : baseId;
 }
 
-function rolesAs(resource: Resource, word = renderRole(resource, resource.role)) {
+function rolesAs(
+  resource: Resource,
+  word = renderRole(resource, resource.role),
+): Map<Node, ActiveRole> {
   return new Map(resource.runningOn.map((node) => [node, word]));
 }
 

@@ -58,8 +58,9 @@ function because(reason: string | undefined): string {
 function describeDeparture(facts: Facts, node: Node, downs: readonly Action[]): Words | null {
   const own = downs.filter((action) => action.node === node);
   const reason = `node ${node.name}: ${node.uncleanReason}`;
-  if (own.some(({ fencing }) => fencing && fencing.method !== "on"))
+  if (own.some(({ fencing }) => fencing && fencing.method !== "on")) {
     return { what: "fence", reason };
+  }
   if (node.isUnclean) {
     const obstacle = facts.options.isFencingEnabled
       ? "it cannot be fenced, so its resources are not started elsewhere"
@@ -156,8 +157,9 @@ function describeActive(plan: Plan, outlook: Outlook, to: Node | null): Words {
   }
   if (from !== to) {
     const [way, why] = [`from ${name} to ${to.name}`, whyElsewhere(plan, resource, [from, to])];
-    if (start?.isPoint && start.isMigratable)
+    if (start?.isPoint && start.isMigratable) {
       return { what: "migrate", reason: `migrates ${way}: ${why}` };
+    }
     return { what: "move", isBlocked: start?.isRunnable === false, reason: `moves ${way}: ${why}` };
   }
   if (stop === undefined) return describeStay(plan, outlook);
@@ -189,8 +191,9 @@ function describeStay(plan: Plan, { resource, from: node }: Outlook): Words {
   const required = (task: string) =>
     plan.actionsOf(resource).find((x) => x.task === task && !x.isOptional);
   const [reload, promote, demote] = ["reload-agent", "promote", "demote"].map(required);
-  if (reload !== undefined)
+  if (reload !== undefined) {
     return { what: "reload", reason: `reloads on ${name}: ${reload.reason}` };
+  }
   const change = promote ?? demote;
   if (change !== undefined) {
     const down = promote === undefined ? "is demoted" : "is demoted and promoted again";

@@ -40,8 +40,9 @@ function listHolders({ facts, assignment }: Plan, resource: Resource): readonly 
   const { options, hasFenceDevice } = facts;
   const causes = resource.reasons.map((text) => cause("configuration", text));
   const policy = quorumPolicy(facts);
-  if (options.stopsAllResources)
+  if (options.stopsAllResources) {
     causes.push(cause("property", KEPT_BY.stopAll, "stop-all-resources"));
+  }
   if (policy !== "ignore") {
     const text = `there is no quorum (no-quorum-policy=${policy})`;
     causes.push(cause("property", text, "no-quorum-policy"));

@@ -135,7 +135,11 @@ function describeTask(facts: Facts, action: Action): ActionTask {
 }
 
 /** The complete order for the node that carries out an action of a primitive. */
-function describeOrder(facts: Facts, action: Action, copy: Copy & { readonly id: ResourceId }) {
+function describeOrder(
+  facts: Facts,
+  action: Action,
+  copy: Copy & { readonly id: ResourceId },
+): OperationOrder {
   const { task, migration } = action;
   const { resource, node, id } = copy;
   // A stop uses the agent and parameters of the start: a changed address must not stay behind.

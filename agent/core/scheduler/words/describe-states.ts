@@ -23,8 +23,9 @@ export function describeStates(facts: Facts, activity: Activity): readonly Resou
   const joined = new Map<string, [Resource, ...Resource[]]>();
   for (const resource of facts.primitives) {
     const { isOrphan, baseId } = resource;
-    if (isOrphan && activity.rolesOf(resource).size === 0 && joined.has(shownId(resource)))
+    if (isOrphan && activity.rolesOf(resource).size === 0 && joined.has(shownId(resource))) {
       continue;
+    }
     const id = isOrphan ? baseId : shownId(resource);
     if (joined.get(id)?.push(resource) === undefined) joined.set(id, [resource]);
   }
@@ -119,7 +120,11 @@ function isShownAlone(resource: Resource): boolean {
   return runningOn.some(isOutOfReach) || !primitivesIn(instance).every(isWell);
 }
 
-function listFlags(resource: Resource, nodes: readonly Node[], renewed: readonly Node[]) {
+function listFlags(
+  resource: Resource,
+  nodes: readonly Node[],
+  renewed: readonly Node[],
+): readonly ResourceFlag[] {
   // A failure is over when something was done on every node where it happened.
   const isOver =
     renewed.length > 0 &&

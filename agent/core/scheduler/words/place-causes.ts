@@ -22,8 +22,9 @@ export function causesFor({ assignment }: Assigned, copy: Copy): readonly PlaceC
   const { resource, node } = copy;
   const causes = listLocations(copy, 1);
   for (const { id, primary, primaryRole, score, isInternal } of placeColocations(resource)) {
-    if (score <= 0 || isInternal || !placesOf(assignment, primary, primaryRole).includes(node))
+    if (score <= 0 || isInternal || !placesOf(assignment, primary, primaryRole).includes(node)) {
       continue;
+    }
     causes.push(cause("company", `it runs beside ${shownId(primary)}`, id));
   }
   const { stickiness } = resource.settings;
@@ -46,14 +47,16 @@ export function causesAgainst(state: Assigned, copy: Copy): readonly PlaceCause[
     return [cause("property", text, "symmetric-cluster")];
   }
   const causes = listLocations(copy, -1);
-  if (node.score < 0)
+  if (node.score < 0) {
     causes.push(cause("node", `the score of ${name} is ${renderScore(node.score)}`, name));
+  }
   if (resource.lock !== null && resource.lock.node !== node) {
     causes.push(cause("property", resource.lock.reason, "shutdown-lock"));
   }
   for (const { bans } of withParents(resource)) {
-    for (const ban of bans)
+    for (const ban of bans) {
       if (ban.node === node && ban.reason) causes.push(cause("failure", ban.reason));
+    }
   }
   if (score >= 0) return distinct(causes);
   const failure = failureOn(resource, node);

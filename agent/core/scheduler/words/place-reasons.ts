@@ -26,7 +26,7 @@ export function whyElsewhere(
   state: Assigned,
   resource: Resource,
   [from, to]: readonly [Node, Node],
-) {
+): string {
   const against = whyNot(state, { resource, node: from });
   if (against !== "") return against;
   const isThereToo = resource.runningOn.includes(to);

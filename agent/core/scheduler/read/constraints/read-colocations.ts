@@ -99,12 +99,14 @@ function listInternal({ primitives }: Facts): readonly Colocation[] {
         isInternal: true,
       });
     };
-    if (container !== null && dependent.isManaged)
+    if (container !== null && dependent.isManaged) {
       tie(`container:${container.id}`, container, true);
+    }
     const previous = primitives[index - 1];
     const isChained = parent?.kind === "group" && parent.settings.colocatesMembers;
-    if (isChained && previous?.parent === parent)
+    if (isChained && previous?.parent === parent) {
       tie(`group:${parent.id}`, previous, settings.isCritical);
+    }
   }
   return ties;
 }

@@ -79,7 +79,7 @@ function scoreByRule(
   reading: Reading,
   { resource, matched }: Target,
   { rule, score }: LocationRule,
-) {
+): Location["scores"] {
   const scores = new Map<Node, number>();
   for (const node of reading.nodes) {
     const [{ attributes }, { meta }] = [node, resource];

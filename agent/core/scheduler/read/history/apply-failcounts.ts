@@ -34,8 +34,9 @@ export function checkExpiry(replay: Replay, entry: Entry): boolean {
   }
   if (record.isKeptFailure !== true || (task !== "start" && task !== "monitor")) return false;
   const change = compareCall(reading, resource, entry);
-  if (change !== "match" && change !== "unknown")
+  if (change !== "match" && change !== "unknown") {
     clear("the parameters of the resource have changed");
+  }
   return false;
 }
 
@@ -44,7 +45,10 @@ export function checkExpiry(replay: Replay, entry: Entry): boolean {
  * cleans up, but the agent's own history keeps only the last result of an operation: a later
  * success replaces the failure. The failcount stands for it until it is cleared or expires.
  */
-export function listStandingFailures(facts: Facts, copy: Copy) {
+export function listStandingFailures(
+  facts: Facts,
+  copy: Copy,
+): readonly { readonly task: string; readonly onFail: "stop" | "standby" }[] {
   if (countFailures(facts, copy) === 0) return [];
   return copy.node.failcounts.flatMap(({ resource, count, operation: task, intervalMs }) => {
     if (withoutNumber(resource) !== copy.resource.baseId || count === 0) return [];
@@ -55,8 +59,8 @@ export function listStandingFailures(facts: Facts, copy: Copy) {
 
 /** Bans nodes at the migration threshold; failures that are just being cleared do not count. */
 export function applyThresholds(facts: Facts): void {
-  for (const node of facts.nodes) {
-    for (const resource of node.failcounts.length === 0 ? [] : facts.primitives) {
+  for (const node of facts.nodes.filter(({ failcounts }) => failcounts.length > 0)) {
+    for (const resource of facts.primitives) {
       const { migrationThreshold } = resource.settings;
       if (migrationThreshold === 0 || resource.isFailureIgnored) continue;
       if (resource.demands.some((x) => x.task === "clear_failcount" && x.node === node)) continue;

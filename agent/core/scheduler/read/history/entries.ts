@@ -1,7 +1,7 @@
 import { compareText, OCF_STATUS } from "../../../base/index.ts";
 import type { OperationRecord, ResourceHistory } from "../../../model/index.ts";
 import { isProbe } from "../../calls/operation-settings.ts";
-import type { Entry, Node } from "../../facts.ts";
+import type { Entry, History, Node } from "../../facts.ts";
 
 /** Ways in which a call can end, whatever the agent answers; by the numbers in Pacemaker's CIB. */
 export const EXECUTION = {
@@ -55,7 +55,9 @@ export function compareAge({ record: a, node }: Entry, { record: b, node: other 
 }
 
 /** Index of the last start, or of what implies one, and of the last stop; -1: none. */
-export function findActiveSpan(entries: readonly Entry[]) {
+export function findActiveSpan(
+  entries: readonly Entry[],
+): Pick<History, "startIndex" | "stopIndex"> {
   let [startIndex, stopIndex, monitored, promoted] = [-1, -1, -1, -1];
   entries.forEach(({ task, execution, status }, index) => {
     const isActive = status === OCF_STATUS.ok || status === OCF_STATUS.promoted;

@@ -72,8 +72,9 @@ function readHistory(reading: Reading, node: Node, source: ResourceHistory): voi
   settleCopy(replay);
   // The target role applies again, unless failures ask for a lower one.
   const [target, { role }] = [targetOf(resource), resource.wanted];
-  if (target !== ANY_ROLE && (role === ROLE.unknown || target.role < role))
+  if (target !== ANY_ROLE && (role === ROLE.unknown || target.role < role)) {
     resource.wanted = target;
+  }
   if (roleElsewhere > resource.role) resource.role = roleElsewhere;
   const { lastFailure } = replay;
   reading.histories.push({
@@ -90,8 +91,9 @@ function applyStanding(replay: Replay): void {
   const { reading, resource, node } = replay;
   for (const { task, onFail } of listStandingFailures(reading, replay)) {
     if (onFail === "stop" && replay.response !== "stop") {
-      if (resource.wanted.role === ROLE.unknown)
+      if (resource.wanted.role === ROLE.unknown) {
         resource.wanted = { role: ROLE.stopped, reason: "" };
+      }
       ban(resource, reading.nodes, `its ${task} failed on ${node.name}, and on-fail is stop`);
     }
     worsen(replay, onFail);
@@ -109,7 +111,10 @@ export function sumUp(resource: Draft<Resource>): void {
 
 const NO_CALL: AgentCall = { agent: { standard: "", provider: null, type: "" }, parameters: {} };
 
-function addOrphan(reading: Reading, { resource: id, lastCall, probedWith }: ResourceHistory) {
+function addOrphan(
+  reading: Reading,
+  { resource: id, lastCall, probedWith }: ResourceHistory,
+): Draft<Resource> {
   const orphan = addResource(reading, defineOrphan(id, lastCall ?? probedWith ?? NO_CALL), null);
   orphan.isOrphan = true;
   reading.resources.push(orphan);

@@ -73,7 +73,10 @@ export function worsen(replay: Replay, response: FailureResponse): void {
 }
 
 /** Takes from an exit status what it says whether or not it was expected. */
-function applyAnswer({ reading, resource, node }: Replay, { entry, verdict, status }: Result) {
+function applyAnswer(
+  { reading, resource, node }: Replay,
+  { entry, verdict, status }: Result,
+): void {
   if (status === OCF_STATUS.promoted || status === OCF_STATUS.failedPromoted) {
     resource.role = ROLE.promoted;
   }
@@ -192,8 +195,9 @@ function countFailure(
   // After a failed demotion it is stopped before anything else is promoted, so the lower role does
   // no harm; with the higher one its demotion would be tried for ever.
   if (task === "demote") resource.role = ROLE.unpromoted;
-  if (task === "promote" || (task === "demote" && onFail === "block"))
+  if (task === "promote" || (task === "demote" && onFail === "block")) {
     resource.role = ROLE.promoted;
+  }
   if (task === "demote" && onFail === "block") {
     const reason = `its demotion failed on ${node.name}, and on-fail is block`;
     resource.wanted = { role: ROLE.stopped, reason };
