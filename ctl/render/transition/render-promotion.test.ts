@@ -68,7 +68,7 @@ suite("why an instance is promoted", () => {
     assert.match(text, /^Why ip1: it is on ip1, because resource-stickiness 1 keeps it there\.$/m);
     assert.match(
       text,
-      /^Why promoted on ip1: .*; what is promoted must run beside address, which/m,
+      /^Why promoted on ip1: .*; the promoted instance must run beside address, which/m,
     );
     assert.match(
       text,

@@ -194,7 +194,7 @@ suite("explain: time, fencing and capacity", () => {
     const place = found.explanation.places.find(({ node }) => node === "ip2");
     assert.equal(
       place?.sentence,
-      "it cannot run on ip2: ip2 does not have enough capacity for a with what must run beside " +
+      "it cannot run on ip2: ip2 does not have enough capacity for a and the resources that must run beside " +
         "it (b): " +
         "memory: 505 needed, 500 left",
     );

@@ -12,7 +12,7 @@ const WEB = dummy("web", {}, ["start 0s timeout=10", "monitor 10s"]);
 const FAILED_START = { history: ["start 1", "stop 0"], failcounts: ["web start 1000000"] };
 const FAILED_MONITOR = { history: ["start 0", "stop 0"], failcounts: ["web monitor 10s 1"] };
 
-suite("failures of what is defined otherwise by now", () => {
+suite("failures of operations that have been redefined", () => {
   const wrong = { ...WEB, parameters: { state: "/nowhere" } };
   const short = dummy("web", {}, ["start 0s timeout=5", "monitor 10s"]);
   const otherAgent = { ...WEB, agent: { ...WEB.agent, type: "Other" } };

@@ -28,7 +28,7 @@ export function clearFormerFailures(operations: Operations): void {
       } else if (!node.isUnclean && !node.isLeaving) {
         // A node in standby is asked as well: it may be so because of the failure.
         if (!hasFormerFailure(facts, request, historiesOf(resource.baseId))) continue;
-        requireAction(operations, request, "what failed is defined otherwise by now");
+        requireAction(operations, request, "the failed operation has been redefined");
       }
     }
   }

@@ -141,7 +141,7 @@ function clear(pair: Pair, end: keyof Changed, mark: keyof Standing | "isMigrata
   if (action.resource === resource || mark === "isMigratable") return;
   const noun = NOUNS[begunBy(task)] ?? begunBy(task);
   const cause =
-    resource === null ? "start of what comes before it" : `${noun} of ${resource.baseId}`;
+    resource === null ? "start of the resources before it" : `${noun} of ${resource.baseId}`;
   action.reason ||= `${cause} is ${mark === "isOptional" ? "required" : "not possible"}`;
 }
 

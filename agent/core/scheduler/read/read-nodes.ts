@@ -36,7 +36,7 @@ function readNode(input: SchedulerInput, state: NodeState, reading: NodeReading)
   const isHeld = isUntouched || hasLeftActive;
   const isSuicide = isOnline && !input.isQuorate && options.noQuorumPolicy === "suicide";
   const isUnclean = (isLost && !isHeld) || isSuicide;
-  const lostReason = wasNeverSeen ? NEVER_SEEN : NO_GOODBYE;
+  const lostReason = wasNeverSeen ? NEVER_SEEN : VANISHED;
   const isTransient = found?.attributes["standby"] !== undefined;
   const isReadWhole = isOnline || isUntouched || (isLost && !isForeign);
   return {
@@ -66,7 +66,7 @@ function readNode(input: SchedulerInput, state: NodeState, reading: NodeReading)
   };
 }
 
-const NO_GOODBYE = "it left without goodbye and may still run resources";
+const VANISHED = "it left without notice and may still run resources";
 const NEVER_SEEN = "it was never seen since the cluster started";
 const SUICIDE = "quorum is lost, and no-quorum-policy asks for fencing";
 

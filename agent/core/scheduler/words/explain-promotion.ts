@@ -95,9 +95,8 @@ function surplusOf({ resource, node }: Copy, said: readonly Weighed[], total: nu
   const rank = said.reduce((sum, { score }) => addScores(sum, score), start);
   const score = addScores(total, -rank);
   if (isInfinite(total) || isInfinite(rank) || rank < 0 || score === 0) return [];
-  const [verb, effect] = score > 0 ? ["speaks for", "adds"] : ["speaks against", "takes"];
-  const place = `${node.name} as a place for ${shownId(topOf(resource))}`;
-  const text = `what ${verb} ${place} ${effect} ${renderScore(Math.abs(score))}`;
+  const scores = `the other scores of ${shownId(topOf(resource))} on ${node.name}`;
+  const text = `${scores} ${score > 0 ? "add" : "subtract"} ${renderScore(Math.abs(score))}`;
   return [{ ...cause("company", text), score }];
 }
 
@@ -108,7 +107,7 @@ function wordsOfColocations(assignment: Assignment, { resource, node }: Copy): r
     if (dependentRole !== ROLE.promoted || !isInfinite(score) || (score < 0 && !isThere)) return [];
     const bond = score > 0 ? "must run beside" : "must stay apart from";
     const where = isThere ? "is there" : "is not there";
-    const text = `what is promoted ${bond} ${shownId(primary)}, which ${where}`;
+    const text = `the promoted instance ${bond} ${shownId(primary)}, which ${where}`;
     return [{ ...cause("company", text, id), score: isThere ? score : 0 }];
   });
 }

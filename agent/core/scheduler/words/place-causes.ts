@@ -120,7 +120,8 @@ function companyAgainst({ assignment }: Assigned, { resource, node }: Copy): rea
     const last = isChain ? primary.children.at(-1) : undefined;
     const isWhole = last === undefined || placesOf(assignment, last).length > 0;
     if (score < INFINITY_SCORE || (places.includes(node) && isWhole)) return [];
-    const bond = isInternal ? "it belongs to the same group as" : "it must run beside";
+    const isMember = isInternal && primary !== resource.container;
+    const bond = isMember ? "it belongs to the same group as" : "it must run beside";
     const there = isWhole
       ? `${runs} on ${sortedText(namesOf(places)).join(" and ")}`
       : "does not run as a whole";
@@ -148,7 +149,7 @@ function capacityAgainst(
   const others = company.filter((each) => each !== resource && each.utilization.size > 0);
   const names = [...new Set(others.map(shownId))].join(", ");
   // The resource alone is enough of a reason where it does not fit by itself.
-  const beside = alone.length > 0 ? "" : ` with what must run beside it (${names})`;
+  const beside = alone.length > 0 ? "" : ` and the resources that must run beside it (${names})`;
   const amounts = (alone.length > 0 ? alone : together)
     .map(({ name, needed, left }) => `${name}: ${needed} needed, ${left} left`)
     .join(", ");

@@ -84,7 +84,7 @@ function respond({ resource, node, response }: Replay, isActive: boolean): void 
     case "standby":
       node.isStandby = true;
       node.isStandbyByFailure = true;
-      node.standbyReason = `in standby since ${resource.id} failed there (on-fail is standby)`;
+      node.standbyReason = `in standby because ${resource.id} failed there (on-fail is standby)`;
       return;
     case "stop":
       resource.wanted = { role: ROLE.stopped, reason: `${reason}, and on-fail is stop` };

@@ -93,7 +93,7 @@ function describeThreshold({ histories }: Facts, { resource, node }: Copy, count
   const twins = twinsOf(resource);
   const failed = histories.find((x) => x.lastFailure?.node === node && twins.includes(x.resource));
   const record = failed?.lastFailure?.record;
-  if (record === undefined) return `it had a failure that is fatal on ${node.name}${expiry}`;
+  if (record === undefined) return `it had a fatal failure on ${node.name}${expiry}`;
   const told = `${renderFailure(record)} on ${node.name}`;
   const bans = [...resource.bans, ...topOf(resource).bans];
   if (bans.some((each) => each.node === node && each.reason === told)) return "";

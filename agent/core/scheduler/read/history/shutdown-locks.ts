@@ -15,7 +15,7 @@ export function readLock(facts: Facts, copy: Copy, { lockedSinceS = 0 }: Resourc
   const { node } = copy;
   if (lockedSinceS === 0) return;
   if (limitS(facts) > 0 && (facts.nowS ?? lockedSinceS) > lockedSinceS + limitS(facts)) {
-    const reason = "the time that it was kept for the node is over";
+    const reason = "its shutdown lock has expired";
     demand(resource, { task: "lrm_delete", node, reason });
   } else {
     resource.lock = makeLock(facts, node, lockedSinceS);
