@@ -46,6 +46,7 @@ suite("architecture", () => {
     "packaging",
     "resource-agents",
     "test",
+    "xml",
   ]);
   const found: Finding[] = [];
 

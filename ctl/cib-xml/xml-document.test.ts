@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { DEPTH_MAX, ELEMENTS_MAX, parseXml } from "./xml-document.ts";
+import { DEPTH_MAX } from "../../xml/index.ts";
+import { ELEMENTS_MAX, parseXml } from "./xml-document.ts";
 
 test("elements keep their order, attributes, children and the line of their tag", () => {
   const parsed = parseXml('<a x="1">\n  <b/><!-- c -->\n  <c\n y="&lt;&#10;2"/>\n</a>');

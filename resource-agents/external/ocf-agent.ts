@@ -13,7 +13,6 @@ import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
 import type { ExternalAgent, RunAgentCommand } from "./load-result.ts";
-import { parseMetadata } from "./parse-metadata.ts";
 
 const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
@@ -108,6 +107,8 @@ export async function loadOcfAgent(
   if (result.kind !== "exited" || result.status !== 0) {
     return { kind: "unavailable", reason: `agent "${path}" meta-data: ${describe(result)}` };
   }
+  // Imported here, so that a program sets up the XML parser only when it needs it.
+  const { parseMetadata } = await import("./parse-metadata.ts");
   const metadata = parseMetadata(result.stdout, provider);
   if (metadata === null) {
     return {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { parseDurationMs, parseMetadata } from "./parse-metadata.ts";
+import { parseDurationMs } from "./parse-duration.ts";
+import { parseMetadata } from "./parse-metadata.ts";
 
 suite("metadata of other agents", () => {
   for (const [text, ms] of [

@@ -1,3 +1,4 @@
+import { childOf, childrenOf, readXml, type XmlElement } from "../../xml/index.ts";
 import type {
   ResourceAgentActionMetadata,
   ResourceAgentActionName,
@@ -5,7 +6,7 @@ import type {
   ResourceAgentParameter,
 } from "../contract.ts";
 import { describesSecret } from "./describes-secret.ts";
-import { childrenNamed, parseXml, type XmlElement } from "./parse-xml.ts";
+import { parseDurationMs } from "./parse-duration.ts";
 
 const ACTION_TIMEOUT_DEFAULT_MS = 20_000;
 const ACTION_NAMES: readonly (ResourceAgentActionName | "meta-data")[] = [
@@ -35,7 +36,7 @@ export function parseMetadata(
   provider: string,
   standard: "ocf" | "stonith" = "ocf",
 ): ResourceAgentMetadata | null {
-  const root = parseXml(xml);
+  const root = readRoot(xml);
   if (root === null || root.name !== "resource-agent") return null;
   const type = root.attributes["name"];
   if (type === undefined) return null;
@@ -52,27 +53,26 @@ export function parseMetadata(
   };
 }
 
-/**
- * A duration as OCF metadata writes it: a number of seconds, or with s, ms, m, min, h. Null if
- * not.
- */
-export function parseDurationMs(text: string): number | null {
-  const match = /^\s*([0-9]{1,9})\s*(ms|msec|s|sec|m|min|h|hr)?\s*$/i.exec(text);
-  if (match?.[1] === undefined) return null;
-  const unit = (match[2] ?? "s").toLowerCase();
-  if (unit.startsWith("ms")) return Number(match[1]);
-  const seconds = unit.startsWith("s") ? 1 : unit.startsWith("m") ? 60 : 3600;
-  return Number(match[1]) * seconds * 1000;
+/** The names of all actions in metadata, also those that only fence agents have. */
+export function parseActionNames(xml: string): ReadonlySet<string> {
+  const root = readRoot(xml);
+  const actions = root === null ? [] : nested(root, "actions", "action");
+  return new Set(actions.map(({ attributes }) => attributes["name"] ?? ""));
+}
+
+function readRoot(xml: string): XmlElement | null {
+  const read = readXml(xml, "lenient");
+  return read.kind === "document" ? read.root : null;
 }
 
 function readParameter(element: XmlElement): ResourceAgentParameter[] {
   const name = element.attributes["name"];
   if (name === undefined) return [];
-  const content = childrenNamed(element, "content")[0];
+  const content = childOf(element, "content");
   const type = content?.attributes["type"];
   const group = element.attributes["unique-group"];
   const isDeprecated =
-    isOn(element.attributes["deprecated"]) || childrenNamed(element, "deprecated").length > 0;
+    isOn(element.attributes["deprecated"]) || childOf(element, "deprecated") !== null;
   const formerName = element.attributes["obsoletes"];
   const shortDescription = childText(element, "shortdesc");
   const longDescription = childText(element, "longdesc");
@@ -114,11 +114,11 @@ function readAction(element: XmlElement): ResourceAgentActionMetadata[] {
 }
 
 function nested(root: XmlElement, listName: string, itemName: string): XmlElement[] {
-  return childrenNamed(root, listName).flatMap((list) => childrenNamed(list, itemName));
+  return childrenOf(root, listName).flatMap((list) => childrenOf(list, itemName));
 }
 
 function childText(element: XmlElement, name: string): string {
-  return childrenNamed(element, name)[0]?.text.trim() ?? "";
+  return childOf(element, name)?.text.trim() ?? "";
 }
 
 function isOn(text: string | undefined): boolean {

@@ -25,6 +25,7 @@ const WIRE = "agent/wire/";
 const RECORDING = "agent/recording/";
 const AGENTS = "resource-agents/";
 const API = "proto/";
+const XML = "xml/";
 const OUTSIDE = ["node:", "library:"];
 
 const SHARED_BY_AGENTS = [
@@ -88,6 +89,7 @@ const IMPORT_TABLE: readonly Row[] = [
       "ctl/what-if/",
     ],
   },
+  { files: "ctl/cib-xml/", mayImport: [CORE, WIRE, XML, "ctl/", ...OUTSIDE] },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.
   {
@@ -104,6 +106,8 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "resource-agents/network/",
     mayImport: [...SHARED_BY_AGENTS, "resource-agents/child-process.ts", ...OUTSIDE],
   },
+  // Agents of other projects describe themselves in XML.
+  { files: "resource-agents/external/", mayImport: [...SHARED_BY_AGENTS, XML, ...OUTSIDE] },
   // Code that the agents of servers share: their processes and pages, and checks of the host.
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
   // A program of its own, whose words go to people.
@@ -111,6 +115,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // Suggests names to people, by the same measure as the checks of the configuration.
   { files: "resource-agents/nearest-name.ts", mayImport: [MODEL] },
   { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
+  { files: XML, mayImport: ["library:saxes"] },
   { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
@@ -140,7 +145,7 @@ const CORE_MODULES = [
 ];
 
 /** Folders whose files other than `index.ts` are private to them. */
-const MODULES = /^agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)\//;
+const MODULES = /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|xml)\//;
 
 /** Imports that the table does not allow. Files outside of the table are not looked at. */
 export function checkImportTable(files: readonly SourceFile[]): readonly Finding[] {

@@ -1,6 +1,9 @@
 /** State that all parts of the reading share: notes, the index of ids, the age of the document. */
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 
+/** Most characters of stray text that a note shows. */
+const TEXT_SHOWN_MAX = 40;
+
 /**
  * A note on something that is not carried over as it stands. `changed`: another form of the same
  * meaning; `dropped`: this cluster manager has no place for it; `outOfScope`: a kind of thing
@@ -38,8 +41,9 @@ export function beginReading(root: XmlElement): Reading {
 
 /** Notes text between elements: a CIB can hold none, so its writer meant something else. */
 function noteTexts(reading: Reading, element: XmlElement): void {
-  if (element.text !== undefined) {
-    const text = `holds the text "${element.text}", which does not belong in a CIB`;
+  const shown = element.text.trim().replace(/\s+/g, " ").slice(0, TEXT_SHOWN_MAX);
+  if (shown !== "") {
+    const text = `holds the text "${shown}", which does not belong in a CIB`;
     note(reading, element, { kind: "dropped", text });
   }
   for (const child of element.children) noteTexts(reading, child);

@@ -3,8 +3,6 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { ResourceAgentMetadata, ResourceAgentParameter } from "../../contract.ts";
 import type { RunAgentCommand } from "../load-result.ts";
-import { parseMetadata } from "../parse-metadata.ts";
-import { childrenNamed, parseXml } from "../parse-xml.ts";
 import { CLUSTER_PARAMETERS } from "./cluster-parameters.ts";
 
 /** Default folder of fence agents. */
@@ -79,6 +77,8 @@ async function askAgent(
   const result = await run(path, ["-o", "metadata"], { timeoutMs: METADATA_TIMEOUT_MS });
   if (result.kind === "notSpawned") return `agent "${path}": not found or not executable`;
   if (result.kind === "timedOut") return `agent "${path}": no metadata within its timeout`;
+  // Imported here, so that a program sets up the XML parser only when it needs it.
+  const { parseActionNames, parseMetadata } = await import("../parse-metadata.ts");
   const said = parseMetadata(result.stdout, "", "stonith");
   if (said === null) return `agent "${path}": prints no metadata`;
   const names = said.parameters.map((parameter) => parameter.name);
@@ -90,7 +90,7 @@ async function askAgent(
     actions: [{ name: "monitor", timeoutMs: MONITOR_TIMEOUT_MS, intervalMs: MONITOR_INTERVAL_MS }],
   } as const;
   const nameParameter = ["port", "plug"].find((each) => names.includes(each)) ?? null;
-  return { path, metadata, able: readActions(result.stdout), nameParameter };
+  return { path, metadata, able: parseActionNames(result.stdout), nameParameter };
 }
 
 /**
@@ -101,13 +101,4 @@ function withoutGiven(parameter: ResourceAgentParameter): readonly ResourceAgent
   if (parameter.name === "action") return [];
   const isGiven = GIVEN_BY_CLUSTER.includes(parameter.name) || parameter.isDeprecated === true;
   return [isGiven ? { ...parameter, isRequired: false } : parameter];
-}
-
-function readActions(xml: string): ReadonlySet<string> {
-  const root = parseXml(xml);
-  const lists = root === null ? [] : childrenNamed(root, "actions");
-  const names = lists
-    .flatMap((list) => childrenNamed(list, "action"))
-    .map(({ attributes }) => attributes["name"] ?? "");
-  return new Set(names);
 }

@@ -1,6 +1,6 @@
 /** Fences one node by one device, as far as the device is for it. */
 import type { RunAgentCommand } from "../load-result.ts";
-import { parseDurationMs } from "../parse-metadata.ts";
+import { parseDurationMs } from "../parse-duration.ts";
 import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
 import { FENCE_FOLDER_DEFAULT, type FenceAgent, findFenceAgent } from "./describe-agent.ts";

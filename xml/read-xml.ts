@@ -1,0 +1,125 @@
+import { SaxesParser } from "saxes";
+import { repairXml } from "./repair-xml.ts";
+import type { XmlElement } from "./xml-element.ts";
+
+/** Deepest nesting of elements that is read. A CIB needs about ten. */
+export const DEPTH_MAX = 100;
+
+/** Characters that are parsed at a time, so that parsing ends soon after the first mistake. */
+const CHUNK_LENGTH = 64 * 1024;
+
+// A `&` that begins no entity, and the parts in which one may stand: comments and the like.
+const BARE_AMPERSAND =
+  /<!--[\s\S]*?(?:-->|$)|<!\[CDATA\[[\s\S]*?(?:\]\]>|$)|<\?[\s\S]*?(?:\?>|$)|&(?![^\s&;<>"']+;)/g;
+
+/** Mistakes that leave the elements or their values in doubt, in the words of saxes. */
+const BROKEN_STRUCTURE: readonly string[] = [
+  "attribute without value",
+  "document must contain a root element",
+  "documents may contain only one root",
+  "unclosed tag",
+  "unexpected close tag",
+  "unexpected end",
+  "unmatched closing tag",
+  "unquoted attribute value",
+];
+
+/**
+ * `strict` refuses all that is not well-formed, and any document type. `lenient` is for XML that
+ * scripts print: it ignores a document type and text around the root, keeps unknown entities and a
+ * bare `&` as they are written, and refuses only a broken structure. Neither mode expands entities
+ * that a document defines: they could make a small file huge.
+ */
+export type XmlMode = "strict" | "lenient";
+
+/** The root element and how many comments the document has, or its first mistake. */
+export type XmlReading =
+  | { readonly kind: "document"; readonly root: XmlElement; readonly comments: number }
+  | Refusal;
+
+interface Refusal {
+  readonly kind: "refused";
+  /** Such as `line 2, column 9`. */
+  readonly place: string;
+  /** Continues a sentence about the document: `is not XML: unclosed tag: a`. */
+  readonly reason: string;
+}
+
+interface OpenElement extends XmlElement {
+  readonly children: OpenElement[];
+  text: string;
+}
+
+/** Reads a whole document, without namespaces. The caller limits its length. */
+export function readXml(given: string, mode: XmlMode): XmlReading {
+  // A byte order mark is not part of the text.
+  const unmarked = given.replace(/^\uFEFF/, "");
+  const text = mode === "lenient" ? repairXml(unmarked) : unmarked;
+  const parser = new SaxesParser({ xmlns: false, position: true });
+  let refusal: Refusal | null = null;
+  let comments = 0;
+  const refuse = (reason: string): void => {
+    refusal ??= { kind: "refused", place: `line ${parser.line}, column ${parser.column}`, reason };
+  };
+  parser.on("error", (error) => {
+    if (refusal !== null) return;
+    const mistake = error.message.replace(/^[\d:]*\s*/, "").replace(/\.$/, "");
+    if (mode === "lenient" && !BROKEN_STRUCTURE.some((each) => mistake.startsWith(each))) return;
+    // The parser takes all from a bare `&` to the next semicolon for the name of an entity.
+    refusal = findBareAmpersand(text.slice(0, parser.position));
+    refuse(`is not XML: ${mistake}`);
+  });
+  parser.on("doctype", () => refuse("has a document type declaration, which is not allowed"));
+  parser.on("comment", () => {
+    comments++;
+  });
+  const roots = collectElements(parser, () =>
+    refuse(`is nested deeper than ${DEPTH_MAX} elements`),
+  );
+  for (let at = 0; at < text.length && refusal === null; at += CHUNK_LENGTH) {
+    parser.write(text.slice(at, at + CHUNK_LENGTH));
+  }
+  if (refusal === null) parser.close();
+  if (refusal !== null) return refusal;
+  const [root] = roots;
+  if (root === undefined) return { kind: "refused", place: "document", reason: "is empty" };
+  return { kind: "document", root, comments };
+}
+
+/** Returns the list of top-level elements, which fills as the parser reads. */
+function collectElements(
+  parser: SaxesParser<{ xmlns: false; position: true }>,
+  onTooDeep: () => void,
+): readonly XmlElement[] {
+  const roots: OpenElement[] = [];
+  const open: OpenElement[] = [];
+  let line = 1;
+  const keepText = (text: string): void => {
+    const element = open.at(-1);
+    if (element !== undefined) element.text += text;
+  };
+  parser.on("text", keepText);
+  parser.on("cdata", keepText);
+  parser.on("opentagstart", () => {
+    // The parser has read the character after the name, which may be the end of the line.
+    line = parser.column === 0 ? parser.line - 1 : parser.line;
+  });
+  parser.on("opentag", ({ name, attributes }) => {
+    const element: OpenElement = { name, attributes, children: [], line, text: "" };
+    (open.at(-1)?.children ?? roots).push(element);
+    open.push(element);
+    if (open.length > DEPTH_MAX) onTooDeep();
+  });
+  parser.on("closetag", () => {
+    open.pop();
+  });
+  return roots;
+}
+
+function findBareAmpersand(text: string): Refusal | null {
+  const found = [...text.matchAll(BARE_AMPERSAND)].find(([part]) => part === "&");
+  if (found === undefined) return null;
+  const lines = text.slice(0, found.index + 1).split(/\r\n?|\n/);
+  const place = `line ${lines.length}, column ${[...(lines.at(-1) ?? "")].length}`;
+  return { kind: "refused", place, reason: 'is not XML: "&" must be written as "&amp;"' };
+}

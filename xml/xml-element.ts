@@ -1,0 +1,24 @@
+/** One element: its attributes, child elements in order, and where its tag begins. */
+export interface XmlElement {
+  readonly name: string;
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly children: readonly XmlElement[];
+  readonly line: number;
+  /** Its own text with all blanks, without the text of its children. */
+  readonly text: string;
+}
+
+/** The value of an attribute; null when the element does not have it. */
+export function attributeOf(element: XmlElement, name: string): string | null {
+  return element.attributes[name] ?? null;
+}
+
+/** The child elements of that name, in order. */
+export function childrenOf(element: XmlElement | null, name: string): readonly XmlElement[] {
+  return element?.children.filter((child) => child.name === name) ?? [];
+}
+
+/** The first child element of that name; null when there is none. */
+export function childOf(element: XmlElement | null, name: string): XmlElement | null {
+  return element?.children.find((child) => child.name === name) ?? null;
+}
