@@ -194,8 +194,8 @@ suite("explain: time, fencing and capacity", () => {
     const place = found.explanation.places.find(({ node }) => node === "ip2");
     assert.equal(
       place?.sentence,
-      "it cannot run on ip2: ip2 does not have enough capacity for a and the resources that must run beside " +
-        "it (b): " +
+      "it cannot run on ip2: ip2 does not have enough capacity for a and the resources that " +
+        "must run beside it (b): " +
         "memory: 505 needed, 500 left",
     );
     const alone = explainFacts(limitedInput("2000"), "b")?.explanation.places[0];

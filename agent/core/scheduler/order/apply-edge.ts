@@ -52,8 +52,9 @@ function spreadEdge(effect: Effect): Changed {
   const changed = { first: false, next: false };
   applyToEnds({ first, next, standing, changed }, effect.binding);
   if (changed.next && b?.parent) revisit(ordering, next);
-  // No primitive has the like of the point at which its group is done.
-  if (b === null || (b.kind === "group" && begunBy(next.task) !== next.task)) return changed;
+  // No primitive has the like of the point at which its parent is done.
+  const isEnd = begunBy(next.task) !== next.task;
+  if (b === null || (isEnd && b.children[0]?.kind === "primitive")) return changed;
   for (const child of b.children) {
     const own = findAction(ordering, child, next.task);
     if (own === undefined || (b.clone && !standingOf(ordering, own, null).isRunnable)) continue;

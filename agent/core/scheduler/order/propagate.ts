@@ -20,13 +20,14 @@ export function propagate(ordering: Ordering, next: Action): void {
     next.isRunnable = false;
   }
   let isChanged = false;
-  // The standing of a group takes a look at each member, and a group has an edge from each.
-  let known: Standing | null = null;
+  // The standing of a group or clone takes a look at each child, and it has an edge from each.
+  let known: Map<Node | null, Standing> | null = null;
   const standingOfNext = (node: Node | null): Standing => {
-    if (known === null || next.resource?.kind !== "group") {
-      known = standingFor(ordering, next, node);
-    }
-    return known;
+    if (next.resource?.kind === "primitive") return next;
+    known ??= new Map();
+    const standing = known.get(node) ?? standingFor(ordering, next, node);
+    known.set(node, standing);
+    return standing;
   };
   // Edges that are added meanwhile are at the end: the next update of the action looks at them.
   for (let index = next.before.length - 1; index >= 0; index--) {

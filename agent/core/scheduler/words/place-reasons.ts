@@ -51,7 +51,8 @@ export function whyHere(state: Assigned, copy: Copy): string {
   const scoreAt = ({ node }: Copy) => scoreOn(state.assignment.of(resource).scores, node) ?? 0;
   const usable = others.filter((other) => isAvailable(other.node) && scoreAt(other) >= 0);
   if (usable.length > 0 && usable.every((other) => scoreAt(other) < scoreAt(copy))) {
-    return `the resources colocated with it prefer ${target.name} (score ${renderScore(scoreAt(copy))})`;
+    const score = renderScore(scoreAt(copy));
+    return `the resources colocated with it prefer ${target.name} (score ${score})`;
   }
   if (options.placementStrategy === "balanced" && resource.utilization.size > 0) {
     return `${target.name} has more capacity left`;
