@@ -13,7 +13,7 @@ type SecretNames = ReadonlyMap<string, readonly string[]>;
 
 /** The same facts without secrets: by their names, and by what the agents of this host say. */
 export async function hideParameterSecrets<Facts>(facts: Facts): Promise<Facts> {
-  const agents = [...new Set(listAgents(facts))];
+  const agents = [...new Set(listResourceAgents(facts))];
   if (agents.length === 0) return hideSecrets(facts);
   const { readSecretNames } = await import("./local-agents/index.ts");
   const secrets = await readSecretNames(agents, METADATA_MAX_MS);
@@ -22,10 +22,10 @@ export async function hideParameterSecrets<Facts>(facts: Facts): Promise<Facts> 
 }
 
 /** Units and init scripts take no parameters. */
-function listAgents(facts: unknown): readonly string[] {
+function listResourceAgents(facts: unknown): readonly string[] {
   if (typeof facts !== "object" || facts === null) return [];
-  const own = agentOf(facts);
-  const inner = Object.values(facts).flatMap(listAgents);
+  const own = resourceAgentOf(facts);
+  const inner = Object.values(facts).flatMap(listResourceAgents);
   return own?.standard === "ocf" ? [renderAgentName(own), ...inner] : inner;
 }
 
@@ -33,7 +33,7 @@ function hideNamed<Facts>(facts: Facts, secrets: SecretNames, names: readonly st
 function hideNamed(facts: unknown, secrets: SecretNames, names: readonly string[]): unknown {
   if (Array.isArray(facts)) return facts.map((each: unknown) => hideNamed(each, secrets, names));
   if (typeof facts !== "object" || facts === null) return facts;
-  const agent = agentOf(facts);
+  const agent = resourceAgentOf(facts);
   const own = agent === null ? names : (secrets.get(renderAgentName(agent)) ?? []);
   return Object.fromEntries(
     Object.entries(facts).map(([name, value]): [string, unknown] => [
@@ -61,7 +61,7 @@ function hideValues(values: unknown, names: readonly string[]): unknown {
   );
 }
 
-function agentOf(facts: object): AgentName | null {
+function resourceAgentOf(facts: object): AgentName | null {
   return "agent" in facts && isAgentName(facts.agent) ? facts.agent : null;
 }
 

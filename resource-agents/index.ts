@@ -5,11 +5,11 @@ import { APACHE_AGENT } from "./apache/index.ts";
 import { runCommand } from "./child-process.ts";
 import type { ResourceAgent } from "./contract.ts";
 import { HEARTBEAT_DUMMY_AGENT, PACEMAKER_DUMMY_AGENT } from "./dummy/index.ts";
-import type { ResourceAgentFolders, RunAgentCommand } from "./external/index.ts";
+import type { ResourceAgentFolders, RunResourceAgentCommand } from "./external/index.ts";
 import { HAPROXY_AGENT } from "./haproxy/index.ts";
 import { HEALTH_CPU_AGENT } from "./healthcpu/index.ts";
 import { IPADDR2_AGENT } from "./ipaddr2/index.ts";
-import { type KnownAgents, openKnownAgents } from "./known-agents.ts";
+import { type KnownResourceAgents, openKnownResourceAgents } from "./known-agents.ts";
 import { MAILTO_AGENT } from "./mailto/index.ts";
 import { NGINX_AGENT } from "./nginx/index.ts";
 import { PING_AGENT } from "./ping/index.ts";
@@ -21,14 +21,18 @@ export type {
   FenceResult,
   FenceWish,
   ResourceAgentFolders,
-  RunAgentCommand,
+  RunResourceAgentCommand,
 } from "./external/index.ts";
-export { fenceNode, loadExternalAgent } from "./external/index.ts";
+export { fenceNode, loadExternalResourceAgent } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/own-macs.ts";
-export type { KnownAgents, NamedAgent, ResourceAgentFilter } from "./known-agents.ts";
-export { isAgentStandard, metadataName } from "./known-agents.ts";
+export type {
+  KnownResourceAgents,
+  ResourceAgentFilter,
+  ResourceAgentSummary,
+} from "./known-agents.ts";
+export { isResourceAgentStandard, metadataName } from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
-export { nearestAgent, nearestName } from "./nearest-name.ts";
+export { nearestName, nearestResourceAgent } from "./nearest-name.ts";
 export type { Announcement } from "./network/announce-address.ts";
 export { announceAddress } from "./network/announce-address.ts";
 export type { Announcer } from "./network/announcer.ts";
@@ -55,12 +59,12 @@ const AGENTS: readonly ResourceAgent[] = [
 ];
 
 /** The built-in agent of a full name such as `ocf:heartbeat:IPaddr2`, or null. Case matters. */
-export function findAgent(standardProviderType: string): ResourceAgent | null {
-  return AGENTS.find((agent) => agentName(agent) === standardProviderType) ?? null;
+export function findBuiltInResourceAgent(standardProviderType: string): ResourceAgent | null {
+  return AGENTS.find((agent) => resourceAgentName(agent) === standardProviderType) ?? null;
 }
 
 /** All built-in agents, in a fixed order. */
-export function listAgents(): readonly ResourceAgent[] {
+export function listBuiltInResourceAgents(): readonly ResourceAgent[] {
   return AGENTS;
 }
 
@@ -68,14 +72,14 @@ export function listAgents(): readonly ResourceAgent[] {
  * All agents of this release and of this host, of every standard. `run` runs the executables that
  * are asked for their metadata.
  */
-export function knownAgents(
+export function knownResourceAgents(
   folders: ResourceAgentFolders = {},
-  run: RunAgentCommand = runCommand,
-): KnownAgents {
-  return openKnownAgents({ builtIn: AGENTS, run, folders });
+  run: RunResourceAgentCommand = runCommand,
+): KnownResourceAgents {
+  return openKnownResourceAgents({ builtIn: AGENTS, run, folders });
 }
 
 /** The full name of an agent, such as `ocf:heartbeat:IPaddr2`. */
-export function agentName({ metadata }: ResourceAgent): string {
+export function resourceAgentName({ metadata }: ResourceAgent): string {
   return `${metadata.standard}:${metadata.provider}:${metadata.type}`;
 }

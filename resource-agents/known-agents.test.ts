@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findAgent, knownAgents, listAgents } from "./index.ts";
+import {
+  findBuiltInResourceAgent,
+  knownResourceAgents,
+  listBuiltInResourceAgents,
+} from "./index.ts";
 
 const WRAPPERS = "packaging/ocf";
 
@@ -22,26 +26,26 @@ suite("built-in agents as executables", () => {
   teardown(() => rmSync(ocfRoot, { recursive: true }));
 
   test("there is one for each type, and no other", () => {
-    const types = new Set(listAgents().map(({ metadata }) => metadata.type));
+    const types = new Set(listBuiltInResourceAgents().map(({ metadata }) => metadata.type));
     assert.deepEqual(readdirSync(WRAPPERS).toSorted(), [...types].toSorted());
   });
 
   test("the name of an executable is the built-in agent, which runs without it", async () => {
-    const known = knownAgents({ ocfRoot });
+    const known = knownResourceAgents({ ocfRoot });
     for (const [name, own] of [
       ["ocf:lb:IPaddr2", "ocf:heartbeat:IPaddr2"],
       ["ocf:lb:Dummy", "ocf:heartbeat:Dummy"],
       ["ocf:lb:ping", "ocf:pacemaker:ping"],
       ["ocf:lb:haproxy", "ocf:lb:haproxy"],
     ] as const) {
-      assert.equal(await known.find(name), findAgent(own), name);
-      assert.equal(await known.describe(name), findAgent(own)?.metadata, name);
+      assert.equal(await known.find(name), findBuiltInResourceAgent(own), name);
+      assert.equal(await known.describe(name), findBuiltInResourceAgent(own)?.metadata, name);
     }
     assert.equal(typeof (await known.find("ocf:lb:nothing")), "string");
   });
 
   test("a host that has them lists them under their provider", async () => {
-    const names = await knownAgents({ ocfRoot }).names({ standard: "ocf", provider: "lb" });
+    const names = await knownResourceAgents({ ocfRoot }).names({ standard: "ocf", provider: "lb" });
     assert.deepEqual(
       names,
       readdirSync(WRAPPERS)

@@ -1,11 +1,11 @@
 /** All agents that this release and this host have, of every standard, by name. */
 import type { ResourceAgent, ResourceAgentMetadata, ResourceAgentStandard } from "./contract.ts";
 import {
-  describeExternalAgent,
-  listExternalAgents,
-  loadExternalAgent,
+  describeExternalResourceAgent,
+  listExternalResourceAgents,
+  loadExternalResourceAgent,
   type ResourceAgentFolders,
-  type RunAgentCommand,
+  type RunResourceAgentCommand,
 } from "./external/index.ts";
 
 /** Agents are asked for their metadata a few at a time: each is a process. */
@@ -26,13 +26,13 @@ export interface ResourceAgentFilter {
 }
 
 /** An agent by its name and one line. */
-export interface NamedAgent {
+export interface ResourceAgentSummary {
   readonly name: string;
   readonly shortDescription: string;
 }
 
 /** The agents of this host. No promise rejects. */
-export interface KnownAgents {
+export interface KnownResourceAgents {
   /** Standards of which there are agents, in name order. */
   standards(): Promise<readonly ResourceAgentStandard[]>;
   /** Providers of OCF agents, sorted. */
@@ -40,23 +40,23 @@ export interface KnownAgents {
   /** Full names, sorted. Nothing is asked for its metadata. */
   names(filter?: ResourceAgentFilter): Promise<readonly string[]>;
   /** The same names with a line of each, sorted; those that have no metadata are left out. */
-  describeAll(names: readonly string[]): Promise<readonly NamedAgent[]>;
+  describeAll(names: readonly string[]): Promise<readonly ResourceAgentSummary[]>;
   /** The metadata of an agent by its full name, or in one line why there is none. */
   describe(name: string): Promise<ResourceAgentMetadata | string>;
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; a text says why there is none. */
   find(name: string): Promise<ResourceAgent | string>;
 }
 
-/** Parts that `KnownAgents` are made of. */
-export interface KnownAgentParts {
+/** Parts that `KnownResourceAgents` are made of. */
+export interface KnownResourceAgentParts {
   /** They come before those of this host that have the same name. */
   readonly builtIn: readonly ResourceAgent[];
-  readonly run: RunAgentCommand;
+  readonly run: RunResourceAgentCommand;
   readonly folders: ResourceAgentFolders;
 }
 
 /** True for the name of a standard. */
-export function isAgentStandard(text: string): text is ResourceAgentStandard {
+export function isResourceAgentStandard(text: string): text is ResourceAgentStandard {
   return text === "stonith" || STANDARDS.some((standard) => standard === text);
 }
 
@@ -66,14 +66,14 @@ export function metadataName({ standard, provider, type }: ResourceAgentMetadata
 }
 
 /** Opens the list of the agents that this release and this host have. */
-export function openKnownAgents(parts: KnownAgentParts): KnownAgents {
+export function openKnownResourceAgents(parts: KnownResourceAgentParts): KnownResourceAgents {
   const { builtIn, run, folders } = parts;
   const ownOf = (name: string): ResourceAgent | undefined =>
     builtIn.find(({ metadata }) => metadataName(metadata) === name) ??
     builtIn.find(({ metadata }) => `${EXECUTABLES}:${metadata.type}` === name);
   const names = (filter: ResourceAgentFilter = {}) => listNames(parts, filter);
   const describe = async (name: string): Promise<ResourceAgentMetadata | string> =>
-    ownOf(name)?.metadata ?? (await describeExternalAgent(name, run, folders));
+    ownOf(name)?.metadata ?? (await describeExternalResourceAgent(name, run, folders));
   return {
     names,
     describe,
@@ -89,19 +89,19 @@ export function openKnownAgents(parts: KnownAgentParts): KnownAgents {
     find: async (name) => {
       const own = ownOf(name);
       if (own !== undefined) return own;
-      const loaded = await loadExternalAgent(name, run, folders);
+      const loaded = await loadExternalResourceAgent(name, run, folders);
       return loaded.kind === "loaded" ? loaded.agent : loaded.reason;
     },
   };
 }
 
 async function listNames(
-  { builtIn, run, folders }: KnownAgentParts,
+  { builtIn, run, folders }: KnownResourceAgentParts,
   { standard, provider, text = "" }: ResourceAgentFilter,
 ): Promise<readonly string[]> {
   const standards = standard === undefined ? STANDARDS : [standard];
   const external = await Promise.all(
-    standards.map((each) => listExternalAgents(each, run, folders)),
+    standards.map((each) => listExternalResourceAgents(each, run, folders)),
   );
   const own = builtIn
     .filter(({ metadata }) => standards.includes(metadata.standard))
@@ -114,9 +114,9 @@ async function listNames(
 
 async function describeAll(
   names: readonly string[],
-  describe: KnownAgents["describe"],
-): Promise<readonly NamedAgent[]> {
-  const found: NamedAgent[] = [];
+  describe: KnownResourceAgents["describe"],
+): Promise<readonly ResourceAgentSummary[]> {
+  const found: ResourceAgentSummary[] = [];
   const waiting = [...names];
   const work = async (): Promise<void> => {
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { findAgent } from "./index.ts";
+import { findBuiltInResourceAgent } from "./index.ts";
 import { MONITOR_PARAMETERS } from "./server-process/monitor-parameters.ts";
 
 const BALANCERS = ["ocf:heartbeat:apache", "ocf:heartbeat:nginx", "ocf:lb:haproxy"];
@@ -8,7 +8,7 @@ const BALANCERS = ["ocf:heartbeat:apache", "ocf:heartbeat:nginx", "ocf:lb:haprox
 suite("a running load balancer whose parameters change", () => {
   for (const name of BALANCERS) {
     test(`${name}: new pages of its monitors need no restart, and no reload`, async () => {
-      const agent = findAgent(name) ?? assert.fail(name);
+      const agent = findBuiltInResourceAgent(name) ?? assert.fail(name);
       assert.equal(agent.reloadableParameters, MONITOR_PARAMETERS);
       assert.notEqual(agent.reloadService, undefined);
       assert.notEqual(agent.reloadService, agent.reload);
@@ -16,7 +16,9 @@ suite("a running load balancer whose parameters change", () => {
   }
 
   test("every name in the list is a parameter of one of them", () => {
-    const known = BALANCERS.flatMap((name) => findAgent(name)?.metadata.parameters ?? []);
+    const known = BALANCERS.flatMap(
+      (name) => findBuiltInResourceAgent(name)?.metadata.parameters ?? [],
+    );
     const names = new Set(known.map((parameter) => parameter.name));
     assert.deepEqual(
       MONITOR_PARAMETERS.filter((name) => !names.has(name)),

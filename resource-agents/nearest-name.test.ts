@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { nearestAgent, nearestName } from "./nearest-name.ts";
+import { nearestName, nearestResourceAgent } from "./nearest-name.ts";
 
 suite("nearest name", () => {
   const names = ["IPaddr2", "apache", "Dummy", "nginx"];
@@ -20,16 +20,16 @@ suite("nearest name", () => {
 
   test("of agents the type decides, and the standard where several have the type", () => {
     const agents = ["lsb:nginx", "ocf:heartbeat:nginx", "ocf:heartbeat:apache"];
-    assert.equal(nearestAgent("ocf:heartbeat:ngnix", agents), "ocf:heartbeat:nginx");
-    assert.equal(nearestAgent("systemd:nginxx", agents), "lsb:nginx");
-    assert.equal(nearestAgent("ocf:heartbeat:zzzzzz", agents), null);
+    assert.equal(nearestResourceAgent("ocf:heartbeat:ngnix", agents), "ocf:heartbeat:nginx");
+    assert.equal(nearestResourceAgent("systemd:nginxx", agents), "lsb:nginx");
+    assert.equal(nearestResourceAgent("ocf:heartbeat:zzzzzz", agents), null);
   });
 
   test("the name of httpd's program leads to its agent, unless a unit is meant", () => {
     const agents = ["lsb:apache2", "ocf:heartbeat:apache", "systemd:httpd2"];
     for (const wanted of ["httpd", "apache2", "ocf:heartbeat:httpd", "ocf:apache2"]) {
-      assert.equal(nearestAgent(wanted, agents), "ocf:heartbeat:apache");
+      assert.equal(nearestResourceAgent(wanted, agents), "ocf:heartbeat:apache");
     }
-    assert.equal(nearestAgent("systemd:httpd", agents), "systemd:httpd2");
+    assert.equal(nearestResourceAgent("systemd:httpd", agents), "systemd:httpd2");
   });
 });

@@ -25,7 +25,7 @@ const AGENTS_OF_PROGRAMS: ReadonlyMap<string, string> = new Map([
  * they would hide the difference. Of several with the same type, one of the standard asked for. The
  * name of a program leads to its OCF agent, unless another standard was asked for.
  */
-export function nearestAgent(wanted: string, names: readonly string[]): string | null {
+export function nearestResourceAgent(wanted: string, names: readonly string[]): string | null {
   const ofProgram = AGENTS_OF_PROGRAMS.get(wanted.replace(/^ocf:(?:.*:)?/, ""));
   if (ofProgram !== undefined && names.includes(ofProgram)) return ofProgram;
   const near = nearestName(typeOf(wanted), names.map(typeOf));

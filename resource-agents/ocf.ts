@@ -7,7 +7,7 @@ import { visibleLine, visibleText } from "../agent/core/base/index.ts";
 import { runCommand, waitMs } from "./child-process.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import { failed, OCF, SUCCEEDED } from "./contract.ts";
-import { findAgent, listAgents, renderMetadataXml } from "./index.ts";
+import { findBuiltInResourceAgent, listBuiltInResourceAgents, renderMetadataXml } from "./index.ts";
 import { ipCommandTable } from "./network/ip-command.ts";
 import { messageOf } from "./text.ts";
 
@@ -18,7 +18,7 @@ async function main(): Promise<void> {
   const [, , name = "", action = ""] = process.argv;
   const agent = findBuiltIn(name);
   if (agent === null) {
-    const known = listAgents().map(({ metadata }) => metadata.type);
+    const known = listBuiltInResourceAgents().map(({ metadata }) => metadata.type);
     return finish(failed(OCF.ERR_ARGS, `agent "${name}": expected one of ${known.join(", ")}`));
   }
   if (action === "meta-data") {
@@ -39,8 +39,8 @@ const PROVIDERS = ["heartbeat", "pacemaker", "lb"];
 /** `pacemaker:Dummy` names the provider too. */
 function findBuiltIn(name: string): ResourceAgent | null {
   const [first = "", second] = name.replace(/^ocf:/, "").split(":");
-  if (second !== undefined) return findAgent(`ocf:${first}:${second}`);
-  const found = PROVIDERS.map((provider) => findAgent(`ocf:${provider}:${first}`));
+  if (second !== undefined) return findBuiltInResourceAgent(`ocf:${first}:${second}`);
+  const found = PROVIDERS.map((provider) => findBuiltInResourceAgent(`ocf:${provider}:${first}`));
   return found.find((agent) => agent !== null) ?? null;
 }
 

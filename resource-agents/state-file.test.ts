@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ResourceAgentContext } from "./contract.ts";
-import { findAgent } from "./index.ts";
+import { findBuiltInResourceAgent } from "./index.ts";
 
 const CONTEXT: ResourceAgentContext = {
   resource: "one:0",
@@ -37,7 +37,8 @@ suite("state files", () => {
     ["ocf:pacemaker:SysInfo", {}, "/nonexistent/SysInfo-one_0"],
   ] as const) {
     test(`${name} ${JSON.stringify(parameters)}: ${path}`, async () => {
-      const { status, reason } = (await findAgent(name)?.monitor({ ...CONTEXT, parameters })) ?? {};
+      const { status, reason } =
+        (await findBuiltInResourceAgent(name)?.monitor({ ...CONTEXT, parameters })) ?? {};
       assert.deepEqual([status, reason], [7, `state file "${path}": not there`]);
     });
   }

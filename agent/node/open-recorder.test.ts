@@ -40,7 +40,7 @@ suite("recorder of a process, with a real folder", () => {
   const open = (more: Partial<RecorderPorts> = {}) => {
     const recorder = openRecorder({
       folder,
-      findAgent: async () => null,
+      findResourceAgent: async () => null,
       log: ({ event, fields }) => void logged.push(`${event} ${fields["problem"]}`),
       ...more,
     });
@@ -101,8 +101,8 @@ suite("recorder of a process, with a real folder", () => {
         after: null,
       },
     ] as const;
-    const findAgent = () => Promise.reject(new Error("no answer"));
-    const { recorder, step } = open({ findAgent });
+    const findResourceAgent = () => Promise.reject(new Error("no answer"));
+    const { recorder, step } = open({ findResourceAgent });
     step(RING, 1);
     const request = { kind: "apply", changes, isDryRun: false, by: "", atWallMs: 0 } as const;
     step({ kind: "requested", requestId: 1, request }, 2);

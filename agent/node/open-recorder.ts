@@ -34,7 +34,7 @@ export interface OpenRecorder extends StepRecorder {
 /** The parts of the host that recordings need. */
 export interface RecorderPorts {
   readonly folder: string;
-  readonly findAgent: (name: string) => Promise<ResourceAgent | null>;
+  readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   readonly log: WriteLog;
 }
 
@@ -49,7 +49,7 @@ export function openRecorder(ports: RecorderPorts): OpenRecorder {
 class ProcessRecorder implements OpenRecorder {
   readonly #files: RecordingFiles;
   readonly #recorder: Recorder;
-  readonly #findAgent: RecorderPorts["findAgent"];
+  readonly #findResourceAgent: RecorderPorts["findResourceAgent"];
   readonly #log: WriteLog;
   /** The time of the last step. */
   #now: Instant = 0;
@@ -57,10 +57,10 @@ class ProcessRecorder implements OpenRecorder {
   /** Null: nothing is being written. */
   #work: Promise<void> | null = null;
 
-  constructor({ folder, findAgent, log }: RecorderPorts) {
+  constructor({ folder, findResourceAgent, log }: RecorderPorts) {
     this.#files = openRecordingFiles({ folder, log });
     this.#recorder = new Recorder(this.#files);
-    this.#findAgent = findAgent;
+    this.#findResourceAgent = findResourceAgent;
     this.#log = log;
   }
 
@@ -113,7 +113,7 @@ class ProcessRecorder implements OpenRecorder {
 
   async #writeWaiting(mayGoOn: () => boolean, isLast: boolean): Promise<void> {
     await nextTurn(); // The effects of the step come first.
-    await this.#askAgents();
+    await this.#askResourceAgents();
     let hasMore = true;
     while (hasMore && mayGoOn()) {
       const endsAt = performance.now() + TURN_MAX_MS;
@@ -132,11 +132,11 @@ class ProcessRecorder implements OpenRecorder {
   }
 
   /** Some agents call a password `login`: their metadata say what it is. */
-  async #askAgents(): Promise<void> {
-    for (const name of this.#recorder.unknownAgents()) {
-      const agent = await this.#findAgent(name);
+  async #askResourceAgents(): Promise<void> {
+    for (const name of this.#recorder.unknownResourceAgents()) {
+      const agent = await this.#findResourceAgent(name);
       const secrets = agent?.metadata.parameters.filter(({ isSecret }) => isSecret === true) ?? [];
-      this.#recorder.addAgent(
+      this.#recorder.addResourceAgent(
         name,
         secrets.map((parameter) => parameter.name),
       );

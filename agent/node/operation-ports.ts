@@ -28,7 +28,7 @@ export function operationPorts(given: OperationSurroundings) {
   return {
     addresses,
     runCommand,
-    findAgent: async (name: string) => {
+    findResourceAgent: async (name: string) => {
       const agent = await agents.find(name);
       return typeof agent === "string" ? null : agent;
     },

@@ -21,25 +21,25 @@ export function openReaderAnswers(
   handle: Handle,
   agents: Pick<ResourceAgentCatalogue, "find">,
 ): Handle {
-  const secretsByAgent = new Map<string, Promise<readonly string[]>>();
+  const secretsByResourceAgent = new Map<string, Promise<readonly string[]>>();
   const ask = async (name: string): Promise<readonly string[]> => {
     const agent = await agents.find(name);
     if (typeof agent === "string") {
       // It may be installed later.
-      secretsByAgent.delete(name);
+      secretsByResourceAgent.delete(name);
       return [];
     }
     const secrets = agent.metadata.parameters.filter(({ isSecret }) => isSecret === true);
     return secrets.map((parameter) => parameter.name);
   };
   const secretsOf = (name: string): Promise<readonly string[]> => {
-    const asked = secretsByAgent.get(name) ?? ask(name);
-    secretsByAgent.set(name, asked);
+    const asked = secretsByResourceAgent.get(name) ?? ask(name);
+    secretsByResourceAgent.set(name, asked);
     return asked;
   };
   return async (request) => {
     const reply = await handle(request);
-    const names = [...new Set(agentsIn(reply))];
+    const names = [...new Set(resourceAgentsIn(reply))];
     const late = new AbortController();
     const secrets = await Promise.all(
       names.map((name) =>
@@ -51,7 +51,7 @@ export function openReaderAnswers(
   };
 }
 
-function agentsIn(reply: ApiReply): readonly string[] {
+function resourceAgentsIn(reply: ApiReply): readonly string[] {
   const cib =
     reply.kind === "cib" ? reply.cib : reply.kind === "applied" ? reply.input?.cib : undefined;
   return cib === undefined ? [] : listPrimitives(cib).map(({ agent }) => renderAgentName(agent));

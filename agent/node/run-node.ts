@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { messageOf } from "../core/base/index.ts";
 import type { ApiReply, ApiRequest } from "../core/model/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
-import { openAgentCatalogue, openApiServer, StatusWatch } from "../shell/api/index.ts";
+import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/requests/index.ts";
 import { openSupervisor, raisePriority, SignsOfLife } from "../shell/supervisor/index.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";
@@ -61,7 +61,7 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     isPeerHere: () => parts.driver?.state().ring?.hasPeer === true,
   });
   const addresses = openAddresses(parts, link);
-  const agents = openAgentCatalogue({ addresses, runFolder });
+  const agents = openResourceAgentCatalogue({ addresses, runFolder });
   openCore(parts, { addresses, agents, link });
   const alerts = openAlerts(parts);
   const handle = async (request: ApiRequest): Promise<ApiReply> => {

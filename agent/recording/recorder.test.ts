@@ -220,9 +220,9 @@ suite("secrets in a recording", () => {
     const { recorder, step, close } = openAgent();
     startPair(step);
     step(apply(1, create), 3);
-    assert.deepEqual(recorder.unknownAgents(), ["ocf:test:Web"]);
-    recorder.addAgent("ocf:test:Web", ["login"]);
-    assert.deepEqual(recorder.unknownAgents(), []);
+    assert.deepEqual(recorder.unknownResourceAgents(), ["ocf:test:Web"]);
+    recorder.addResourceAgent("ocf:test:Web", ["login"]);
+    assert.deepEqual(recorder.unknownResourceAgents(), []);
     const [file = ""] = close();
     for (const secret of [PASSWORD, "me and you", "horses"]) assert.ok(!file.includes(secret));
     assert.match(file, /"url":"http:\/\/me:\*+\w@db\/"/);

@@ -52,8 +52,8 @@ export class Recorder implements StepRecorder {
   readonly #standIns = new StandIns();
   readonly #digests = new ShownDigests(this.#standIns);
   readonly #texts = new ArrivedTexts(this.#standIns);
-  readonly #knownAgents = new Set<string>();
-  readonly #usedAgents = new Set<string>();
+  readonly #knownResourceAgents = new Set<string>();
+  readonly #usedResourceAgents = new Set<string>();
   /** Configurations whose agents are not among those yet. */
   readonly #unreadCibs: Cib[] = [];
   readonly #sentTexts = new WeakMap<ArrayBufferLike, Uint8Array>();
@@ -79,7 +79,8 @@ export class Recorder implements StepRecorder {
   begin(state: AgentState, event: AgentEvent, at: Instant): void {
     if (this.#before === null) this.#unreadCibs.push(state.cib);
     this.#before ??= { state, at };
-    for (const agent of agentsAskedFor(event)) this.#usedAgents.add(renderAgentName(agent));
+    for (const agent of resourceAgentsAskedFor(event))
+      this.#usedResourceAgents.add(renderAgentName(agent));
     this.#open = { event, at };
   }
 
@@ -113,16 +114,17 @@ export class Recorder implements StepRecorder {
   }
 
   /** Agents whose metadata may name secrets, and that have not been asked for yet. */
-  unknownAgents(): readonly string[] {
+  unknownResourceAgents(): readonly string[] {
     for (const cib of this.#unreadCibs.splice(0)) {
-      for (const { agent } of listPrimitives(cib)) this.#usedAgents.add(renderAgentName(agent));
+      for (const { agent } of listPrimitives(cib))
+        this.#usedResourceAgents.add(renderAgentName(agent));
     }
-    return [...this.#usedAgents].filter((name) => !this.#knownAgents.has(name));
+    return [...this.#usedResourceAgents].filter((name) => !this.#knownResourceAgents.has(name));
   }
 
   /** Notes the parameters of an agent that are secrets by its metadata. */
-  addAgent(name: string, secretNames: readonly string[]): void {
-    this.#knownAgents.add(name);
+  addResourceAgent(name: string, secretNames: readonly string[]): void {
+    this.#knownResourceAgents.add(name);
     this.#standIns.addNames(secretNames);
   }
 
@@ -281,7 +283,7 @@ function isChannelEmpty({ channel }: AgentState): boolean {
   return lists.every((list) => list.length === 0);
 }
 
-function agentsAskedFor(event: AgentEvent) {
+function resourceAgentsAskedFor(event: AgentEvent) {
   if (event.kind !== "requested" || event.request.kind !== "apply") return [];
   return event.request.changes.flatMap((change) => {
     return change.kind === "createResource" ? [change.agent] : [];

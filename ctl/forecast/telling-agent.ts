@@ -6,7 +6,7 @@ import { messageOf } from "../../agent/core/base/index.ts";
 import {
   type Change,
   type Command,
-  isForAgents,
+  isForResourceAgents,
   type NodeName,
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
@@ -95,7 +95,7 @@ async function tellThenApply(
   };
   // A change that would be refused must not be announced. The forecast does not ask the agents.
   const check = async () => {
-    if (changes.some(isForAgents)) await agent.apply(changes, { ...how, isDryRun: true });
+    if (changes.some(isForResourceAgents)) await agent.apply(changes, { ...how, isDryRun: true });
   };
   const isFinal = changes.some(({ kind }) => kind === "deleteResource");
   const findThem = async (seen: Impact | null) =>

@@ -7,14 +7,14 @@ export type {
   ResourceAgentParameter,
 } from "../../resource-agents/contract.ts";
 export {
-  isAgentStandard,
-  type KnownAgents,
-  knownAgents,
+  isResourceAgentStandard,
+  type KnownResourceAgents,
+  knownResourceAgents,
   metadataName,
-  type NamedAgent,
-  nearestAgent,
+  nearestResourceAgent,
+  type ResourceAgentSummary,
 } from "../../resource-agents/index.ts";
-export { openLocalAgents, readSecretNames } from "./open-agents.ts";
+export { openLocalResourceAgents, readSecretNames } from "./open-agents.ts";
 export {
   type HandOperation,
   type HandResult,

@@ -1,10 +1,10 @@
-import type { KnownAgents } from "../../resource-agents/index.ts";
-import { knownAgents, runCommand } from "../../resource-agents/index.ts";
+import type { KnownResourceAgents } from "../../resource-agents/index.ts";
+import { knownResourceAgents, runCommand } from "../../resource-agents/index.ts";
 
 /** The agents of this host, from the folder that OCF_ROOT names where it names one. */
-export function openLocalAgents(run = runCommand): KnownAgents {
+export function openLocalResourceAgents(run = runCommand): KnownResourceAgents {
   const ocfRoot = process.env["OCF_ROOT"];
-  return knownAgents(ocfRoot === undefined || ocfRoot === "" ? {} : { ocfRoot }, run);
+  return knownResourceAgents(ocfRoot === undefined || ocfRoot === "" ? {} : { ocfRoot }, run);
 }
 
 /**
@@ -16,7 +16,7 @@ export async function readSecretNames(
   limitMs: number,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const signal = AbortSignal.timeout(limitMs);
-  const known = openLocalAgents((command, args, options) => {
+  const known = openLocalResourceAgents((command, args, options) => {
     return runCommand(command, args, { ...options, signal });
   });
   const read = async (agent: string): Promise<[string, readonly string[]]> => {

@@ -2,9 +2,9 @@
 
 import { renderDuration } from "../../agent/core/configuration/index.ts";
 import type {
-  NamedAgent,
   ResourceAgentMetadata,
   ResourceAgentParameter,
+  ResourceAgentSummary,
 } from "../local-agents/index.ts";
 import { oneLine } from "../local-agents/one-line.ts";
 
@@ -12,12 +12,12 @@ import { oneLine } from "../local-agents/one-line.ts";
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
 
 /** One agent a line, with its short description when it has one. */
-export function renderAgentLine({ name, shortDescription }: NamedAgent): string {
+export function renderResourceAgentLine({ name, shortDescription }: ResourceAgentSummary): string {
   return shortDescription === "" ? name : `${name} - ${oneLine(shortDescription)}`;
 }
 
 /** The description of an agent, its parameters and the operations that it recommends. */
-export function renderAgentDescription(
+export function renderResourceAgentDescription(
   name: string,
   metadata: ResourceAgentMetadata,
   { isFull }: { readonly isFull: boolean },
@@ -26,7 +26,7 @@ export function renderAgentDescription(
   const shown = parameters.filter((each) => isFull || !isHidden(each));
   const title = standard === "stonith" ? "Stonith options:" : "Resource options:";
   const sections = [
-    [renderAgentLine({ name, shortDescription })],
+    [renderResourceAgentLine({ name, shortDescription })],
     longDescription === "" ? [] : [oneLine(longDescription)],
     shown.length === 0 ? [] : [title, ...shown.map(renderParameter)],
     ["Default operations:", ...metadata.actions.flatMap(renderOperation)],

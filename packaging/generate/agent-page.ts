@@ -8,16 +8,16 @@ import { metadataName } from "../../resource-agents/index.ts";
 import { entry, type PageHead, pageHead, paragraphs, section, seeAlso, verbatim } from "./roff.ts";
 
 /** A page and the name of it without its section. */
-export interface AgentPage {
+export interface ResourceAgentPage {
   readonly name: string;
   readonly text: string;
 }
 
 /** The pages of all agents; of two with one type the second is named by its provider too. */
-export function renderAgentPages(
+export function renderResourceAgentPages(
   agents: readonly ResourceAgentMetadata[],
   about: Pick<PageHead, "day" | "release">,
-): readonly AgentPage[] {
+): readonly ResourceAgentPage[] {
   return agents.map((metadata, index) => {
     const isSecond = agents.slice(0, index).some(({ type }) => type === metadata.type);
     const name = `lb-${isSecond ? `${metadata.provider}-` : ""}${metadata.type}`;

@@ -6,8 +6,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { listAgents } from "../../resource-agents/index.ts";
-import { renderAgentPages } from "./agent-page.ts";
+import { listBuiltInResourceAgents } from "../../resource-agents/index.ts";
+import { renderResourceAgentPages } from "./agent-page.ts";
 import { readCommandTree } from "./command-tree.ts";
 import { renderBashCompletion } from "./completion/bash-completion.ts";
 import { listCompleted } from "./completion/completed-words.ts";
@@ -25,13 +25,15 @@ if (folder === "" || !/^\d{4}-\d\d-\d\d$/.test(day)) {
 const about = { day, release: RELEASE };
 const tree = readCommandTree();
 const commands = listCompleted(tree);
-const agents = listAgents().map(({ metadata }) => metadata);
+const agents = listBuiltInResourceAgents().map(({ metadata }) => metadata);
 const files: readonly (readonly [path: string, text: string])[] = [
   ["man/lbctl.8", renderLbctlPage(tree, about)],
   ["man/lb-agent.8", renderAgentDaemonPage(about)],
   ["man/lb-properties.7", renderPropertiesPage(about)],
   ["man/lb-cluster.yaml.5", renderClusterFilePage(about)],
-  ...renderAgentPages(agents, about).map(({ name, text }) => [`man/${name}.7`, text] as const),
+  ...renderResourceAgentPages(agents, about).map(
+    ({ name, text }) => [`man/${name}.7`, text] as const,
+  ),
   ["completion/lbctl.bash", renderBashCompletion(commands)],
   ["completion/_lbctl", renderZshCompletion(commands)],
   ["completion/lbctl.fish", renderFishCompletion(commands)],

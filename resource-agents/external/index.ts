@@ -11,10 +11,10 @@ import {
 } from "./fence/describe-agent.ts";
 import { deviceAgent } from "./fence/device-agent.ts";
 import {
-  type ExternalAgent,
+  type ExternalResourceAgent,
   OCF_ROOT_DEFAULT,
   type ResourceAgentFolders,
-  type RunAgentCommand,
+  type RunResourceAgentCommand,
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName, loadLsbScript } from "./lsb-script.ts";
 import { loadOcfAgent } from "./ocf-agent.ts";
@@ -27,8 +27,12 @@ export {
   type FenceWish,
   fenceNode,
 } from "./fence/fence-node.ts";
-export { listExternalAgents } from "./list-agents.ts";
-export type { ExternalAgent, ResourceAgentFolders, RunAgentCommand } from "./load-result.ts";
+export { listExternalResourceAgents } from "./list-agents.ts";
+export type {
+  ExternalResourceAgent,
+  ResourceAgentFolders,
+  RunResourceAgentCommand,
+} from "./load-result.ts";
 
 /**
  * Loads the agent of a name such as `ocf:heartbeat:Filesystem`, `systemd:haproxy`, `lsb:haproxy` or
@@ -36,11 +40,11 @@ export type { ExternalAgent, ResourceAgentFolders, RunAgentCommand } from "./loa
  * agent is asked for its metadata; never rejects. Names that could lead out of the folders are
  * refused.
  */
-export async function loadExternalAgent(
+export async function loadExternalResourceAgent(
   name: string,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
   folders: ResourceAgentFolders = {},
-): Promise<ExternalAgent> {
+): Promise<ExternalResourceAgent> {
   const { ocfRoot = OCF_ROOT_DEFAULT, initFolder = INIT_FOLDER_DEFAULT } = folders;
   const [standard = "", ...parts] = name.split(":");
   const rest = parts.join(":");
@@ -69,16 +73,16 @@ export async function loadExternalAgent(
 }
 
 /** The metadata of any agent, fence agents included, or in one line why there is none. */
-export async function describeExternalAgent(
+export async function describeExternalResourceAgent(
   name: string,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
   folders: ResourceAgentFolders = {},
 ): Promise<ResourceAgentMetadata | string> {
   if (name.startsWith("stonith:")) {
     const folder = folders.fenceFolder ?? FENCE_FOLDER_DEFAULT;
     return describeFenceAgent(name.slice("stonith:".length), run, folder);
   }
-  const loaded = await loadExternalAgent(name, run, folders);
+  const loaded = await loadExternalResourceAgent(name, run, folders);
   if (loaded.kind === "unavailable") return loaded.reason;
   const { metadata } = loaded.agent;
   if (metadata.standard !== "systemd") return metadata;
@@ -89,8 +93,8 @@ export async function describeExternalAgent(
 
 async function loadService(
   name: string,
-  { run, initFolder }: { readonly run: RunAgentCommand; readonly initFolder: string },
-): Promise<ExternalAgent> {
+  { run, initFolder }: { readonly run: RunResourceAgentCommand; readonly initFolder: string },
+): Promise<ExternalResourceAgent> {
   const isSystemdHere = await access(SYSTEMD_RUNS).then(
     () => true,
     () => false,
@@ -110,6 +114,6 @@ function unitOf(name: string): string {
   return name.includes(".") ? name : `${name}.service`;
 }
 
-function unavailable(reason: string): ExternalAgent {
+function unavailable(reason: string): ExternalResourceAgent {
   return { kind: "unavailable", reason };
 }

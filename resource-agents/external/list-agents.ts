@@ -6,7 +6,7 @@ import { FENCE_FOLDER_DEFAULT } from "./fence/describe-agent.ts";
 import {
   OCF_ROOT_DEFAULT,
   type ResourceAgentFolders,
-  type RunAgentCommand,
+  type RunResourceAgentCommand,
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName } from "./lsb-script.ts";
 import { SYSTEMD_RUNS } from "./systemctl.ts";
@@ -35,9 +35,9 @@ const NOT_SCRIPTS: ReadonlySet<string> = new Set([
 ]);
 
 /** Full names of this host's agents of one standard, sorted. */
-export async function listExternalAgents(
+export async function listExternalResourceAgents(
   standard: ResourceAgentStandard,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
   folders: ResourceAgentFolders = {},
 ): Promise<readonly string[]> {
   switch (standard) {
@@ -87,7 +87,7 @@ function fenceNames({
 }
 
 /** Services that systemd has a file of; templates too, with an `@` at the end. */
-async function unitNames(run: RunAgentCommand): Promise<readonly string[]> {
+async function unitNames(run: RunResourceAgentCommand): Promise<readonly string[]> {
   if (!existsSync(SYSTEMD_RUNS)) return [];
   const words = ["list-unit-files", "--type=service", "--no-legend", "--no-pager", "--plain"];
   const result = await run("systemctl", words, { timeoutMs: SYSTEMCTL_TIMEOUT_MS });

@@ -1,14 +1,14 @@
 import type { CommandResult, ResourceAgent, RunOptions } from "../contract.ts";
 
 /** Runs a command, as `ResourceAgentContext.run` does. */
-export type RunAgentCommand = (
+export type RunResourceAgentCommand = (
   command: string,
   args: readonly string[],
   options?: RunOptions,
 ) => Promise<CommandResult>;
 
 /** A loaded agent, or in one line why this host has none of that name (OCF status 5). */
-export type ExternalAgent =
+export type ExternalResourceAgent =
   | { readonly kind: "loaded"; readonly agent: ResourceAgent }
   | { readonly kind: "unavailable"; readonly reason: string };
 

@@ -12,7 +12,7 @@ import type {
   ResourceAgentResult,
 } from "../contract.ts";
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
-import type { ExternalAgent } from "./load-result.ts";
+import type { ExternalResourceAgent } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
 
 /** Default folder of init scripts. */
@@ -35,7 +35,7 @@ export function isScriptName(name: string): boolean {
 export async function loadLsbScript(
   name: string,
   from: { readonly folder: string; readonly standard: "lsb" | "service" },
-): Promise<ExternalAgent> {
+): Promise<ExternalResourceAgent> {
   const path = join(from.folder, name);
   try {
     await access(path, constants.X_OK);

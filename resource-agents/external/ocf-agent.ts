@@ -12,7 +12,7 @@ import type {
 import { failed, OCF, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
-import type { ExternalAgent, RunAgentCommand } from "./load-result.ts";
+import type { ExternalResourceAgent, RunResourceAgentCommand } from "./load-result.ts";
 
 const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
@@ -71,13 +71,13 @@ interface Executable {
   readonly type: string;
 }
 
-interface LoadedAgent {
+interface LoadedResourceAgent {
   readonly stamp: string;
-  readonly loaded: ExternalAgent;
+  readonly loaded: ExternalResourceAgent;
 }
 
 /** By path: each operation needs its agent, and to ask for it takes as long as a monitor. */
-const known = new Map<string, LoadedAgent>();
+const known = new Map<string, LoadedResourceAgent>();
 
 /**
  * Loads `ocf:PROVIDER:TYPE` from `root`/resource.d by asking the executable for its metadata; again
@@ -85,8 +85,8 @@ const known = new Map<string, LoadedAgent>();
  */
 export async function loadOcfAgent(
   name: { readonly provider: string; readonly type: string; readonly root: string },
-  run: RunAgentCommand,
-): Promise<ExternalAgent> {
+  run: RunResourceAgentCommand,
+): Promise<ExternalResourceAgent> {
   const executable = { ...name, path: join(name.root, "resource.d", name.provider, name.type) };
   const { path, root, provider } = executable;
   try {

@@ -10,9 +10,9 @@ import type {
   ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
 import {
-  findAgent,
+  findBuiltInResourceAgent,
   ipCommandTable,
-  loadExternalAgent,
+  loadExternalResourceAgent,
   runCommand,
   waitMs,
 } from "../../resource-agents/index.ts";
@@ -95,7 +95,7 @@ async function perform(
   { agent: name, action, isExternal }: ActorRequest,
   context: ResourceAgentContext,
 ): Promise<Performed> {
-  const loaded = (isExternal ? null : findAgent(name)) ?? (await loadExternal(name));
+  const loaded = (isExternal ? null : findBuiltInResourceAgent(name)) ?? (await loadExternal(name));
   if (typeof loaded === "string") return { result: { status: 5, reason: loaded } };
   switch (action) {
     case "start":
@@ -121,7 +121,7 @@ async function perform(
 }
 
 async function loadExternal(name: string) {
-  const result = await loadExternalAgent(name, runCommand);
+  const result = await loadExternalResourceAgent(name, runCommand);
   return result.kind === "loaded" ? result.agent : result.reason;
 }
 

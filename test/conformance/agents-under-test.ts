@@ -10,7 +10,7 @@ import { writeHttpdConfig } from "./httpd.ts";
 import { writeNginxConfig } from "./nginx-files.ts";
 
 /** The facts about an agent that the scenarios need. */
-export interface AgentUnderTest {
+export interface ResourceAgentUnderTest {
   /** The full name, such as `ocf:heartbeat:IPaddr2`. */
   readonly name: string;
   /** True: that of this host's packages, though there is a built-in one of the same name. */
@@ -45,7 +45,7 @@ const NO_PARAMETERS = (): Record<string, string> => ({});
 const ADDRESS = { ip: "10.99.0.160", nic: "eth0", cidr_netmask: "24" };
 
 /** All agents that are tried: ours, then some of Debian's. */
-export const AGENTS_UNDER_TEST: readonly AgentUnderTest[] = [
+export const RESOURCE_AGENTS_UNDER_TEST: readonly ResourceAgentUnderTest[] = [
   {
     name: "ocf:heartbeat:IPaddr2",
     isExternal: false,

@@ -6,14 +6,18 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResourceAgentMetadata } from "../../resource-agents/contract.ts";
 import {
-  findAgent,
-  loadExternalAgent,
+  findBuiltInResourceAgent,
+  loadExternalResourceAgent,
   renderMetadataXml,
   runCommand,
   waitMs,
 } from "../../resource-agents/index.ts";
 import type { ActorReply } from "./actor.ts";
-import { AGENTS_UNDER_TEST, type AgentUnderTest, type Deviating } from "./agents-under-test.ts";
+import {
+  type Deviating,
+  RESOURCE_AGENTS_UNDER_TEST,
+  type ResourceAgentUnderTest,
+} from "./agents-under-test.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";
 
 const REASON_MAX = 500;
@@ -25,7 +29,7 @@ const OCF_ROOT = "/usr/lib/ocf";
 /** An agent on its host, with the parameters that it starts with. */
 interface Bench {
   readonly host: TestHost;
-  readonly agent: AgentUnderTest;
+  readonly agent: ResourceAgentUnderTest;
   readonly parameters: Readonly<Record<string, string>>;
   readonly program: string;
 }
@@ -33,7 +37,7 @@ interface Bench {
 interface Scenario {
   readonly rule: string;
   /** False: this agent has nothing that it could be tried with. */
-  readonly applies?: (agent: AgentUnderTest) => boolean;
+  readonly applies?: (agent: ResourceAgentUnderTest) => boolean;
   readonly run: (bench: Bench) => Promise<void>;
 }
 
@@ -88,7 +92,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-for (const agent of AGENTS_UNDER_TEST) {
+for (const agent of RESOURCE_AGENTS_UNDER_TEST) {
   suite(`${agent.name}${agent.isExternal ? " of this host's packages" : ""}`, function () {
     this.timeout(600_000);
     let bench: Bench;
@@ -219,17 +223,20 @@ function checkReason({ status, reason }: ActorReply): void {
 }
 
 function accepts(
-  { deviations }: AgentUnderTest,
+  { deviations }: ResourceAgentUnderTest,
   what: Deviating,
   statuses: readonly number[],
 ): readonly number[] {
   return deviations?.[what]?.statuses ?? statuses;
 }
 
-async function metadataOf({ name, isExternal }: AgentUnderTest): Promise<ResourceAgentMetadata> {
-  const own = isExternal ? null : findAgent(name);
+async function metadataOf({
+  name,
+  isExternal,
+}: ResourceAgentUnderTest): Promise<ResourceAgentMetadata> {
+  const own = isExternal ? null : findBuiltInResourceAgent(name);
   if (own !== null) return own.metadata;
-  const loaded = await loadExternalAgent(name, runCommand);
+  const loaded = await loadExternalResourceAgent(name, runCommand);
   assert.ok(loaded.kind === "loaded", loaded.kind === "unavailable" ? loaded.reason : "");
   return loaded.agent.metadata;
 }

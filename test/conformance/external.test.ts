@@ -12,10 +12,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ResourceAgent, ResourceAgentContext } from "../../resource-agents/contract.ts";
 import {
-  findAgent,
+  findBuiltInResourceAgent,
   ipCommandTable,
-  knownAgents,
-  loadExternalAgent,
+  knownResourceAgents,
+  loadExternalResourceAgent,
   runCommand,
   waitMs,
 } from "../../resource-agents/index.ts";
@@ -97,7 +97,7 @@ suite("agents that are not built in", function () {
   test("an agent tells its metadata once, and again after its file was replaced", async () => {
     const path = join(root, "resource.d", "test", "Often");
     let timesAsked = 0;
-    const known = knownAgents({ ocfRoot: root }, (...words) => {
+    const known = knownResourceAgents({ ocfRoot: root }, (...words) => {
       timesAsked += 1;
       return runCommand(...words);
     });
@@ -207,18 +207,18 @@ suite("agents that are not built in", function () {
       "service:x y",
       "ocf:Toy",
     ]) {
-      const result = await loadExternalAgent(name, runCommand, { ocfRoot: root });
+      const result = await loadExternalResourceAgent(name, runCommand, { ocfRoot: root });
       assert.equal(result.kind, "unavailable", name);
     }
   });
 
   test("every OCF agent of this host's packages can be read", async () => {
-    const names = await knownAgents().names({ standard: "ocf" });
+    const names = await knownResourceAgents().names({ standard: "ocf" });
     assert.ok(names.length > 130, `${names.length} agents`);
     for (const name of names) {
       // The built-in ones take the places of their like.
       const agent = await load(name, "/usr/lib/ocf").catch((error: unknown) => {
-        if (findAgent(name) === null) throw error;
+        if (findBuiltInResourceAgent(name) === null) throw error;
         return null;
       });
       if (agent === null) continue;
@@ -237,7 +237,9 @@ suite("agents that are not built in", function () {
 
   test("every parameter of the shell agent is known to the built-in one of its name", async () => {
     for (const name of ["ocf:heartbeat:IPaddr2", "ocf:heartbeat:apache", "ocf:heartbeat:Dummy"]) {
-      const own = new Set(findAgent(name)?.metadata.parameters.map((each) => each.name));
+      const own = new Set(
+        findBuiltInResourceAgent(name)?.metadata.parameters.map((each) => each.name),
+      );
       const { parameters } = (await load(name, "/usr/lib/ocf")).metadata;
       assert.deepEqual(
         parameters
@@ -259,7 +261,7 @@ suite("agents that are not built in", function () {
 });
 
 async function load(name: string, root: string): Promise<ResourceAgent> {
-  const result = await loadExternalAgent(name, runCommand, { ocfRoot: root });
+  const result = await loadExternalResourceAgent(name, runCommand, { ocfRoot: root });
   assert.ok(result.kind === "loaded", result.kind === "unavailable" ? result.reason : "");
   return result.agent;
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { ResourceAgentContext } from "../../resource-agents/contract.ts";
-import { findAgent, runCommand, waitMs } from "../../resource-agents/index.ts";
+import { findBuiltInResourceAgent, runCommand, waitMs } from "../../resource-agents/index.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";
 
 suite("MailTo", function () {
@@ -114,7 +114,10 @@ suite("MailTo", function () {
     };
     try {
       const startedAt = performance.now();
-      assert.equal((await findAgent("ocf:heartbeat:MailTo")?.start(context))?.status, 0);
+      assert.equal(
+        (await findBuiltInResourceAgent("ocf:heartbeat:MailTo")?.start(context))?.status,
+        0,
+      );
       const tookMs = performance.now() - startedAt;
       assert.ok(tookMs > 900 && tookMs < SOON_MS, `took ${tookMs} ms`);
     } finally {

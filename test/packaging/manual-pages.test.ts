@@ -6,7 +6,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { PROPERTIES } from "../../agent/core/configuration/index.ts";
 import { CLUSTER_FILE_FIELDS } from "../../agent/wire/index.ts";
 import { flatten, readCommandTree } from "../../packaging/generate/command-tree.ts";
-import { listAgents } from "../../resource-agents/index.ts";
+import { listBuiltInResourceAgents } from "../../resource-agents/index.ts";
 import { type GeneratedFiles, generateFiles } from "./generated-files.ts";
 
 /** How terminals of paper print bold: a character, a step back, the same again. */
@@ -38,7 +38,7 @@ suite("manual pages", function () {
       .replace(/\s+/g, " ");
 
   test("there is one for each program, file and agent", () => {
-    const agents = listAgents().map(({ metadata }) => metadata.type);
+    const agents = listBuiltInResourceAgents().map(({ metadata }) => metadata.type);
     const expected = [
       "lb-agent.8",
       "lb-cluster.yaml.5",
@@ -68,7 +68,7 @@ suite("manual pages", function () {
   });
 
   test("the page of an agent has every parameter with its text", () => {
-    for (const { metadata } of listAgents()) {
+    for (const { metadata } of listBuiltInResourceAgents()) {
       const isSecond = metadata.type === "Dummy" && metadata.provider === "pacemaker";
       const text = read(`lb-${isSecond ? "pacemaker-" : ""}${metadata.type}.7`);
       for (const { name, longDescription } of metadata.parameters) {

@@ -8,7 +8,7 @@ import { parseCib } from "../../agent/core/configuration/index.ts";
 import { readClusterFiles } from "../../agent/shell/cluster-files/index.ts";
 import { openDisk } from "../../agent/shell/disk/index.ts";
 import { flatten, readCommandTree } from "../../packaging/generate/command-tree.ts";
-import { agentName, listAgents } from "../../resource-agents/index.ts";
+import { listBuiltInResourceAgents, resourceAgentName } from "../../resource-agents/index.ts";
 
 interface Surface {
   readonly commands: readonly {
@@ -100,7 +100,9 @@ for (const release of RELEASES) {
     });
 
     test("every agent is there, with its parameters and actions", () => {
-      const known = new Map(listAgents().map((agent) => [agentName(agent), agent.metadata]));
+      const known = new Map(
+        listBuiltInResourceAgents().map((agent) => [resourceAgentName(agent), agent.metadata]),
+      );
       const missing = surface.agents.flatMap(({ agent, parameters = [], actions = [] }) => {
         const found = known.get(agent);
         if (found === undefined) return [agent];

@@ -79,7 +79,7 @@ export {
   SET_ORDERINGS,
 } from "./configuration/constraint.ts";
 export { KEPT_BY } from "./configuration/kept-by.ts";
-export { isForAgents, MONITOR_CHANGES } from "./configuration/monitor-changes.ts";
+export { isForResourceAgents, MONITOR_CHANGES } from "./configuration/monitor-changes.ts";
 export { joinNewer, type NewerMembers, splitNewer } from "./configuration/newer-members.ts";
 export {
   explainOwnConstraints,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import type { AddressTable, ReadinessFinding } from "../../../resource-agents/contract.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
-import { openAgentCatalogue } from "./agent-catalogue.ts";
+import { openResourceAgentCatalogue } from "./agent-catalogue.ts";
 
 /** A host with one interface in one subnet. */
 const ADDRESSES: AddressTable = {
@@ -36,7 +36,11 @@ suite("resource agents of this node", () => {
   teardown(() => rmSync(ocfRoot, { recursive: true, force: true }));
 
   const open = (root = ocfRoot) =>
-    openAgentCatalogue({ addresses: ADDRESSES, runFolder: ocfRoot, folders: { ocfRoot: root } });
+    openResourceAgentCatalogue({
+      addresses: ADDRESSES,
+      runFolder: ocfRoot,
+      folders: { ocfRoot: root },
+    });
 
   test("built-in agents first, then the executables of the host", async () => {
     const names = (await open().list()).map(({ name }) => name);

@@ -7,10 +7,11 @@ import {
   type ResourceAgentResult,
 } from "../../../resource-agents/contract.ts";
 import {
-  agentName,
-  knownAgents,
-  listAgents,
+  knownResourceAgents,
+  listBuiltInResourceAgents,
   type ResourceAgentFolders,
+  type ResourceAgentSummary,
+  resourceAgentName,
   runCommand,
   waitMs,
 } from "../../../resource-agents/index.ts";
@@ -21,13 +22,7 @@ export { metadataName } from "../../../resource-agents/index.ts";
 /** Longest time that an agent's own check may take, in milliseconds. */
 export const VALIDATE_TIMEOUT_MS = 10_000;
 
-const AGENTS_LISTED_MAX = 1000;
-
-/** An agent by its name and one line. */
-export interface AgentSummary {
-  readonly name: string;
-  readonly shortDescription: string;
-}
+const RESOURCE_AGENTS_LISTED_MAX = 1000;
 
 /** The resource that an agent is asked to check, with its parameters. */
 export interface ValidateCall {
@@ -44,7 +39,7 @@ export interface ValidateCall {
 /** The resource agents of this node. No promise rejects. */
 export interface ResourceAgentCatalogue {
   /** Built-in agents first, then those of this host of every standard, in name order. */
-  list(): Promise<readonly AgentSummary[]>;
+  list(): Promise<readonly ResourceAgentSummary[]>;
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; a text says why there is none. */
   find(name: string): Promise<ResourceAgent | string>;
   /** Runs the agent's own check of the parameters on this node. */
@@ -61,17 +56,17 @@ export interface CatalogueParts {
 }
 
 /** Opens the catalogue of the agents that this release and this host have. */
-export function openAgentCatalogue(parts: CatalogueParts): ResourceAgentCatalogue {
-  const known = knownAgents(parts.folders);
+export function openResourceAgentCatalogue(parts: CatalogueParts): ResourceAgentCatalogue {
+  const known = knownResourceAgents(parts.folders);
   return {
     list: async () => {
-      const builtIn = listAgents().map((agent) => ({
-        name: agentName(agent),
+      const builtIn = listBuiltInResourceAgents().map((agent) => ({
+        name: resourceAgentName(agent),
         shortDescription: agent.metadata.shortDescription,
       }));
       const own = new Set(builtIn.map(({ name }) => name));
       const others = (await known.names()).filter((name) => !own.has(name));
-      const shown = others.slice(0, AGENTS_LISTED_MAX);
+      const shown = others.slice(0, RESOURCE_AGENTS_LISTED_MAX);
       return [...builtIn, ...shown.map((name) => ({ name, shortDescription: "" }))];
     },
     find: (name) => known.find(name),

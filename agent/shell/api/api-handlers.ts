@@ -42,7 +42,7 @@ import { metadataName, VALIDATE_TIMEOUT_MS } from "./agent-catalogue.ts";
 import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 import { checkResourceChanges } from "./check-resource.ts";
-import { checkWithAgents } from "./check-with-agents.ts";
+import { checkWithResourceAgents } from "./check-with-agents.ts";
 import { isReading } from "./reading-calls.ts";
 import type { Refusals } from "./refusals.ts";
 import type { StatusWatch } from "./status-watch.ts";
@@ -85,8 +85,8 @@ export function apiHandlers(
     inspectNow: checked((message) => inspectNow(message, parts)),
     drill: checked((message) => drill(message, parts)),
     fence: checked((message) => fence(message, parts)),
-    listAgents: checked((message) => listAgents(message, parts)),
-    describeAgent: checked((message) => describeAgent(message, parts)),
+    listAgents: checked((message) => listResourceAgents(message, parts)),
+    describeAgent: checked((message) => describeResourceAgent(message, parts)),
     listEvents: checked((message) => listEvents(message, parts)),
     testAlerts: checked((message) => testAlerts(message, parts)),
     watchStatus: (call: ServerWritableStream<ApiMessage, ApiMessage>) => watchStatus(call, parts),
@@ -235,7 +235,7 @@ async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   if (checked.kind === "refused") return checked;
   const isAgreed = isForced || message["isAgreed"] === true;
   const mayMove = isDryRun ? message["withArrivals"] !== true : isAgreed;
-  const problems = await checkWithAgents(checked.changes, parts, { isForced, mayMove });
+  const problems = await checkWithResourceAgents(checked.changes, parts, { isForced, mayMove });
   if (problems.length > 0) return { kind: "refused", problems };
   const command = hideSecrets(textOf(message["command"]), checked.secrets);
   const reply = await parts.handle({
@@ -297,13 +297,19 @@ async function fence(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   return reply.kind === "done" ? answerWith({ notes: reply.notes }) : unexpected(reply);
 }
 
-async function listAgents(message: ApiMessage, { agents }: ApiServerParts): Promise<Answer> {
+async function listResourceAgents(
+  message: ApiMessage,
+  { agents }: ApiServerParts,
+): Promise<Answer> {
   const filter = textOf(message["filter"]).toLowerCase();
   const found = (await agents.list()).filter(({ name }) => name.toLowerCase().includes(filter));
   return answerWith({ agents: found });
 }
 
-async function describeAgent(message: ApiMessage, { agents }: ApiServerParts): Promise<Answer> {
+async function describeResourceAgent(
+  message: ApiMessage,
+  { agents }: ApiServerParts,
+): Promise<Answer> {
   const asked = textOf(message["name"]);
   const names = (await agents.list()).map(({ name }) => name);
   const name = asked.includes(":")

@@ -15,9 +15,9 @@ import {
   renderProblem,
 } from "../../core/model/index.ts";
 import { type ApiMessage, encodeChange, PROTOCOL_METADATA } from "../../wire/index.ts";
-import { openAgentCatalogue } from "./agent-catalogue.ts";
+import { openResourceAgentCatalogue } from "./agent-catalogue.ts";
 import { openApiServer } from "./api-server.ts";
-import { checkWithAgents } from "./check-with-agents.ts";
+import { checkWithResourceAgents } from "./check-with-agents.ts";
 
 const ADDRESSES: AddressTable = {
   list: async () => [{ ip: "192.0.2.1", prefixLength: 24, nic: "eth0", remainingMs: null }],
@@ -27,7 +27,7 @@ const ADDRESSES: AddressTable = {
   whoHas: async () => null,
   announce: () => {},
 };
-const AGENTS = openAgentCatalogue({ addresses: ADDRESSES, runFolder: "/nonexistent" });
+const AGENTS = openResourceAgentCatalogue({ addresses: ADDRESSES, runFolder: "/nonexistent" });
 
 const cloned = (type: string, count: number, parameters = {}): ClonedResource => ({
   resource: "vip",
@@ -66,7 +66,7 @@ suite("a clone before it is made", () => {
     test(`${name}: ${expected.length === 0 ? "taken" : "refused"}`, async () => {
       const made: string[] = [];
       const handle = coreWith(clone, made);
-      const problems = await checkWithAgents([CLONE_IT], { agents: AGENTS, handle });
+      const problems = await checkWithResourceAgents([CLONE_IT], { agents: AGENTS, handle });
       assert.deepEqual(problems.map(renderProblem), expected);
       assert.deepEqual(made, [], "nothing is changed by the check");
     });

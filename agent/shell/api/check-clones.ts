@@ -10,10 +10,10 @@ export async function checkClones(
   clones: readonly ClonedResource[],
   agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
-  return (await Promise.all(clones.map((one) => askAgent(one, agents)))).flat();
+  return (await Promise.all(clones.map((one) => askResourceAgent(one, agents)))).flat();
 }
 
-async function askAgent(
+async function askResourceAgent(
   { agent: name, ...call }: ClonedResource,
   agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { failed, OCF, SUCCEEDED } from "../../../resource-agents/contract.ts";
-import { findAgent } from "../../../resource-agents/index.ts";
+import { findBuiltInResourceAgent } from "../../../resource-agents/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -14,7 +14,7 @@ import {
   type SchedulerInput,
 } from "../../core/model/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
-import { checkWithAgents } from "./check-with-agents.ts";
+import { checkWithResourceAgents } from "./check-with-agents.ts";
 
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "apache" };
 
@@ -28,7 +28,7 @@ const CIB: Cib = {
 /** Says of a check level what httpd's agent says; everything else is fine. */
 const CATALOGUE: ResourceAgentCatalogue = {
   list: async () => [],
-  find: async (name) => findAgent(name) ?? "none",
+  find: async (name) => findBuiltInResourceAgent(name) ?? "none",
   findObstacles: async () => [],
   validate: async (_agent, { parameters, checkLevel = 0 }) =>
     checkLevel >= 10 && parameters["testurl"] === undefined
@@ -101,7 +101,11 @@ async function problemsOf(
     const reply = { cibVersion: "", notes: [], savedOn: [], decisions: [], input, forecast };
     return { kind: "applied", ...reply };
   };
-  const problems = await checkWithAgents([change], { agents: CATALOGUE, handle, answerMaxMs: 0 });
+  const problems = await checkWithResourceAgents([change], {
+    agents: CATALOGUE,
+    handle,
+    answerMaxMs: 0,
+  });
   return { problems: problems.map(renderProblem), asked };
 }
 

@@ -8,7 +8,7 @@ import {
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { IPADDR2_AGENT } from "../../../resource-agents/ipaddr2/index.ts";
 import { type Change, type Cib, emptyCib, type NameValues } from "../../core/model/index.ts";
-import { openAgentCatalogue } from "./agent-catalogue.ts";
+import { openResourceAgentCatalogue } from "./agent-catalogue.ts";
 import { checkResourceChanges } from "./check-resource.ts";
 
 const NAME = { standard: "ocf", provider: "own", type: "Page" } as const;
@@ -138,7 +138,7 @@ suite("a new address for a resource that runs", () => {
   /** `onPeer`: the address that the other node has. */
   const check = (change: Change, { onPeer = "", isForced = false } = {}) =>
     checkResourceChanges([change], {
-      agents: openAgentCatalogue({ addresses, runFolder: "/nonexistent" }),
+      agents: openResourceAgentCatalogue({ addresses, runFolder: "/nonexistent" }),
       readCib: async () => ({ ...emptyCib(["ip1", "ip2"]), resources: [vip] }),
       readNodeAddresses: async () => [],
       isActive: async (resource) => resource.parameters["ip"] === onPeer,

@@ -8,7 +8,7 @@ import {
   type ResourceAgent,
   type ResourceAgentParameter,
 } from "../../../resource-agents/contract.ts";
-import { nearestAgent, nearestName } from "../../../resource-agents/index.ts";
+import { nearestName, nearestResourceAgent } from "../../../resource-agents/index.ts";
 import { HIDDEN, secretValues, shownValue } from "../../core/base/index.ts";
 import {
   type AgentName,
@@ -128,7 +128,7 @@ async function checkCreate(given: CreateResource, check: ResourceCheck): Promise
   const agent = await agents.find(name);
   if (typeof agent === "string") {
     const defaultOperations = withoutDefaultOperations ? [] : [MONITOR_OF_UNKNOWN];
-    const problems = [await unknownAgent(completed, agent, agents)];
+    const problems = [await unknownResourceAgent(completed, agent, agents)];
     return { change: { ...completed, defaultOperations }, problems };
   }
   const { id, parameters } = completed;
@@ -189,7 +189,7 @@ async function checkHere(
   ];
   if (inUse.length > 0) return inUse;
   const call = { resource: wish.id, parameters: wish.parameters };
-  const refused = await askAgent(agent, call, check.agents);
+  const refused = await askResourceAgent(agent, call, check.agents);
   return refused.length > 0 ? refused : checkIsFree(agent, wish, check);
 }
 
@@ -205,7 +205,7 @@ async function checkIsFree(
 ): Promise<readonly Problem[]> {
   if (!wish.starts) return [];
   const { id: resource, parameters } = wish;
-  const refused = await askAgent(agent, { resource, parameters, mustBeFree: true }, agents);
+  const refused = await askResourceAgent(agent, { resource, parameters, mustBeFree: true }, agents);
   return refused.length > 0 && (await isActive(wish)) ? [] : refused;
 }
 
@@ -236,15 +236,15 @@ async function completeAgentName(
   const same = names.filter((name) => typeOf(name).toLowerCase() === type.toLowerCase());
   const only = same.find((name) => name.startsWith("ocf:"));
   if (only === undefined && same.length > 0) {
-    return unknownAgent(change, `give its full name, one of ${same.join(", ")}`, agents);
+    return unknownResourceAgent(change, `give its full name, one of ${same.join(", ")}`, agents);
   }
-  if (only === undefined) return unknownAgent(change, "no agent with this name", agents);
+  if (only === undefined) return unknownResourceAgent(change, "no agent with this name", agents);
   // Several providers may have one: heartbeat's comes first, as with pcs.
   const [standard = "", provider = "", name = ""] = only.split(":");
   return { ...change, agent: { standard, provider, type: name } };
 }
 
-async function unknownAgent(
+async function unknownResourceAgent(
   change: CreateResource,
   reason: string,
   agents: ResourceAgentCatalogue,
@@ -253,7 +253,7 @@ async function unknownAgent(
   const names = (await agents.list()).map((agent) => agent.name);
   const isDevice = change.agent.standard === "stonith";
   const alike = names.filter((each) => each.startsWith("stonith:") === isDevice);
-  const near = nearestAgent(name, alike);
+  const near = nearestResourceAgent(name, alike);
   const known = `known: ${alike.slice(0, CATALOGUE_SHOWN_MAX).join(", ")}`;
   const all = isDevice ? "'lbctl stonith list' shows those of this host" : known;
   const hint = near === null ? all : `did you mean ${near}?`;
@@ -381,7 +381,7 @@ function shownParameter({ name, isSecret }: ResourceAgentParameter, value: strin
   return isSecret === true ? HIDDEN : shownValue(name, value).slice(0, 80);
 }
 
-async function askAgent(
+async function askResourceAgent(
   agent: ResourceAgent,
   call: ValidateCall,
   agents: ResourceAgentCatalogue,
@@ -416,7 +416,7 @@ async function nearUnit(
   const name = metadataName(metadata);
   const names = (await agents.list()).map((each) => each.name);
   const units = names.filter((each) => each.startsWith("systemd:"));
-  const near = units.includes(name) ? null : nearestAgent(name, units);
+  const near = units.includes(name) ? null : nearestResourceAgent(name, units);
   return near === null ? "" : `; did you mean ${near}?`;
 }
 

@@ -4,7 +4,7 @@
  */
 import {
   type Change,
-  isForAgents,
+  isForResourceAgents,
   MONITOR_CHANGES,
   mayClone,
   type Problem,
@@ -22,12 +22,12 @@ export interface Settled {
 }
 
 /** One problem for each thing that cannot work. The change itself tells what the core refuses. */
-export async function checkWithAgents(
+export async function checkWithResourceAgents(
   changes: readonly Change[],
   ports: MonitorCheckPorts,
   { isForced, mayMove }: Settled = { isForced: false, mayMove: false },
 ): Promise<readonly Problem[]> {
-  const isForThem = !isForced && changes.some(isForAgents);
+  const isForThem = !isForced && changes.some(isForResourceAgents);
   if (!isForThem && mayMove) return [];
   const mayBringClones = changes.some(mayClone);
   const mayBringMonitors = changes.some(({ kind }) => MONITOR_CHANGES.has(kind));

@@ -1,7 +1,6 @@
 export {
-  type AgentSummary,
   type CatalogueParts,
-  openAgentCatalogue,
+  openResourceAgentCatalogue,
   type ResourceAgentCatalogue,
 } from "./agent-catalogue.ts";
 export type { AlertTest, ApiServerParts } from "./api-parts.ts";

@@ -2,7 +2,7 @@
  * The calls that a client on the socket for readers may make. All others are refused there, and
  * logged.
  */
-import { isForAgents, parseReportPart } from "../../core/model/index.ts";
+import { isForResourceAgents, parseReportPart } from "../../core/model/index.ts";
 import { type ApiMessage, decodeChange } from "../../wire/index.ts";
 
 /** Tells what is there (`read`), or does something (`change`); or some requests do only the one. */
@@ -15,7 +15,7 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   WatchStatus: "read",
   GetCib: "read",
   Apply: ({ isDryRun, changes }) =>
-    isDryRun === true && listOf(changes).every(asksNoAgent) ? "read" : "change",
+    isDryRun === true && listOf(changes).every(asksNoResourceAgent) ? "read" : "change",
   RunCommand: "change",
   // Files that everybody may read on their host. A report has logs and the state, for root.
   ReadFiles: ({ names }) =>
@@ -35,9 +35,9 @@ function listOf(value: unknown): readonly unknown[] {
 }
 
 /** To try any other change, agents run as root what its parameters name. */
-function asksNoAgent(message: unknown): boolean {
+function asksNoResourceAgent(message: unknown): boolean {
   const change = decodeChange(message);
-  return change !== null && !isForAgents(change);
+  return change !== null && !isForResourceAgents(change);
 }
 
 /** True when this request to the call only tells what is there. */

@@ -31,7 +31,7 @@ function openLooks(findDeep: FindDeep | undefined) {
   const waiting = new Map<number, (finding: DeepFinding | null) => void>();
   const looks = openDeepLooks({
     ...UNUSED_HOST,
-    findAgent: async () => agent,
+    findResourceAgent: async () => agent,
     onLooked: (lookId, finding) => waiting.get(lookId)?.(finding),
   });
   return (lookId: number, timeoutMs = ORDER.timeoutMs): Promise<DeepFinding | null> =>

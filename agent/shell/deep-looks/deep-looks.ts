@@ -9,7 +9,7 @@ const NAMES_MAX = 200;
 
 /** Ports that the looks need. */
 export interface DeepLookPorts extends ActionPorts {
-  readonly findAgent: (name: string) => Promise<ResourceAgent | null>;
+  readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** Called once for each look, from a later turn; null: it could not be found out. */
   readonly onLooked: (lookId: number, finding: DeepFinding | null) => void;
 }
@@ -24,7 +24,7 @@ export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
     if (isLooking) return null;
     isLooking = true;
     const signal = AbortSignal.timeout(Math.max(1, order.timeoutMs));
-    const found = askAgent(order, ports, signal).finally(() => {
+    const found = askResourceAgent(order, ports, signal).finally(() => {
       isLooking = false;
     });
     return Promise.race([found, untilAborted(signal)]);
@@ -36,13 +36,13 @@ export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
   };
 }
 
-async function askAgent(
+async function askResourceAgent(
   order: OperationOrder,
   ports: DeepLookPorts,
   signal: AbortSignal,
 ): Promise<DeepFinding | null> {
   try {
-    const agent = await ports.findAgent(renderAgentName(order.agent));
+    const agent = await ports.findResourceAgent(renderAgentName(order.agent));
     const found = (await agent?.findDeep?.(questionContext(order, ports, signal))) ?? null;
     if (found === null) return null;
     return { checks: withinLimit(found.checks), groups: withinLimit(found.groups) };

@@ -102,7 +102,7 @@ suite("executor", () => {
         announced.push(`${ip}/${prefixLength} ${count}`),
     };
     executor = openExecutor({
-      findAgent: (name) => {
+      findResourceAgent: (name) => {
         if (name === "ocf:test:File") return fileAgent(folder, trace, false);
         if (name === "ocf:test:Repaired") return fileAgent(folder, trace, true);
         if (name === "ocf:test:Broken") throw new Error("cannot be loaded");

@@ -34,7 +34,9 @@ const LANES_MAX = 512;
 /** Ports that the executor needs. */
 export interface ExecutorPorts {
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; null when there is none. */
-  readonly findAgent: (name: string) => ResourceAgent | null | Promise<ResourceAgent | null>;
+  readonly findResourceAgent: (
+    name: string,
+  ) => ResourceAgent | null | Promise<ResourceAgent | null>;
   readonly addresses: AddressTable;
   readonly runCommand: RunCommand;
   /** Called for every report, never from inside `run`. */
@@ -231,7 +233,7 @@ class Runner {
     const nothing = { output: "", wasRepaired: false, agent: null };
     let agent: ResourceAgent | null;
     try {
-      agent = await this.#ports.findAgent(name);
+      agent = await this.#ports.findResourceAgent(name);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_GENERIC };

@@ -124,7 +124,7 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
   const abandoned = waitForAbandon(abort.signal);
   try {
     const context = buildContext(call, ports, { output, timeoutMs, signal: abort.signal });
-    const result = await Promise.race([callAgent(call, context), abandoned.promise]);
+    const result = await Promise.race([callResourceAgent(call, context), abandoned.promise]);
     if (result === null) logAbandoned(order, ports);
     if (result === null || hasTimedOut) return timedOut(timeoutMs, output);
     return {
@@ -180,7 +180,7 @@ function timedOut(timeoutMs: number, output: KeptOutput): ActionEnd {
   return { outcome: { kind: "timedOut" }, reason, output: output.text };
 }
 
-async function callAgent(
+async function callResourceAgent(
   call: ActionCall,
   context: ResourceAgentContext,
 ): Promise<ResourceAgentResult> {

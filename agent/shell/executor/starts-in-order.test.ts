@@ -50,7 +50,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
   const agent = addressAgent(troubles, startsByHold);
   const isOver = new Promise<void>((resolve) => {
     const executor = openExecutor({
-      findAgent: () => agent,
+      findResourceAgent: () => agent,
       addresses,
       runCommand: async () => ({ kind: "notSpawned", reason: "nothing is run here" }),
       report: (report) => {

@@ -40,13 +40,13 @@ setup(() => {
 
 teardown(() => rmSync(folder, { recursive: true }));
 
-function portsWith(findAgent: (name: string) => Promise<ResourceAgent | null>) {
+function portsWith(findResourceAgent: (name: string) => Promise<ResourceAgent | null>) {
   const host = { stateFolder: folder, logFolder: folder, nodes: [], ownAddresses: [] };
   const isStoppedHere = () => false;
   const ports = { ...UNUSED_HOST, runFolder: folder };
   // As clones are named here.
   const runsEverywhere = (resource: string) => resource.startsWith("copy");
-  return { ...ports, findAgent, host, isStoppedHere, runsEverywhere };
+  return { ...ports, findResourceAgent, host, isStoppedHere, runsEverywhere };
 }
 
 /** The first inspection that an agent like this leads to. */

@@ -36,7 +36,7 @@ const FACTS_INTERVAL_MS = 60_000;
 /** Time between two looks for an occasion. */
 const TICK_MS = 1000;
 /** An agent's metadata are read again after so many inspections: its package may be updated. */
-const AGENTS_KEPT_FOR = 20;
+const RESOURCE_AGENTS_KEPT_FOR = 20;
 const RESOURCE_MAX_MS = 15_000;
 /**
  * Most looks that may hang: each may hold one of the four threads that all file operations of this
@@ -48,7 +48,7 @@ const FACTS_MAX = 3000;
 
 /** Ports that the inspector needs. */
 export interface InspectorPorts extends ActionPorts {
-  readonly findAgent: (name: string) => Promise<ResourceAgent | null>;
+  readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** A probe of each resource; null while this node is busy. */
   readonly resources: () => readonly OperationOrder[] | null;
   /** True while operations run, or are about to: they must not wait for a look. */
@@ -165,7 +165,7 @@ class RunningInspector {
     this.#clientPorts = new Set();
     // Whoever asks wants to know the present state, and not that of some looks ago.
     if (isAsked) this.#pass = 0;
-    if (this.#pass % AGENTS_KEPT_FOR === 0) this.#agents = new Map();
+    if (this.#pass % RESOURCE_AGENTS_KEPT_FOR === 0) this.#agents = new Map();
     const resources = await this.#inspectResources(orders, look);
     if (resources === null) return;
     this.#pass += 1;
@@ -262,7 +262,7 @@ class RunningInspector {
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(maxMs)]);
     const ended = endedLate(signal, late);
     try {
-      const agent = await this.#findAgent(renderAgentName(order.agent));
+      const agent = await this.#findResourceAgent(renderAgentName(order.agent));
       if (typeof agent === "string") {
         this.#last.delete(key);
         return { ...without(blocker(agent)), facts: [] };
@@ -299,10 +299,10 @@ class RunningInspector {
     }
   }
 
-  async #findAgent(name: string): Promise<ResourceAgent | string> {
+  async #findResourceAgent(name: string): Promise<ResourceAgent | string> {
     const known = this.#agents.get(name);
     if (known !== undefined) return known;
-    const agent = await this.#ports.findAgent(name);
+    const agent = await this.#ports.findResourceAgent(name);
     if (agent === null) return `agent ${name}: is not on this node, or cannot be read`;
     this.#agents.set(name, agent);
     return agent;

@@ -33,7 +33,7 @@ function problemOf(monitor: Monitor | null, order: Partial<OperationOrder> = {})
   return new Promise((resolve) => {
     const trials = openMonitorTrials({
       ...UNUSED_HOST,
-      findAgent: async () => agent,
+      findResourceAgent: async () => agent,
       onTried: (askId, problem) => resolve(`${askId} ${problem}`.trim()),
     });
     trials.tryOnce(7, { ...ORDER, ...order });
@@ -93,7 +93,7 @@ suite("trials of monitors", () => {
       const answer = new Promise<string>((resolve) => {
         openMonitorTrials({
           ...UNUSED_HOST,
-          findAgent: async () => ({
+          findResourceAgent: async () => ({
             ...agent,
             validate: other,
             checkReadiness: async () => findings,

@@ -21,7 +21,7 @@ const WORKING: readonly number[] = [OCF.DEGRADED, OCF.DEGRADED_PROMOTED];
 
 /** Ports that the trials need. */
 export interface MonitorTrialPorts extends ActionPorts {
-  readonly findAgent: (name: string) => Promise<ResourceAgent | null>;
+  readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** Called once for each trial, from a later turn. */
   readonly onTried: (askId: number, problem: string) => void;
 }
@@ -36,7 +36,7 @@ export function openMonitorTrials(ports: MonitorTrialPorts): MonitorTrials {
 }
 
 async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Promise<string> {
-  const agent = await ports.findAgent(renderAgentName(order.agent));
+  const agent = await ports.findResourceAgent(renderAgentName(order.agent));
   const isForStart = order.operation === "validate-all";
   const operation = isForStart ? readinessOf : findAction;
   const act = agent === null ? null : operation(agent, order.operation);

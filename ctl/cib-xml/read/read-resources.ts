@@ -41,7 +41,7 @@ export function readResources(
 ): { readonly templates: readonly ResourceTemplate[]; readonly resources: readonly Resource[] } {
   const templates = childrenOf(section, "template").map((element) => ({
     ...readBody(reading, element),
-    agent: readAgent(reading, element),
+    agent: readResourceAgent(reading, element),
   }));
   const byId = new Map(templates.map((template) => [template.id, template]));
   const context: Context = { reading, templates: byId };
@@ -84,7 +84,7 @@ function readPrimitive(context: Context, element: XmlElement): readonly Primitiv
     note(reading, element, { kind: "dropped", text });
     return [];
   }
-  const agent = base?.agent ?? readAgent(reading, element);
+  const agent = base?.agent ?? readResourceAgent(reading, element);
   if (agent.standard === "ocf" && agent.provider === "pacemaker" && agent.type === "remote") {
     note(reading, element, { kind: "outOfScope", text: "is a remote node, which is not managed" });
     return [];
@@ -155,17 +155,17 @@ function readChild(context: Context, element: XmlElement): readonly (Primitive |
   return element.name === "group" ? readGroup(context, element) : readPrimitive(context, element);
 }
 
-function readAgent(reading: Reading, element: XmlElement): AgentName {
+function readResourceAgent(reading: Reading, element: XmlElement): AgentName {
   const standard = attributeOf(element, "class") ?? "";
   const provider = attributeOf(element, "provider");
   if (standard === "ocf" && provider === null) {
     note(reading, element, { kind: "changed", text: "has the provider heartbeat" });
   }
-  return agentOf({ standard, provider, type: attributeOf(element, "type") ?? "" });
+  return resourceAgentOf({ standard, provider, type: attributeOf(element, "type") ?? "" });
 }
 
 /** The agent that Pacemaker runs for a name: OCF agents without provider are of heartbeat. */
-export function agentOf(name: AgentName): AgentName {
+export function resourceAgentOf(name: AgentName): AgentName {
   if (name.standard !== "ocf" || name.provider !== null) return name;
   return { ...name, provider: "heartbeat" };
 }

@@ -10,7 +10,7 @@ import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-docume
 import type { Configuration, ConfiguredNode } from "./read-configuration.ts";
 import { readOperationRecord } from "./read-history-entry.ts";
 import { type PresenceRules, readPresence } from "./read-presence.ts";
-import { agentOf } from "./read-resources.ts";
+import { resourceAgentOf } from "./read-resources.ts";
 import { readScoreText, readSecondsAsMs, readWholeNumber } from "./read-scalars.ts";
 import { note, type Reading } from "./reading.ts";
 
@@ -106,7 +106,7 @@ function readResourceHistories(reading: Reading, state: XmlElement): readonly Re
   const resources = childOf(childOf(state, "lrm"), "lrm_resources");
   return childrenOf(resources, "lrm_resource").map((element) => {
     const lockedSinceS = readWholeNumber(attributeOf(element, "shutdown-lock"));
-    const agent = agentOf({
+    const agent = resourceAgentOf({
       standard: attributeOf(element, "class") ?? "",
       provider: attributeOf(element, "provider"),
       type: attributeOf(element, "type") ?? "",

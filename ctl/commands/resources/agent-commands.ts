@@ -3,9 +3,12 @@
 import type { Command } from "commander";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
 import { refused } from "../../ctl-error.ts";
-import type { KnownAgents, NamedAgent } from "../../local-agents/index.ts";
+import type { KnownResourceAgents, ResourceAgentSummary } from "../../local-agents/index.ts";
 import { oneLine } from "../../local-agents/one-line.ts";
-import { renderAgentDescription, renderAgentLine } from "../../render/render-agents.ts";
+import {
+  renderResourceAgentDescription,
+  renderResourceAgentLine,
+} from "../../render/render-agents.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, FORMAT, isGiven, type Options, show } from "../command-kit.ts";
 
@@ -13,7 +16,7 @@ const NO_DESCRIPTIONS = ["--nodesc", "only the names, which is quicker"] as cons
 const FULL = ["--full", "also show tracing and deprecated parameters"] as const;
 
 /** Adds the commands. They need no daemon: this host's folders are looked at. */
-export function addAgentCommands(resource: Command, session: Session): void {
+export function addResourceAgentCommands(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "standards",
     summary: "list the kinds of resource agents on this host",
@@ -66,14 +69,14 @@ export function addFenceAgentCommands(stonith: Command, session: Session): void 
     summary: "list the fence agents on this host, or those whose name contains FILTER",
     options: [NO_DESCRIPTIONS, FORMAT],
     run: async (words, options) => {
-      const agents = await openAgents();
+      const agents = await openResourceAgents();
       const names = await agents.names({ standard: "stonith", text: words[0] ?? "" });
       if (names.length === 0) throw refused("no fence agents matching the filter");
       const lines = await describeEach(agents, names, options);
       const shown = lines.map((line) => ({ ...line, name: line.name.replace("stonith:", "") }));
       show(session, options, {
         facts: shown,
-        render: (facts) => facts.map(renderAgentLine).join("\n"),
+        render: (facts) => facts.map(renderResourceAgentLine).join("\n"),
       });
     },
   });
@@ -91,9 +94,9 @@ export function addFenceAgentCommands(stonith: Command, session: Session): void 
   });
 }
 
-async function openAgents(): Promise<KnownAgents> {
-  const { openLocalAgents } = await import("../../local-agents/index.ts");
-  return openLocalAgents();
+async function openResourceAgents(): Promise<KnownResourceAgents> {
+  const { openLocalResourceAgents } = await import("../../local-agents/index.ts");
+  return openLocalResourceAgents();
 }
 
 function takeWords(words: readonly string[], most: number, usage: string): void {
@@ -103,23 +106,23 @@ function takeWords(words: readonly string[], most: number, usage: string): void 
 async function showNames(
   session: Session,
   options: Options,
-  read: (agents: KnownAgents) => Promise<readonly string[]>,
+  read: (agents: KnownResourceAgents) => Promise<readonly string[]>,
 ): Promise<void> {
   show(session, options, {
-    facts: await read(await openAgents()),
+    facts: await read(await openResourceAgents()),
     render: (names) => names.join("\n"),
   });
 }
 
-async function typesOf(agents: KnownAgents, asked = ""): Promise<readonly string[]> {
-  const { isAgentStandard } = await import("../../local-agents/index.ts");
+async function typesOf(agents: KnownResourceAgents, asked = ""): Promise<readonly string[]> {
+  const { isResourceAgentStandard } = await import("../../local-agents/index.ts");
   const [standard = "", provider] = asked.split(":");
-  if (asked !== "" && !isAgentStandard(standard)) {
+  if (asked !== "" && !isResourceAgentStandard(standard)) {
     const known = [...(await agents.standards())];
     throw refused(`no agents found for ${asked}; standards are ${known.join(", ")}`);
   }
   const names = await agents.names({
-    ...(isAgentStandard(standard) ? { standard } : {}),
+    ...(isResourceAgentStandard(standard) ? { standard } : {}),
     ...(provider === undefined ? {} : { provider }),
   });
   if (names.length === 0) {
@@ -133,7 +136,7 @@ async function typesOf(agents: KnownAgents, asked = ""): Promise<readonly string
 }
 
 async function showList(session: Session, text: string, options: Options): Promise<void> {
-  const agents = await openAgents();
+  const agents = await openResourceAgents();
   const names = await agents.names({ text });
   if (names.length === 0) {
     const kind = { one: "agent", many: "agents", listedBy: "lbctl resource agents" };
@@ -143,29 +146,34 @@ async function showList(session: Session, text: string, options: Options): Promi
   const lines = await describeEach(agents, names, options);
   show(session, options, {
     facts: lines,
-    render: (facts) => facts.map(renderAgentLine).join("\n"),
+    render: (facts) => facts.map(renderResourceAgentLine).join("\n"),
   });
 }
 
 async function describe(session: Session, asked: string, options: Options): Promise<void> {
-  const agents = await openAgents();
+  const agents = await openResourceAgents();
   const name = asked.includes(":") ? asked : await guessName(session, agents, asked);
   const metadata = await agents.describe(name);
-  if (typeof metadata === "string") throw await unknownAgent(agents, name, metadata);
+  if (typeof metadata === "string") throw await unknownResourceAgent(agents, name, metadata);
   const isFull = isGiven(options, "full");
   show(session, options, {
     facts: { name, ...metadata },
-    render: () => renderAgentDescription(name.replace("stonith:", ""), metadata, { isFull }),
+    render: () =>
+      renderResourceAgentDescription(name.replace("stonith:", ""), metadata, { isFull }),
   });
 }
 
 /** A type alone names an agent when only one has it. */
-async function guessName(session: Session, agents: KnownAgents, type: string): Promise<string> {
+async function guessName(
+  session: Session,
+  agents: KnownResourceAgents,
+  type: string,
+): Promise<string> {
   const all = await agents.names();
   const isMeant = (name: string): boolean =>
     name.split(":").at(-1)?.toLowerCase() === type.toLowerCase();
   const [only, ...others] = all.filter(isMeant);
-  if (only === undefined) throw await unknownAgent(agents, type, "no agent with this name");
+  if (only === undefined) throw await unknownResourceAgent(agents, type, "no agent with this name");
   if (others.length > 0) {
     const list = [only, ...others].map((name) => `'${name}'`).join(", ");
     throw refused(`multiple agents match '${type}', give the full name: ${list}`);
@@ -174,11 +182,15 @@ async function guessName(session: Session, agents: KnownAgents, type: string): P
   return only;
 }
 
-async function unknownAgent(agents: KnownAgents, name: string, reason: string): Promise<Error> {
-  const { nearestAgent } = await import("../../local-agents/index.ts");
+async function unknownResourceAgent(
+  agents: KnownResourceAgents,
+  name: string,
+  reason: string,
+): Promise<Error> {
+  const { nearestResourceAgent } = await import("../../local-agents/index.ts");
   const isFenceAgent = name.startsWith("stonith:");
   const names = await agents.names(isFenceAgent ? { standard: "stonith" } : {});
-  const near = names.includes(name) ? null : nearestAgent(name, names);
+  const near = names.includes(name) ? null : nearestResourceAgent(name, names);
   const hint = near === null ? "" : `; did you mean ${near}?`;
   const why = oneLine(reason.replace(/^agent "[^"]*":? /, ""));
   return refused(`agent '${name}': ${why}${hint}`);
@@ -186,10 +198,10 @@ async function unknownAgent(agents: KnownAgents, name: string, reason: string): 
 
 /** Names and their descriptions in one line each, or the names alone. */
 async function describeEach(
-  agents: KnownAgents,
+  agents: KnownResourceAgents,
   names: readonly string[],
   options: Options,
-): Promise<readonly NamedAgent[]> {
+): Promise<readonly ResourceAgentSummary[]> {
   if (isGiven(options, "nodesc")) return names.map((name) => ({ name, shortDescription: "" }));
   const described = await agents.describeAll(names);
   return described.map(({ name, shortDescription }) => ({

@@ -100,9 +100,9 @@ async function run(
     readonly isFull: boolean;
   },
 ): Promise<HandResult> {
-  const { knownAgents, runOperation } = await import("../../local-agents/index.ts");
+  const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
   const name = renderAgentName(call.order.agent);
-  const agent = await knownAgents().find(name);
+  const agent = await knownResourceAgents().find(name);
   if (typeof agent === "string") throw failed(agent);
   const node = call.facts.status.localNode;
   return runOperation({ ...call, agent, node, runFolder: session.paths.run });

@@ -39,7 +39,7 @@ import {
   WAIT,
 } from "../command-kit.ts";
 import { parseWait } from "../wait-until-stable.ts";
-import { addAgentCommands } from "./agent-commands.ts";
+import { addResourceAgentCommands } from "./agent-commands.ts";
 import { addCheckCommand } from "./check-commands.ts";
 import { addCloneCommands } from "./clone-commands.ts";
 import { addDebugCommands } from "./debug-commands.ts";
@@ -97,7 +97,7 @@ export function addResourceCommands(program: Command, session: Session): void {
   addPlacementCommands(resource, session);
   addRelocateCommands(resource, session);
   addFailureCommands(resource, session);
-  addAgentCommands(resource, session);
+  addResourceAgentCommands(resource, session);
   addCheckCommand(resource, session);
   addDebugCommands(resource, session);
 }

@@ -86,12 +86,12 @@ function replacePart({ status, given }: MonView, section: Section): readonly str
   const groups = [...new Set(shown.filter(({ clone }) => clone === "").map(({ group }) => group))];
   return [
     title,
-    ...countByAgent(single, "  "),
+    ...countByResourceAgent(single, "  "),
     ...groups
       .filter((group) => group !== "")
       .flatMap((group) => [
         `  * Resource Group: ${group}:`,
-        ...countByAgent(
+        ...countByResourceAgent(
           shown.filter((each) => each.group === group),
           "    ",
         ),
@@ -117,7 +117,10 @@ function splitByNode(resource: ResourceStatus): readonly ResourceStatus[] {
 }
 
 /** As `1/4 (ocf:heartbeat:IPaddr2): Active ip1`: how many of an agent's resources run where. */
-function countByAgent(resources: readonly ResourceStatus[], indent: string): readonly string[] {
+function countByResourceAgent(
+  resources: readonly ResourceStatus[],
+  indent: string,
+): readonly string[] {
   const agents = [...new Set(resources.map(({ agent }) => agent))].sort();
   return agents.flatMap((agent) => {
     const own = resources.filter((each) => each.agent === agent);

@@ -2,7 +2,7 @@
  * The words that a shell may offer after each command of lbctl: the table in each shell's script.
  */
 import { PROPERTIES } from "../../../agent/core/configuration/index.ts";
-import { agentName, listAgents } from "../../../resource-agents/index.ts";
+import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
 import { flatten, type TreeCommand, type TreeOption } from "../command-tree.ts";
 
 /** One word with what it means, for shells that show it. */
@@ -74,8 +74,8 @@ function listed({ path, usage }: TreeCommand): readonly string[] {
   if (family === "property" && name !== undefined) {
     return PROPERTIES.map((each) => (name === "set" ? `${each.name}=` : each.name));
   }
-  const takesAgent = family === "resource" && /\bAGENT\b|\]TYPE\b/.test(usage);
-  return takesAgent ? listAgents().map(agentName) : [];
+  const takesResourceAgent = family === "resource" && /\bAGENT\b|\]TYPE\b/.test(usage);
+  return takesResourceAgent ? listBuiltInResourceAgents().map(resourceAgentName) : [];
 }
 
 /** `ID [NODE] [add ID...] [node=NODE]`: the words and placeholders in it, each once. */

@@ -1,6 +1,6 @@
 /** One action of one fence device. All is told on standard input: no process list shows it. */
 import type { CommandResult } from "../../contract.ts";
-import type { RunAgentCommand } from "../load-result.ts";
+import type { RunResourceAgentCommand } from "../load-result.ts";
 import { parseDurationMs } from "../parse-duration.ts";
 import { type DeviceAction, isClusterParameter } from "./cluster-parameters.ts";
 import type { FenceAgent } from "./describe-agent.ts";
@@ -36,7 +36,10 @@ export interface DeviceAnswer {
 const NO_STATUS = -1;
 
 /** Calls the agent, again where it fails and there is time; never rejects. */
-export async function callDevice(call: DeviceCall, run: RunAgentCommand): Promise<DeviceAnswer> {
+export async function callDevice(
+  call: DeviceCall,
+  run: RunResourceAgentCommand,
+): Promise<DeviceAnswer> {
   const input = inputOf(call);
   if (input === null) {
     return { status: NO_STATUS, output: "", reason: "a parameter has more than one line" };

@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { ResourceAgentMetadata, ResourceAgentParameter } from "../../contract.ts";
-import type { RunAgentCommand } from "../load-result.ts";
+import type { RunResourceAgentCommand } from "../load-result.ts";
 import { CLUSTER_PARAMETERS } from "./cluster-parameters.ts";
 
 /** Default folder of fence agents. */
@@ -40,7 +40,7 @@ const known = new Map<string, Known>();
 /** The metadata of `stonith:NAME`, or in one line why there is none. */
 export async function describeFenceAgent(
   name: string,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
   folder: string = FENCE_FOLDER_DEFAULT,
 ): Promise<ResourceAgentMetadata | string> {
   const found = await findFenceAgent(name, run, folder);
@@ -50,7 +50,7 @@ export async function describeFenceAgent(
 /** The fence agent of this name, or in one line why there is none; asked once while it is there. */
 export async function findFenceAgent(
   name: string,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
   folder: string,
 ): Promise<FenceAgent | string> {
   if (!/^fence_[A-Za-z0-9_-]+$/.test(name)) return `agent "stonith:${name}": not a fence agent`;
@@ -61,7 +61,7 @@ export async function findFenceAgent(
   );
   const before = known.get(path);
   if (before !== undefined && before.changedAtMs === changedAtMs) return before.agent;
-  const agent = await askAgent(path, name, run);
+  const agent = await askFenceAgent(path, name, run);
   if (typeof agent !== "string" && changedAtMs !== null) {
     if (known.size >= KNOWN_MAX) known.clear();
     known.set(path, { changedAtMs, agent });
@@ -69,10 +69,10 @@ export async function findFenceAgent(
   return agent;
 }
 
-async function askAgent(
+async function askFenceAgent(
   path: string,
   name: string,
-  run: RunAgentCommand,
+  run: RunResourceAgentCommand,
 ): Promise<FenceAgent | string> {
   const result = await run(path, ["-o", "metadata"], { timeoutMs: METADATA_TIMEOUT_MS });
   if (result.kind === "notSpawned") return `agent "${path}": not found or not executable`;

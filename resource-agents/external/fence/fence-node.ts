@@ -1,5 +1,5 @@
 /** Fences one node by one device, as far as the device is for it. */
-import type { RunAgentCommand } from "../load-result.ts";
+import type { RunResourceAgentCommand } from "../load-result.ts";
 import { parseDurationMs } from "../parse-duration.ts";
 import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
@@ -31,7 +31,7 @@ export type FenceResult =
 
 /** Ports that fencing uses. */
 export interface FencePorts {
-  readonly run: RunAgentCommand;
+  readonly run: RunResourceAgentCommand;
   readonly wait: (ms: number) => Promise<void>;
   readonly random: () => number;
   /** A node that was fenced could not be switched on again. */
@@ -71,7 +71,7 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
  * Takes as long as the other node needs to reach its device, however slow devices and hosts are at
  * this moment: this node first asks its own device a question, whose answer does not count.
  */
-async function letTargetWin(about: DeviceFor, run: RunAgentCommand): Promise<void> {
+async function letTargetWin(about: DeviceFor, run: RunResourceAgentCommand): Promise<void> {
   const timeoutMs = Math.min(about.timeoutMs, GIVING_TIME_MAX_MS);
   const action = about.agent.able.has("status") ? "status" : "monitor";
   await callDevice({ ...about, action, timeoutMs }, run);
@@ -97,7 +97,10 @@ export interface DeviceFor {
 }
 
 /** Finds out whether the device can fence this node; a text says why that is not known. */
-export async function canFence(about: DeviceFor, run: RunAgentCommand): Promise<boolean | string> {
+export async function canFence(
+  about: DeviceFor,
+  run: RunResourceAgentCommand,
+): Promise<boolean | string> {
   const { agent, parameters, node } = about;
   switch (hostCheckOf(parameters, agent.able)) {
     case "none":
@@ -118,7 +121,7 @@ export async function canFence(about: DeviceFor, run: RunAgentCommand): Promise<
 }
 
 /** Asks the device how this node is: its status is 0 for one that is on, 2 for one that is off. */
-export function askForNode(about: DeviceFor, run: RunAgentCommand): Promise<DeviceAnswer> {
+export function askForNode(about: DeviceFor, run: RunResourceAgentCommand): Promise<DeviceAnswer> {
   return callDevice({ ...about, action: "status" }, run);
 }
 

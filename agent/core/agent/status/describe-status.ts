@@ -234,7 +234,7 @@ function describeResource(state: AgentState, known: KnownResource): ResourceStat
     id,
     group: findGroupOf(state.cib, primitive?.id ?? id)?.id ?? "",
     ...describeClone(state.cib, primitive?.id ?? id),
-    agent: agentOf(known),
+    agent: resourceAgentOf(known),
     role: found?.role ?? "Stopped",
     nodes: found?.activeOn ?? [],
     places: placesOf(found),
@@ -254,7 +254,7 @@ function describeResource(state: AgentState, known: KnownResource): ResourceStat
 /**
  * Finds the agent of a resource; if that is no longer configured, the agent that it was run with.
  */
-function agentOf({ primitive, told }: KnownResource): string {
+function resourceAgentOf({ primitive, told }: KnownResource): string {
   const known = told.map(({ lastCall, probedWith }) => (lastCall ?? probedWith)?.agent);
   const agent = primitive?.agent ?? known.find((each) => each !== undefined);
   return agent === undefined ? "" : renderAgentName(agent);

@@ -119,7 +119,7 @@ function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): re
     utilizationSets,
   } = runnable;
   return [
-    ...checkAgent(path, agent),
+    ...checkResourceAgent(path, agent),
     ...checkFreeValues(`${path} parameter`, parameters),
     ...checkValueSets(`${path} parameter`, parameterSets, { check: checkFreeValues }),
     ...checkMeta(path, meta, metaSets),
@@ -131,7 +131,7 @@ function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): re
   ];
 }
 
-function checkAgent(path: string, agent: AgentName): readonly Problem[] {
+function checkResourceAgent(path: string, agent: AgentName): readonly Problem[] {
   const problem = {
     code: "bad-agent",
     path: `${path} agent`,

@@ -13,6 +13,6 @@ export const MONITOR_CHANGES: ReadonlySet<Change["kind"]> = new Set([
 ]);
 
 /** True for a change that resource agents are asked about before it is made. */
-export function isForAgents(change: Change): boolean {
+export function isForResourceAgents(change: Change): boolean {
   return MONITOR_CHANGES.has(change.kind) || mayClone(change);
 }
