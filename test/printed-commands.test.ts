@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
+import { listHelp } from "../ctl/describe/list-help.ts";
 import { COMMAND_EXAMPLES } from "../ctl/help/command-examples.ts";
-import { listHelp } from "../ctl/help/list-help.ts";
 import { readCommandTree, type TreeCommand } from "../packaging/generate/command-tree.ts";
 import { PAGES } from "./page-list.ts";
 

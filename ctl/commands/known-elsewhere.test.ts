@@ -4,7 +4,7 @@ import { suite, test } from "mocha";
 import { emptyCib } from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { describedProgram } from "../help/described-program.ts";
+import { describedProgram } from "../describe/described-program.ts";
 import { readPaths } from "../paths.ts";
 import { runProgram } from "../program.ts";
 import { refuseElsewhere } from "./known-elsewhere.ts";

@@ -1,6 +1,6 @@
 /** The commands of lbctl as data: manual page and completions are made from it. */
 import type { Command } from "commander";
-import { describedProgram } from "../../ctl/help/described-program.ts";
+import { describedProgram } from "../../ctl/describe/described-program.ts";
 
 /** The texts that can stand for a value or a word, as far as they are known. */
 export type ValueKind =

@@ -89,6 +89,8 @@ const IMPORT_TABLE: readonly Row[] = [
       "ctl/what-if/",
     ],
   },
+  // The tree of commands uses the layout of help; what needs that tree is in ctl/describe/.
+  { files: "ctl/help/", mayImport: ["library:commander"] },
   { files: "ctl/cib-xml/", mayImport: [CORE, WIRE, XML, "ctl/", ...OUTSIDE] },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.

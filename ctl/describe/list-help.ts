@@ -1,4 +1,4 @@
-/** The help of every command, for the build to put into help-texts.ts. */
+/** The help of every command, for the build to put into ctl/help/help-texts.ts. */
 import type { Command } from "commander";
 import { describedProgram } from "./described-program.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { COMMAND_EXAMPLES } from "./command-examples.ts";
+import { COMMAND_EXAMPLES } from "../help/command-examples.ts";
 import { listHelp } from "./list-help.ts";
 
 suite("layout of --help", () => {
