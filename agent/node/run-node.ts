@@ -6,11 +6,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../core/base/index.ts";
-import type { ApiReply, ApiRequest } from "../core/model/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/requests/index.ts";
 import { openSupervisor, raisePriority, SignsOfLife } from "../shell/supervisor/index.ts";
+import { openAnswers } from "./answer-requests.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";
 import { type NodeParts, type NodeSettings, post } from "./node-parts.ts";
 import { openChangeNotes } from "./note-changes.ts";
@@ -18,7 +18,6 @@ import { openAlerts } from "./open-alerts.ts";
 import { openAddresses, openCore } from "./open-core.ts";
 import { openHeartbeat } from "./open-heartbeat.ts";
 import { openReaderAnswers } from "./reader-answers.ts";
-import { stampStatus } from "./stamp-status.ts";
 
 /** Opens everything and runs until the agent leaves; ends the process. */
 export function runNode(settings: NodeSettings): void {
@@ -64,22 +63,7 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   const agents = openResourceAgentCatalogue({ addresses, runFolder });
   openCore(parts, { addresses, agents, link });
   const alerts = openAlerts(parts);
-  const handle = async (request: ApiRequest): Promise<ApiReply> => {
-    if (request.kind === "getStatus") {
-      // Somebody may have settled a configuration that was set aside, by removing its file.
-      post(parts, { kind: "setAsideListed", copies: settings.disk.listSetAside() });
-    }
-    const reply = await requests.handle(request);
-    if (reply.kind !== "status") return reply;
-    const refusedMessages = parts.transport?.refused() ?? {};
-    const status = stampStatus(reply.status, {
-      isStarting: parts.unopened.size > 0,
-      refusedMessages,
-      findings: alerts.findings(),
-      lastInterruption: await events.lastInterruption(reply.status.resources),
-    });
-    return { kind: "status", status };
-  };
+  const handle = openAnswers(parts, alerts);
   const socketPath = join(runFolder, "agent.sock");
   const api = await openApiServer({
     socketPath,
