@@ -10,8 +10,3 @@ export interface Place {
 export function placeKey({ ip, nic }: Place): string {
   return `${nic} ${canonicalIp(ip)}`;
 }
-
-/** An address as the kernel has shown it. */
-export interface ShownPlace extends Place {
-  readonly prefixLength: number;
-}

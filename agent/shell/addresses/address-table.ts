@@ -4,9 +4,10 @@ import type {
   KernelAddress,
 } from "../../../resource-agents/contract.ts";
 import { messageOf } from "../../core/base/index.ts";
+import type { ShownAddress } from "../hints/index.ts";
 import { canonicalIp } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import { type Place, placeKey, type ShownPlace } from "./address-place.ts";
+import { type Place, placeKey } from "./address-place.ts";
 import { IpBatch } from "./ip-batch.ts";
 import { shareReadings } from "./share-readings.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
@@ -30,7 +31,7 @@ export interface OpenAddressTable extends AddressTable {
   /** True for an address whose renewal this agent has asked for. */
   readonly isLeased: (place: Place) => boolean;
   /** Gives `ip` the order to remove an address, and waits for nothing. */
-  readonly removeStray: (address: ShownPlace) => void;
+  readonly removeStray: (address: ShownAddress) => void;
   /** Ends the `ip` child. Leases stay with the heartbeat process, addresses with the kernel. */
   readonly close: () => void;
 }

@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 
 import type { AddressRequest, KernelAddress } from "../../../resource-agents/contract.ts";
 import { parseShownNics } from "../../../resource-agents/index.ts";
-import type { ShownPlace } from "./address-place.ts";
+import type { ShownAddress } from "../hints/index.ts";
 
 /** A NIC's name or a label in a line for `ip -batch`: no space, quote, comment or line end. */
 export const NIC_NAME = /^[A-Za-z0-9_.:@-]{1,15}$/;
@@ -54,6 +54,6 @@ export function replaceLine(request: AddressRequest): string {
 }
 
 /** The line for `ip -batch` that removes the address, as the kernel itself showed it. */
-export function deleteLine({ ip, prefixLength, nic }: ShownPlace): string {
+export function deleteLine({ ip, prefixLength, nic }: ShownAddress): string {
   return `address del ${ip}/${prefixLength} dev ${nic}`;
 }

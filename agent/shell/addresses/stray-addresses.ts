@@ -1,12 +1,12 @@
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { messageOf } from "../../core/base/index.ts";
 import { isAddressAgent, type OperationOrder, type ResourceId } from "../../core/model/index.ts";
-import { canonicalIp, type ShownAddress } from "../hints/index.ts";
+import { type AddedAddress, canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import type { Place, ShownPlace } from "./address-place.ts";
+import type { Place } from "./address-place.ts";
 
 /** An address that this host has although no resource holds it here. */
-export interface SeenAddress extends ShownPlace {
+export interface SeenAddress extends ShownAddress {
   readonly resource: ResourceId;
 }
 
@@ -34,7 +34,7 @@ export class StrayAddresses {
   }
 
   /** The kernel has told of an address. Renewals are told too, several times a second. */
-  noteAdded(shown: ShownAddress): void {
+  noteAdded(shown: AddedAddress): void {
     if (this.#ports.isLeased(shown)) return;
     // Two hosts may answer meanwhile. Only a renewal can be late news of what this agent has ended.
     if (shown.isPermanent) this.#tellAmong([shown]);
@@ -69,7 +69,7 @@ export class StrayAddresses {
   }
 
   /** Reads the resources only now: a start that has begun meanwhile is the cause of a find. */
-  #tellAmong(found: readonly ShownPlace[]): void {
+  #tellAmong(found: readonly ShownAddress[]): void {
     const resources = this.#ports.resources();
     this.#isOpen = resources === null;
     for (const { resource, agent, parameters } of resources ?? []) {

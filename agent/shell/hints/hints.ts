@@ -3,7 +3,7 @@ import { messageOf } from "../../core/base/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { AcceptQueues } from "./accept-queues.ts";
 import { FileWatch } from "./file-watch.ts";
-import { canonicalIp, parseKernelLine, type ShownAddress } from "./kernel-lines.ts";
+import { type AddedAddress, canonicalIp, parseKernelLine } from "./kernel-lines.ts";
 import { KernelMonitor } from "./kernel-monitor.ts";
 import { ProcessWatch } from "./process-watch.ts";
 
@@ -20,7 +20,7 @@ export interface HintsPorts {
   /** A NIC went up or down; told of every NIC once at the start, `isUp` needs a carrier. */
   readonly onLinkChanged: (nic: string, isUp: boolean) => void;
   /** An address was added or renewed, by whomever. */
-  readonly onAddressShown?: (shown: ShownAddress) => void;
+  readonly onAddressShown?: (shown: AddedAddress) => void;
   readonly log: WriteLog;
 }
 

@@ -1,2 +1,2 @@
 export { type Hints, type HintsPorts, openHints } from "./hints.ts";
-export { canonicalIp, type ShownAddress } from "./kernel-lines.ts";
+export { type AddedAddress, canonicalIp, type ShownAddress } from "./kernel-lines.ts";

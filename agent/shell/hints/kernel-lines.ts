@@ -1,10 +1,14 @@
 import { isIPv6, SocketAddress } from "node:net";
 
-/** An address that was added or renewed. */
+/** An address as the kernel shows it. */
 export interface ShownAddress {
   readonly ip: string;
   readonly prefixLength: number;
   readonly nic: string;
+}
+
+/** An address that was added or renewed. */
+export interface AddedAddress extends ShownAddress {
   /** It has no lifetime, so it is not a lease. */
   readonly isPermanent: boolean;
 }
@@ -13,7 +17,7 @@ export interface ShownAddress {
 export type KernelLine =
   | { readonly kind: "addressDeleted"; readonly ip: string; readonly nic: string }
   /** Added or renewed: the kernel tells both in the same way. */
-  | ({ readonly kind: "addressShown" } & ShownAddress)
+  | ({ readonly kind: "addressShown" } & AddedAddress)
   | { readonly kind: "link"; readonly nic: string; readonly isUp: boolean };
 
 const BANNER = /^\[[A-Z]+\]/;
