@@ -25,7 +25,7 @@ const deeds: Deeds = {
 followTheme();
 root.replaceChildren();
 change({});
-const beginAnew = followPair(lbctl, (news) => change({ pair: { ...facts.pair, ...news } }));
+const followAgain = followPair(lbctl, (news) => change({ pair: { ...facts.pair, ...news } }));
 followAccess(cockpit.permission({ admin: true }));
 new ResizeObserver(() => change({ room: root.clientWidth })).observe(root);
 
@@ -35,13 +35,13 @@ function followAccess(access: Permission): void {
   access.addEventListener("changed", () => {
     const isNews = allowed !== null && access.allowed !== allowed;
     allowed = access.allowed;
-    if (isNews) beginAnew();
+    if (isNews) followAgain();
   });
 }
 
 function change(news: Partial<PageFacts>): void {
   facts = { ...facts, ...news, nowMs: Date.now() };
   render(renderPage(facts, deeds), root);
-  // The button that was pressed may be gone: the focus stays in the dialog all the same.
+  // The button that was pressed may be gone: the focus stays in the dialog anyway.
   if (document.activeElement === document.body) root.querySelector("dialog")?.focus();
 }

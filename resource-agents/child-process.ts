@@ -16,7 +16,7 @@ const KILL_WAIT_MAX_MS = 1000;
 export const PATH_DEFAULT = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /**
  * Options by which commands run. Their output is kept here, because a command that writes too much
- * goes on all the same.
+ * goes on anyway.
  */
 const IN_A_GROUP_OF_ITS_OWN = {
   detached: true,

@@ -57,7 +57,7 @@ export interface HeartbeatPorts {
   readonly placeOf: (ip: string, nic: string) => AddressPlace;
   readonly kernel: KernelAddresses;
   readonly watchdog: Watchdog;
-  /** The farewell begins: if it cannot be sent the process ends all the same. */
+  /** The farewell begins: if it cannot be sent the process ends anyway. */
   readonly beginFarewell: () => void;
   /** The last farewell was sent. */
   readonly finish: () => void;

@@ -1,8 +1,8 @@
 /** Opens the core of a node and the ports that it acts through. */
 import {
   type AgentState,
+  hasSameStrayGrounds,
   initialAgent,
-  judgesStraysAlike,
   mayRepairHere,
   restingResources,
 } from "../core/agent/index.ts";
@@ -73,7 +73,7 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
   parts.hints = openHostHints(parts, { addresses, executor, strays });
   const prober = openProber({
     addresses,
-    ask: link.askAnew,
+    ask: link.askAgain,
     onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
   });
   const clock = openClock(() => post(parts, { kind: "timePassed", wallMs: Date.now() }));
@@ -143,7 +143,7 @@ function withTurnEnds(
       noteTurn(parts, clock.now());
       parts.heartbeat?.noteWork();
       const state = parts.driver?.state();
-      if (before && state && !judgesStraysAlike(before, state)) strays.lookAgain();
+      if (before && state && !hasSameStrayGrounds(before, state)) strays.lookAgain();
       before = state;
     },
   };

@@ -101,7 +101,7 @@ function viewDuty(node: NodeStatus, status: ClusterStatus): Pick<HostView, "duty
   }
 }
 
-/** True for a node that is lost, and whose resources may run all the same. */
+/** True for a node that is lost, and whose resources may run anyway. */
 function isUnheard({ state }: NodeStatus): boolean {
   return state === "held" || state === "UNCLEAN";
 }

@@ -95,8 +95,8 @@ export async function linksTo(peers: readonly string[]): Promise<readonly PeerLi
   for (const peer of node?.addresses ?? []) {
     const wanted = canonicalAddress(peer);
     const isOwn = own.some(({ address }) => canonicalAddress(address) === wanted);
-    const isNobody = isMulticast(peer) || /^(?:0\.|127\.|255\.)/.test(peer) || /^::1?$/.test(peer);
-    if (isOwn || isNobody) {
+    const isNoHost = isMulticast(peer) || /^(?:0\.|127\.|255\.)/.test(peer) || /^::1?$/.test(peer);
+    if (isOwn || isNoHost) {
       const what = isOwn ? "is an address of this host" : "is not a host address";
       throw refused(`--peer ${peer}: ${what}; expected an address of the other host`);
     }

@@ -30,7 +30,7 @@ export function renderClone(
   const child = first.group === "" ? withoutNumber(first.id) : first.group;
   const flags = headerFlags(members);
   const title = `${indent}* Clone Set: ${first.clone} [${child}]${flags}:`;
-  const lines = first.isUnique ? renderUnique(status, members) : renderAlike(status, members);
+  const lines = first.isUnique ? renderUnique(status, members) : renderAnonymous(status, members);
   return [title, ...lines.map((line) => `${indent}  ${line}`)];
 }
 
@@ -58,7 +58,10 @@ function renderUnique(status: CloneContext, members: readonly ResourceStatus[]):
 }
 
 /** Nodes by role; a node where all is not well gets lines of its own before. */
-function renderAlike(status: CloneContext, members: readonly ResourceStatus[]): readonly string[] {
+function renderAnonymous(
+  status: CloneContext,
+  members: readonly ResourceStatus[],
+): readonly string[] {
   const names = status.nodes.map(({ name }) => name);
   const roles = new Map(names.map((name) => [name, plainRole(status, members, name)]));
   const special = names.filter((name) => roles.get(name) === null);

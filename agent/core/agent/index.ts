@@ -17,7 +17,7 @@ export {
   restingResources,
 } from "./checks/inspect.ts";
 export { runsEverywhere } from "./checks/runs-everywhere.ts";
-export { judgesStraysAlike } from "./ring/stray-address.ts";
+export { hasSameStrayGrounds } from "./ring/stray-address.ts";
 export { type AgentStart, type AgentState, initialAgent } from "./state.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";
 export { describeStatus } from "./status/describe-status.ts";

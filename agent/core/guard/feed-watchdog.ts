@@ -30,7 +30,7 @@ export function feedDueAt(state: Guard): Instant | null {
   return isFed(state) ? state.fedAt + FEED_AFTER_MS + FEED_SLACK_MS : null;
 }
 
-/** The agent has stopped all that it manages. A host that is to be reset is reset all the same. */
+/** The agent has stopped all that it manages. A host that is to be reset is reset anyway. */
 export function stopFeeding(state: Guard): GuardStep {
   return state.feeding === "fed"
     ? { state: { ...state, feeding: "off" }, effects: [{ kind: "stopWatchdog" }] }

@@ -227,7 +227,7 @@ export function isKept({ kept }: Guard, { address }: AddressPlace): boolean {
 }
 
 /** True for an address that the kernel is to keep without renewals, and does. */
-export function needsNobody(state: Guard, { place, lease }: Holding): boolean {
+export function needsNoRenewal(state: Guard, { place, lease }: Holding): boolean {
   return lease?.isEndless === true && isKept(state, place);
 }
 

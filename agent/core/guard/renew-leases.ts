@@ -8,7 +8,7 @@ import {
   type KernelAnswered,
   type Lease,
   lifetimeMs,
-  needsNobody,
+  needsNoRenewal,
 } from "./guard.ts";
 import { extraLifetimeMs } from "./long-leases.ts";
 import { FRESH, loseLease, put, RENEW_AFTER_MS, refuseUse } from "./take-turns.ts";
@@ -114,7 +114,7 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
 
 /** True for a lease that has to be renewed some time, and is not being renewed. */
 function isWaiting(state: Guard, holding: Holding): boolean {
-  return holding.lease?.renewal === null && !needsNobody(state, holding);
+  return holding.lease?.renewal === null && !needsNoRenewal(state, holding);
 }
 
 /** Age of a lease; one without an end is never too old. */

@@ -19,7 +19,7 @@ import {
   type Holding,
   heldAddresses,
   type KernelAnswered,
-  needsNobody,
+  needsNoRenewal,
 } from "./guard.ts";
 import { checkLongLeases, shortenLeases } from "./long-leases.ts";
 import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
@@ -176,7 +176,7 @@ function changeRing(
 }
 
 function releaseAll(state: Guard, lostFor: string | null): GuardStep {
-  const managed = state.holdings.filter((holding) => !needsNobody(state, holding));
+  const managed = state.holdings.filter((holding) => !needsNoRenewal(state, holding));
   return inTurn(
     state,
     managed.map(({ place, lease, left }) => (next: Guard) => {
@@ -200,7 +200,7 @@ function leaveHolding(state: Guard, forSec: number, as: Farewell["as"]): GuardSt
   return inTurn(
     leaving,
     leaving.holdings
-      .filter((holding) => !needsNobody(state, holding))
+      .filter((holding) => !needsNoRenewal(state, holding))
       .map((holding) => (next: Guard) => extendLease(next, holding, forSec)),
   );
 }

@@ -48,7 +48,7 @@ suite("questions to the link, by the real ip", () => {
     }, noPeer);
     for (let round = 0; round < 2; round++) {
       const owners = await Promise.all(
-        ADDRESSES.map((ip) => link.askAnew({ ip, nic: "lo" }, { waitMs: 6, questions: 2 })),
+        ADDRESSES.map((ip) => link.askAgain({ ip, nic: "lo" }, { waitMs: 6, questions: 2 })),
       );
       assert.deepEqual(new Set(owners), new Set([null]));
     }

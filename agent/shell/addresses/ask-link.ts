@@ -46,7 +46,7 @@ export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce">
    * The same as `whoHas`, but always asks, and so many times; its silences spare the next `whoHas`
    * its waiting.
    */
-  readonly askAnew: (place: Place, how: Asking) => Promise<string | null>;
+  readonly askAgain: (place: Place, how: Asking) => Promise<string | null>;
   /** Notes the hardware addresses of all that have answered one question. */
   readonly noteOwners: (place: Place, macs: readonly string[]) => void;
   /** Notes an address that is asked for together with the next one. */
@@ -83,7 +83,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
       asking -= 1;
     }
   };
-  const askAnew: LinkQuestions["askAnew"] = async (place, how) => {
+  const askAgain: LinkQuestions["askAgain"] = async (place, how) => {
     const mac = await ask(place, how);
     silences.note(place, mac === null ? how.waitMs : null);
     return mac;
@@ -93,11 +93,11 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
       if (silences.take({ ip, nic }, waitMs)) return null;
       // Addresses of the same group follow: they are asked for meanwhile.
       for (const place of expected.takeOthers({ ip, nic })) {
-        askAnew(place, { waitMs, questions: 1 }).catch((error: unknown) => say(String(error)));
+        askAgain(place, { waitMs, questions: 1 }).catch((error: unknown) => say(String(error)));
       }
       return await askBeforeStart({ ip, nic }, waitMs);
     },
-    askAnew,
+    askAgain,
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
     announce: (request, { count, intervalMs }) => {

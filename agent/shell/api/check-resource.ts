@@ -136,7 +136,7 @@ async function checkCreate(given: CreateResource, check: ResourceCheck): Promise
   const starts = !/^stopped$/i.test(completed.meta["target-role"] ?? "");
   const wish = { id, agent: completed.agent, parameters, changed: parameters, starts };
   const problems = syntax.length > 0 || isForced ? syntax : await checkHere(agent, wish, check);
-  // As with pcs, a resource is monitored all the same.
+  // As with pcs, a resource is monitored anyway.
   const defaultOperations = recommendedOperations(agent, id).filter(
     ({ name: operation }) => !withoutDefaultOperations || operation === "monitor",
   );
@@ -252,9 +252,9 @@ async function unknownResourceAgent(
   const name = renderAgentName(change.agent).replace(/^:+/, "");
   const names = (await agents.list()).map((agent) => agent.name);
   const isDevice = change.agent.standard === "stonith";
-  const alike = names.filter((each) => each.startsWith("stonith:") === isDevice);
-  const near = nearestResourceAgent(name, alike);
-  const known = `known: ${alike.slice(0, CATALOGUE_SHOWN_MAX).join(", ")}`;
+  const ofSameKind = names.filter((each) => each.startsWith("stonith:") === isDevice);
+  const near = nearestResourceAgent(name, ofSameKind);
+  const known = `known: ${ofSameKind.slice(0, CATALOGUE_SHOWN_MAX).join(", ")}`;
   const all = isDevice ? "'lbctl stonith list' shows those of this host" : known;
   const hint = near === null ? all : `did you mean ${near}?`;
   const expected = `${reason.replace(/^agent "[^"]*": /, "")}; ${hint}`;

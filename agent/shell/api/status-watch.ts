@@ -10,7 +10,7 @@ import type { CallTally } from "./call-tally.ts";
 const WATCHERS_MAX = 16;
 /** A look waits until nothing has changed for so long and no work is under way. */
 const QUIET_MS = 100;
-/** Work that does not pause is shown after this time all the same. */
+/** Work that does not pause is shown after this time anyway. */
 const PATIENCE_MS = 700;
 const INTERVAL_MAX_MS = 60_000;
 

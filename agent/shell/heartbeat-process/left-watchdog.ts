@@ -1,6 +1,6 @@
 /**
  * A watchdog goes on while an agent is restarted. If the next one is not to use it, it has to be
- * stopped all the same: so its name is kept for as long as it runs, in a folder that a boot clears.
+ * stopped anyway: so its name is kept for as long as it runs, in a folder that a boot clears.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -177,7 +177,7 @@ function startClient(options: HeartbeatOptions): Client {
   return client;
 }
 
-/** A process that is stopped by a signal is killed all the same; `close` follows. */
+/** A process that is stopped by a signal is killed anyway; `close` follows. */
 function watchSilence(client: Client): void {
   client.silentLooks += 1;
   if (client.silentLooks <= SILENT_LOOKS_MAX) {

@@ -128,7 +128,8 @@ export class IpBatch {
     }
     if (runs[0]?.isFresh === true) this.#replace();
     const lines: string[] = [];
-    while (runs.length > 0) lines.push(...this.#addBlock(runs.splice(0, countAlike(runs))));
+    while (runs.length > 0)
+      lines.push(...this.#addBlock(runs.splice(0, countSharingQuestions(runs))));
     if (lines.length > 0) this.#write(`${lines.join("\n")}\n`);
   }
 
@@ -236,7 +237,7 @@ export class IpBatch {
 }
 
 /** Number of runs, from the first, that can share their questions: all before, or all after. */
-function countAlike(runs: readonly Run[]): number {
+function countSharingQuestions(runs: readonly Run[]): number {
   const [first] = runs;
   const side = first?.look === null ? "check" : "look";
   const end = runs.findIndex((run) => run[side] === null);

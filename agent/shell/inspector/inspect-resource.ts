@@ -30,7 +30,7 @@ export interface Look {
   /** Number of looks before this one. */
   readonly pass: number;
   /**
-   * True when the cluster has not started it here: if it runs all the same, it is a stray. Asked
+   * True when the cluster has not started it here: if it runs anyway, it is a stray. Asked
    * again after the look, because the cluster may have started it meanwhile.
    */
   readonly isStoppedHere: () => boolean;

@@ -16,7 +16,7 @@ const PIPE_WAIT_MS = 10;
 const INPUT_WORD = "-";
 const INPUT_HANDLE = 0;
 
-const NOBODY_WAKES = new Int32Array(new SharedArrayBuffer(4));
+const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
 
 /** Byte order marks of UTF-16, as Windows editors write them. */
 const UTF_16_MARKS: readonly (readonly [number, number, string])[] = [
@@ -78,7 +78,7 @@ function readToEnd(handle: number, file: string): Buffer {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     const count = readSome(handle, chunk);
     if (count === null) {
-      Atomics.wait(NOBODY_WAKES, 0, 0, PIPE_WAIT_MS);
+      Atomics.wait(NEVER_NOTIFIED, 0, 0, PIPE_WAIT_MS);
       continue;
     }
     if (count === 0) return Buffer.concat(chunks);

@@ -47,7 +47,7 @@ async function lookAt(agent: AgentClient, node: string): Promise<readonly string
     await agent.inspectNow(node);
     return [];
   } catch (error) {
-    // The last known result is shown all the same, with its age.
+    // The last known result is shown anyway, with its age.
     if (error instanceof CtlError) return error.lines.map((line) => `could not check now: ${line}`);
     throw error;
   }

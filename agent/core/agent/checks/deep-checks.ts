@@ -219,7 +219,7 @@ function judge(
     return stays ? { ...report, reason } : { ...report, outcome: exited(failed), reason };
   }
   const outcome = exited(degradedStatus(order.expectedStatus));
-  const words = verdict === "alike" ? describeAlike(held) : `${peer} could not take over`;
+  const words = verdict === "alike" ? describeSharedFailure(held) : `${peer} could not take over`;
   return { ...report, outcome, reason: cutReason(`${words}: ${report.reason}`) };
 }
 
@@ -233,7 +233,7 @@ function exited(status: number): OperationOutcome {
   return { kind: "exited", status };
 }
 
-function describeAlike({ report, deep }: HeldReport): string {
+function describeSharedFailure({ report, deep }: HeldReport): string {
   const { outcome } = report;
   const groups = deep.groups ?? [];
   const isOfGateway =
