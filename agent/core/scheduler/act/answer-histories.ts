@@ -16,7 +16,6 @@ import { addCancel, type Outdated } from "./recurring-actions.ts";
 import { unfenceFor } from "./unfencing.ts";
 
 const CHANGED = "its definition has changed";
-const DEVICE_CHANGED = "parameters of a device changed";
 
 /** Results that tell with which parameters the resource runs. */
 const STATE_TASKS: readonly string[] = ["monitor", "start", "promote", "migrate_from"];
@@ -44,10 +43,8 @@ export function answerHistories(operations: Operations): Outdated {
     const isNamed = ({ id, historyId }: Resource) => [id, historyId].includes(source.resource);
     for (const resource of twinsOf(history.resource).filter(isNamed)) {
       for (const entry of checkHistory(operations, resource, history)) {
-        if (checkEntry(operations, resource, entry) === "reschedule") {
-          const { task, intervalMs } = entry;
-          outdated.add(addAction(operations, { resource, task, intervalMs, node }));
-        }
+        const action = checkEntry(operations, resource, entry);
+        if (action !== null) outdated.add(action);
       }
     }
   }
@@ -91,34 +88,44 @@ function checkHistory(
   return isActive && startIndex >= stopIndex ? entries.slice(Math.max(startIndex, 0)) : [];
 }
 
-/** Compares an operation that ran with the configured one, and makes the actions that follow. */
-function checkEntry(operations: Operations, resource: Resource, entry: Entry): CallChange {
+/**
+ * Compares an operation that ran with the configured one, and makes the actions that follow.
+ * Returns the action of a recurring operation that has to begin again.
+ */
+function checkEntry(operations: Operations, resource: Resource, entry: Entry): Action | null {
   const { facts } = operations;
   const { task, intervalMs, node } = entry;
-  const cancel = (): void => {
-    operations.orderings.push([
-      [resource, "stop"],
-      addCancel(operations, { resource, node }, entry),
-      ORDER,
-    ]);
-  };
+  if (intervalMs === 0 && !STATE_TASKS.includes(task)) return null;
   if (intervalMs > 0 && (resource.isInMaintenance || node.isInMaintenance)) {
-    cancel();
-    return "match";
+    cancelForGood(operations, resource, entry);
+    return null;
   }
-  if (intervalMs === 0 && !STATE_TASKS.includes(task)) return "match";
-  const isRemoved = intervalMs > 0 && !isConfigured(resource, entry);
-  const change = isRemoved ? "unknown" : judgeChange(facts, resource, entry);
-  if (change === "match") return change;
-  if (!isRemoved) unfenceFor(operations, { resource, node }, DEVICE_CHANGED);
-  else if (facts.options.stopsOrphanActions) cancel();
+  if (intervalMs > 0 && !isConfigured(resource, entry)) {
+    if (facts.options.stopsOrphanActions) cancelForGood(operations, resource, entry);
+    clearFailures(operations, { resource, node });
+    return null;
+  }
+  const change = judgeChange(facts, resource, entry);
+  if (change === "match") return null;
+  unfenceFor(operations, { resource, node }, "parameters of a device changed");
   if (change === "restart") addRestart(operations, resource, entry);
   if (change === "reload") addReload(operations, { resource, node });
-  // Failures of the former configuration say nothing about the present one.
-  if (countFailures(facts, { resource, node }) > 0) {
-    requireAction(operations, { resource, task: "clear_failcount", node });
-  }
-  return change;
+  clearFailures(operations, { resource, node });
+  return change === "reschedule"
+    ? addAction(operations, { resource, task, intervalMs, node })
+    : null;
+}
+
+/** Ends a recurring operation: after the stop, if there is one. */
+function cancelForGood(operations: Operations, resource: Resource, entry: Entry): void {
+  const cancel = addCancel(operations, { resource, node: entry.node }, entry);
+  operations.orderings.push([[resource, "stop"], cancel, ORDER]);
+}
+
+/** Failures of the former configuration say nothing about the present one. */
+function clearFailures(operations: Operations, copy: Copy): void {
+  if (countFailures(operations.facts, copy) === 0) return;
+  requireAction(operations, { ...copy, task: "clear_failcount" });
 }
 
 /** Parameters that were not recorded count as changed, with the mildest consequence. */

@@ -68,18 +68,26 @@ function orderBeforeRestarts(ordering: Ordering, walk: Walk, action: Action): vo
       if (!down.isPoint) link(walk.probe, down);
     }
   }
-  // From the point of another group or clone it leads on to the children; if they are interleaved,
-  // to the one that goes with the probed resource.
-  const children = resource === null || resource === walk.resource.parent ? [] : resource.children;
-  const reached = resource?.clone?.isInterleaved
-    ? [findPartner(ordering, walk.resource, { clone: resource })].filter(
-        (x) => x && children.includes(x),
-      )
-    : children;
+  const reached = resource === null ? [] : childrenReached(ordering, walk.resource, resource);
   for (const { next, binding } of action.after.toReversed()) {
     const isForced = binding.requires === "next" || binding.requires === "restart";
     if (isForced || reached.some((child) => child === next.resource)) {
       orderBeforeRestarts(ordering, walk, next);
     }
   }
+}
+
+/**
+ * The children to which a walk leads on from the point of another group or clone: all of them, or,
+ * if they are interleaved, the one that goes with the probed resource.
+ */
+function childrenReached(
+  ordering: Ordering,
+  probed: Resource,
+  parent: Resource,
+): readonly Resource[] {
+  if (parent === probed.parent) return [];
+  if (parent.clone?.isInterleaved !== true) return parent.children;
+  const partner = findPartner(ordering, probed, { clone: parent });
+  return partner === null ? [] : [partner];
 }

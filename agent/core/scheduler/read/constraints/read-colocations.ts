@@ -3,6 +3,7 @@ import {
   type ColocationConstraint,
   type ColocationSets,
   INFINITY_SCORE,
+  type ResourceSet,
 } from "../../../model/index.ts";
 import { constraintRole, type Targets } from "../../constraint-targets.ts";
 import type { Colocation, Facts, Resource } from "../../facts.ts";
@@ -12,6 +13,11 @@ import type { Reading } from "../reading.ts";
 
 /** The end of a colocation that a resource is. */
 type Side = "dependent" | "primary";
+
+/** A set of a constraint, with the resources that it names. */
+interface FoundSet extends ResourceSet {
+  readonly members: readonly Resource[];
+}
 
 const PLAIN = { attribute: "#uname", isInternal: false } as const;
 
@@ -58,10 +64,13 @@ function handDown(resource: Draft<Resource>, lists: Lists, inherited: readonly C
   const speaker = children.at(side === "dependent" ? 0 : -1);
   let isBroken = false;
   for (const child of children) {
-    if (resource.kind === "clone") handDown(child, lists, own);
-    else if (child === speaker) {
-      handDown(child, lists, [...own, ...inherited, ...ofMembers.filter((x) => x[side] !== child)]);
-    } else handDown(child, lists, isBroken ? own.filter((x) => x.score === INFINITY_SCORE) : []);
+    let share = own;
+    if (resource.kind === "group" && child === speaker) {
+      share = [...own, ...inherited, ...ofMembers.filter((each) => each[side] !== child)];
+    } else if (resource.kind === "group") {
+      share = own.filter(({ score }) => isBroken && score === INFINITY_SCORE);
+    }
+    handDown(child, lists, share);
     // An unmanaged member breaks the chain, so the later ones need the group's ties themselves.
     isBroken ||= side === "dependent" && !child.isManaged;
   }
@@ -132,30 +141,39 @@ function ofPair({ find, expand }: Targets, constraint: ColocationConstraint): Co
 
 /** The colocations inside each set, and those of each set with the one after it. */
 function ofSets({ expand }: Targets, constraint: ColocationSets): Colocation[] {
-  const influenceOf = ({ settings }: Resource) => constraint.influence ?? settings.isCritical;
-  return constraint.sets.flatMap((set, setIndex) => {
-    const members = expand(set.resources);
-    const [role, score] = [constraintRole(set.role), set.score ?? constraint.score];
-    const inside = { ...PLAIN, id: set.id, score, dependentRole: role, primaryRole: role };
-    const within = (set.isSequential ? members : []).flatMap((member, index) =>
-      // Every two of them keep apart; a chain would not express that.
-      members.slice(score > 0 ? Math.max(0, index - 1) : 0, index).map((other) => {
-        const isTurned = score > 0 && set.ordering === "listed";
-        const [dependent, primary] = isTurned ? [other, member] : [member, other];
-        return { ...inside, dependent, primary, isInfluential: influenceOf(member) };
-      }),
-    );
-    const previous = constraint.sets[setIndex - 1];
-    if (previous === undefined) return within;
-    const { id } = constraint;
-    const dependentRole = constraintRole(previous.role);
-    const across = { ...inside, id, score: constraint.score, dependentRole };
-    const dependents = expand(previous.resources).slice(0, previous.isSequential ? 1 : undefined);
-    const between = dependents.flatMap((dependent) =>
-      members.slice(set.isSequential ? -1 : 0).map((primary) => {
-        return { ...across, dependent, primary, isInfluential: influenceOf(dependent) };
-      }),
-    );
-    return [...within, ...between];
+  const sets = constraint.sets.map((set) => ({ ...set, members: expand(set.resources) }));
+  return sets.flatMap((set, index) => {
+    const previous = sets[index - 1];
+    const between = previous === undefined ? [] : betweenSets(constraint, previous, set);
+    return [...withinSet(constraint, set), ...between];
+  });
+}
+
+function withinSet(constraint: ColocationSets, set: FoundSet): Colocation[] {
+  if (!set.isSequential) return [];
+  const [role, score] = [constraintRole(set.role), set.score ?? constraint.score];
+  const base = { ...PLAIN, id: set.id, score, dependentRole: role, primaryRole: role };
+  return set.members.flatMap((member, index) => {
+    // Members that go together make a chain; of those that keep apart, every two do.
+    const others = set.members.slice(score > 0 ? Math.max(0, index - 1) : 0, index);
+    const isInfluential = constraint.influence ?? member.settings.isCritical;
+    return others.map((other) => {
+      const isTurned = score > 0 && set.ordering === "listed";
+      const [dependent, primary] = isTurned ? [other, member] : [member, other];
+      return { ...base, dependent, primary, isInfluential };
+    });
+  });
+}
+
+/** A sequential set follows with its first member, and is followed at its last one. */
+function betweenSets(constraint: ColocationSets, first: FoundSet, next: FoundSet): Colocation[] {
+  const { id, score, influence } = constraint;
+  const [dependentRole, primaryRole] = [constraintRole(first.role), constraintRole(next.role)];
+  const base = { ...PLAIN, id, score, dependentRole, primaryRole };
+  const dependents = first.isSequential ? first.members.slice(0, 1) : first.members;
+  const primaries = next.isSequential ? next.members.slice(-1) : next.members;
+  return dependents.flatMap((dependent) => {
+    const isInfluential = influence ?? dependent.settings.isCritical;
+    return primaries.map((primary) => ({ ...base, dependent, primary, isInfluential }));
   });
 }

@@ -25,22 +25,26 @@ import { applyMigration } from "./migrations.ts";
 //   any --stop, or a monitor that should find nothing and does--> Stopped
 //   any --failure that counts--> active, with what the failure asks for in `response`
 
-/** Responses that hold until a person cleans up, weakest first. */
-const LASTING = ["ban", "stop", "standby", "fence"];
-/** All responses, weakest first. */
-const RANKS = [
-  "ignore",
-  "demote",
-  "restart",
-  "ban",
-  "block",
-  ...LASTING.slice(1),
-  "restartContainer",
-];
+/** The strength of each response to a failure. */
+const STRENGTH: Readonly<Record<FailureResponse, number>> = {
+  ignore: 0,
+  demote: 1,
+  restart: 2,
+  ban: 3,
+  block: 4,
+  stop: 5,
+  standby: 6,
+  fence: 7,
+  restartContainer: 8,
+};
+
+/** Responses that hold until a person cleans up. */
+const LASTING: readonly FailureResponse[] = ["ban", "stop", "standby", "fence"];
 
 /** Exit statuses of probes whose findings stay true, however old they are. */
 const FINDINGS: readonly number[] = [OCF_STATUS.ok, OCF_STATUS.notRunning, OCF_STATUS.promoted];
 
+/** Roles after the operations whose success ends a failure. */
 const ROLE_AFTER: Readonly<Record<string, Role>> = {
   start: ROLE.started,
   migrate_from: ROLE.started,
@@ -53,14 +57,14 @@ export function replayResult(replay: Replay, result: Result): void {
   const { resource, node } = replay;
   const { entry, verdict, status, expected } = result;
   const isExpired = checkExpiry(replay, entry) && !(isProbe(entry) && FINDINGS.includes(status));
-  const isFormer = isExpired && status !== expected;
+  const isExpiredFailure = isExpired && status !== expected;
   if (verdict === "absent" || verdict === "unable") {
     resource.role = ROLE.stopped;
     endFailure(replay);
-  } else if (result.isAnswer && !isFormer) {
+  } else if (result.isAnswer && !isExpiredFailure) {
     applyAnswer(replay, result);
   }
-  if (isFormer && passOver(replay, result)) return;
+  if (isExpiredFailure && passOver(replay, result)) return;
   if (verdict === "underWay") applyPending(replay, entry);
   else if (verdict === "success") applySuccess(replay, entry);
   else if (verdict === "unable") ban(blamedFor(resource), [node], noteFailure(replay, entry, true));
@@ -69,7 +73,7 @@ export function replayResult(replay: Replay, result: Result): void {
 
 /** Replaces the response so far by a stronger one; a weaker one changes nothing. */
 export function worsen(replay: Replay, response: FailureResponse): void {
-  if (RANKS.indexOf(response) > RANKS.indexOf(replay.response)) replay.response = response;
+  if (STRENGTH[response] > STRENGTH[replay.response]) replay.response = response;
 }
 
 /** Takes from an exit status what it says whether or not it was expected. */
@@ -172,7 +176,7 @@ function judgeFailure(replay: Replay, result: Result): void {
     if (result.expected !== OCF_STATUS.notRunning) applySuccess(replay, entry);
     else if (!LASTING.includes(replay.response)) endFailure(replay);
     resource.isFailureIgnored = true;
-    const isWeaker = RANKS.indexOf(replay.response) <= RANKS.indexOf("restart");
+    const isWeaker = STRENGTH[replay.response] <= STRENGTH.restart;
     if (isLeftToContainer && isWeaker) replay.response = onFail;
     return;
   }
@@ -192,19 +196,23 @@ function countFailure(
   worsen(replay, onFail);
   if (task === "stop") ban(resource, [node], words);
   if (task === "migrate_to" || task === "migrate_from") applyMigration(replay, entry, true);
-  // After a failed demotion it is stopped before anything else is promoted, so the lower role does
-  // no harm; with the higher one its demotion would be tried for ever.
-  if (task === "demote") resource.role = ROLE.unpromoted;
-  if (task === "promote" || (task === "demote" && onFail === "block")) {
-    resource.role = ROLE.promoted;
-  }
-  if (task === "demote" && onFail === "block") {
-    const reason = `its demotion failed on ${node.name}, and on-fail is block`;
-    resource.wanted = { role: ROLE.stopped, reason };
-  }
+  if (task === "promote") resource.role = ROLE.promoted;
+  if (task === "demote") applyFailedDemotion(replay, onFail);
   setActive(resource);
   const limit = task === "promote" ? ROLE.unpromoted : ROLE.unknown;
   const role = onFail === "stop" ? ROLE.stopped : limit;
   if (resource.wanted.role < role) resource.wanted = { role, reason: words };
   if (onFail === "stop") ban(blamedFor(resource), reading.nodes, `${words}, and on-fail is stop`);
+}
+
+function applyFailedDemotion({ resource, node }: Replay, onFail: FailureResponse): void {
+  if (onFail === "block") {
+    const reason = `its demotion failed on ${node.name}, and on-fail is block`;
+    resource.role = ROLE.promoted;
+    resource.wanted = { role: ROLE.stopped, reason };
+  } else {
+    // It is stopped before anything else is promoted, so the lower role does no harm; with the
+    // higher one its demotion would be tried for ever.
+    resource.role = ROLE.unpromoted;
+  }
 }
