@@ -68,8 +68,10 @@ suite("commands that change something", () => {
     if (isShowing(path, command)) continue;
     test(`${path} takes --plan and --wait`, () => {
       const flags = command.options.map((option) => option.long);
-      assert.ok(flags.includes("--plan"), `${path} has ${flags.join(" ")}`);
-      assert.ok(flags.includes("--wait"), `${path} has ${flags.join(" ")}`);
+      const hint = "if it changes nothing, add its last word to SHOWING in this test";
+      for (const flag of ["--plan", "--wait"]) {
+        assert.ok(flags.includes(flag), `${path} lacks ${flag}; ${hint}`);
+      }
     });
   }
 });

@@ -5,6 +5,7 @@ import { dummy, FULL_CIB, FULL_CIB_NODES } from "../../../../test/configuration/
 import type { Change, Cib, CloneInput } from "../../model/index.ts";
 import { renderProblem } from "../../model/index.ts";
 import { applyChanges, checkCib, parseCib } from "../index.ts";
+import { META_ATTRIBUTES } from "../value-tables.ts";
 import { resourcesNamedIn } from "./named-in-constraint.ts";
 
 const CONTEXT = { stamp: { atWallMs: 1, by: "me" }, nodes: FULL_CIB_NODES };
@@ -138,7 +139,7 @@ suite("clones", () => {
   test("the options of a clone are its meta attributes", () => {
     assert.deepEqual(refusals([clone("web", { meta: { "clone-mx": "2", notify: "maybe" } })]), [
       'resource "web-clone" meta "clone-mx": is not a known meta attribute; known: clone-max, ' +
-        "clone-min and 22 more",
+        `clone-min and ${META_ATTRIBUTES.length - 2} more`,
       'resource "web-clone" meta "notify": "maybe": must be true or false',
     ]);
     const older = applied([clone("web", { meta: { "master-max": "1", promotable: "1" } })]);

@@ -14,7 +14,9 @@ import {
   type OperationInput,
   renderProblem,
 } from "../../model/index.ts";
+import { PROPERTIES } from "../cluster-properties.ts";
 import { applyChanges } from "../index.ts";
+import { META_ATTRIBUTES } from "../value-tables.ts";
 
 const NODES = ["ip1", "ip2"];
 const CONTEXT = { stamp: { atWallMs: 1000, by: "root" }, nodes: NODES };
@@ -245,7 +247,7 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     meta("web", { "migration-treshold": "1" }),
     [
       'resource "web" meta "migration-treshold": is not a known meta attribute; known: ' +
-        "migration-threshold and 23 more",
+        `migration-threshold and ${META_ATTRIBUTES.length - 1} more`,
     ],
   ],
   [
@@ -262,7 +264,7 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     [
       'resource "nosuch": does not exist; the resources are log, a, all, b, ip, web',
       'resource "web" meta "critcal": is not a known meta attribute; known: critical ' +
-        "and 23 more",
+        `and ${META_ATTRIBUTES.length - 1} more`,
     ],
   ],
   [
@@ -280,7 +282,7 @@ const rows: readonly (readonly [string, Change, readonly string[]])[] = [
     properties({ "no-quorum-polcy": "ignore" }),
     [
       'property "no-quorum-polcy": is not a known cluster property; known: ' +
-        "no-quorum-policy and 45 more",
+        `no-quorum-policy and ${PROPERTIES.length - 1} more`,
     ],
   ],
   [

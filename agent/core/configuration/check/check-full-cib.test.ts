@@ -18,6 +18,7 @@ import type {
 } from "../../model/index.ts";
 import { renderProblem } from "../../model/index.ts";
 import { checkCib } from "../index.ts";
+import { META_ATTRIBUTES } from "../value-tables.ts";
 import { FENCING_LEVELS_MAX, TAGS_MAX } from "./check-fencing.ts";
 
 type Row = readonly [name: string, change: Partial<Cib>, expected: readonly string[]];
@@ -149,7 +150,7 @@ suite("checkCib with every kind of thing", () => {
       { templates: [{ ...dummy("small"), meta: { critcal: "true" }, utilization: { cpu: "x" } }] },
       [
         'template "small" meta "critcal": is not a known meta attribute; known: critical ' +
-          "and 23 more",
+          `and ${META_ATTRIBUTES.length - 1} more`,
         'template "small" utilization "cpu": "x": must be a whole number from 0',
       ],
     ],
