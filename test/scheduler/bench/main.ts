@@ -16,7 +16,7 @@ const SIZES = [100, 300, 1000] as const;
 const SITUATIONS: readonly Situation[] = ["settled", "start", "move"];
 
 const RATIO_MAX = 0.25;
-const GROWTH_MAX = 1.5;
+const GROWTH_MAX = 1.3;
 const GUIDE_MS_MAX = 1;
 
 // So long the compiler of the engine may take before calls are timed, and so many are timed.
@@ -100,10 +100,11 @@ function benchSituation(folder: string, situation: Situation): readonly string[]
       missed.push(`${situation}, ${size} primitives: ratio ${ratio.toFixed(2)} > ${RATIO_MAX}`);
     }
   }
-  const [first, , last] = timings;
+  // The smallest plan is over before the first collection of garbage, and so is no measure.
+  const [, first, last] = timings;
   const linear = (first?.ownMs ?? 0) * ((last?.size ?? 0) / (first?.size ?? 1));
   const growth = (last?.ownMs ?? 0) / linear;
-  console.log(`${situation.padEnd(8)}100 to 1000: ${growth.toFixed(2)} times linear growth`);
+  console.log(`${situation.padEnd(8)}300 to 1000: ${growth.toFixed(2)} times linear growth`);
   if (growth > GROWTH_MAX) {
     missed.push(`${situation}: ${growth.toFixed(2)} times linear growth > ${GROWTH_MAX}`);
   }
