@@ -3,7 +3,7 @@
  * metadata say what it is, so those agents are asked.
  */
 import { HIDDEN, hideSecrets } from "../agent/core/base/index.ts";
-import { type AgentName, renderAgentName } from "../agent/core/model/index.ts";
+import { type ResourceAgentName, renderResourceAgentName } from "../agent/core/model/index.ts";
 
 /** Longest wait for an agent, because a person waits. After it, names alone tell the secrets. */
 const METADATA_MAX_MS = 5_000;
@@ -26,7 +26,7 @@ function listResourceAgents(facts: unknown): readonly string[] {
   if (typeof facts !== "object" || facts === null) return [];
   const own = resourceAgentOf(facts);
   const inner = Object.values(facts).flatMap(listResourceAgents);
-  return own?.standard === "ocf" ? [renderAgentName(own), ...inner] : inner;
+  return own?.standard === "ocf" ? [renderResourceAgentName(own), ...inner] : inner;
 }
 
 function hideNamed<Facts>(facts: Facts, secrets: SecretNames, names: readonly string[]): Facts;
@@ -34,7 +34,7 @@ function hideNamed(facts: unknown, secrets: SecretNames, names: readonly string[
   if (Array.isArray(facts)) return facts.map((each: unknown) => hideNamed(each, secrets, names));
   if (typeof facts !== "object" || facts === null) return facts;
   const agent = resourceAgentOf(facts);
-  const own = agent === null ? names : (secrets.get(renderAgentName(agent)) ?? []);
+  const own = agent === null ? names : (secrets.get(renderResourceAgentName(agent)) ?? []);
   return Object.fromEntries(
     Object.entries(facts).map(([name, value]): [string, unknown] => [
       name,
@@ -61,10 +61,10 @@ function hideValues(values: unknown, names: readonly string[]): unknown {
   );
 }
 
-function resourceAgentOf(facts: object): AgentName | null {
-  return "agent" in facts && isAgentName(facts.agent) ? facts.agent : null;
+function resourceAgentOf(facts: object): ResourceAgentName | null {
+  return "agent" in facts && isResourceAgentName(facts.agent) ? facts.agent : null;
 }
 
-function isAgentName(value: unknown): value is AgentName {
+function isResourceAgentName(value: unknown): value is ResourceAgentName {
   return typeof value === "object" && value !== null && "standard" in value && "type" in value;
 }

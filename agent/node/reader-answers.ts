@@ -3,7 +3,7 @@ import {
   type ApiReply,
   type ApiRequest,
   listPrimitives,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../core/model/index.ts";
 import { hideReply } from "../recording/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
@@ -54,5 +54,7 @@ export function openReaderAnswers(
 function resourceAgentsIn(reply: ApiReply): readonly string[] {
   const cib =
     reply.kind === "cib" ? reply.cib : reply.kind === "applied" ? reply.input?.cib : undefined;
-  return cib === undefined ? [] : listPrimitives(cib).map(({ agent }) => renderAgentName(agent));
+  return cib === undefined
+    ? []
+    : listPrimitives(cib).map(({ agent }) => renderResourceAgentName(agent));
 }

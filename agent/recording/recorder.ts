@@ -14,7 +14,7 @@ import {
   type AgentEvent,
   type Cib,
   listPrimitives,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { GraphWriter } from "../wire/index.ts";
@@ -80,7 +80,7 @@ export class Recorder implements StepRecorder {
     if (this.#before === null) this.#unreadCibs.push(state.cib);
     this.#before ??= { state, at };
     for (const agent of resourceAgentsAskedFor(event))
-      this.#usedResourceAgents.add(renderAgentName(agent));
+      this.#usedResourceAgents.add(renderResourceAgentName(agent));
     this.#open = { event, at };
   }
 
@@ -117,7 +117,7 @@ export class Recorder implements StepRecorder {
   unknownResourceAgents(): readonly string[] {
     for (const cib of this.#unreadCibs.splice(0)) {
       for (const { agent } of listPrimitives(cib))
-        this.#usedResourceAgents.add(renderAgentName(agent));
+        this.#usedResourceAgents.add(renderResourceAgentName(agent));
     }
     return [...this.#usedResourceAgents].filter((name) => !this.#knownResourceAgents.has(name));
   }

@@ -1,5 +1,5 @@
 /** Resources of rgmanager that have an agent here: ip, script, apache (RHEL 6). */
-import type { AgentName, NameValues } from "../../agent/core/model/index.ts";
+import type { NameValues, ResourceAgentName } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../agent/wire/index.ts";
 import { NO_EQUIVALENT, showPair, UNKNOWN } from "./old-cluster.ts";
 
@@ -17,7 +17,7 @@ export type Translation =
       readonly kind: "resource";
       /** The text from which the id is made. */
       readonly base: string;
-      readonly agent: AgentName;
+      readonly agent: ResourceAgentName;
       readonly parameters: NameValues;
       /** Interval at which rgmanager checks it unless told otherwise. */
       readonly monitorMs: number;

@@ -5,7 +5,6 @@ import { CtlError } from "../ctl-error.ts";
 import { parseDefaults } from "./parse-defaults.ts";
 import {
   type CreateOptions,
-  parseAgentName,
   parseCreate,
   parseDelete,
   parseGroup,
@@ -13,6 +12,7 @@ import {
   parseMetaSwitch,
   parseOperationChange,
   parsePlacement,
+  parseResourceAgentName,
   parseUpdate,
 } from "./parse-resource.ts";
 
@@ -109,7 +109,7 @@ suite("words of lbctl resource", () => {
       ["ocf:pacemaker:Dummy", { standard: "ocf", provider: "pacemaker", type: "Dummy" }],
       ["ocf::pacemaker:Dummy", { standard: "ocf", provider: "pacemaker", type: "Dummy" }],
     ] as const;
-    for (const [text, expected] of rows) assert.deepEqual(parseAgentName(text), expected);
+    for (const [text, expected] of rows) assert.deepEqual(parseResourceAgentName(text), expected);
   });
 
   const changes: readonly (readonly [string, () => unknown, unknown])[] = [

@@ -3,11 +3,11 @@
  */
 import { isCloneAttribute, parseDuration } from "../../agent/core/configuration/index.ts";
 import type {
-  AgentName,
   Change,
   CloneInput,
   NameValues,
   OperationInput,
+  ResourceAgentName,
 } from "../../agent/core/model/index.ts";
 import { refused } from "../ctl-error.ts";
 import { expectWords, parseFilledValues, parseValues } from "./parse-values.ts";
@@ -25,7 +25,7 @@ const CREATE =
   "[clone|promotable [CLONE-ID] [NAME=VALUE...]] [--group GROUP [--before ID | --after ID]] " +
   "[--disabled] [--no-default-ops] [--force] [--wait[=N]]";
 /** A prefix that no resource id can have. */
-const AGENT_NAME = /^(?:ocf|systemd|lsb|service|stonith):/;
+const RESOURCE_AGENT_NAME = /^(?:ocf|systemd|lsb|service|stonith):/;
 const SECTIONS = ["op", "meta"];
 const CLONE_SECTIONS = ["clone", "promotable"];
 const NOT_SUPPORTED: Readonly<Record<string, string>> = {
@@ -37,7 +37,7 @@ const NOT_SUPPORTED: Readonly<Record<string, string>> = {
 export function parseCreate(words: readonly string[], options: CreateOptions = {}): Change {
   const [id, agent, ...rest] = words;
   if (id === undefined || agent === undefined) throw refused(`usage: lbctl ${CREATE}`);
-  if (AGENT_NAME.test(id)) {
+  if (RESOURCE_AGENT_NAME.test(id)) {
     const expected = `expected an id first, as in "resource create ${agent} ${id}"`;
     throw refused(`'${id}' is the name of an agent, ${expected}`);
   }
@@ -52,7 +52,7 @@ export function parseCreate(words: readonly string[], options: CreateOptions = {
   return {
     kind: "createResource",
     id,
-    agent: parseAgentName(agent),
+    agent: parseResourceAgentName(agent),
     parameters: parseFilledValues(parameters),
     meta: { ...parseFilledValues(meta), ...(clone === null ? role : {}) },
     operations,
@@ -198,7 +198,7 @@ function parseLifetime(text: string): number {
  * `ocf:heartbeat:IPaddr2`, also as `crm_mon` of RHEL 7 printed it (`ocf::heartbeat:IPaddr2`),
  * `systemd:haproxy`, or a type alone, which the daemon completes.
  */
-export function parseAgentName(text: string): AgentName {
+export function parseResourceAgentName(text: string): ResourceAgentName {
   const [standard = "", provider = "", ...rest] = text.replace(/^ocf::/, "ocf:").split(":");
   const refusal = `invalid agent name '${text}': expected ocf:PROVIDER:TYPE or systemd:UNIT`;
   if (provider === "" && rest.length === 0 && !text.includes(":") && standard !== "") {

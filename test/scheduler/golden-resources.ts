@@ -1,9 +1,9 @@
 import type {
-  AgentName,
   NameValues,
   OperationDefinition,
   Primitive,
   Resource,
+  ResourceAgentName,
   ResourceTemplate,
 } from "../../agent/core/model/index.ts";
 import { readMs, readPairs, splitWords } from "./golden-scalars.ts";
@@ -56,7 +56,7 @@ export function buildTemplate(written: WrittenPrimitive): ResourceTemplate {
 }
 
 /** Names an agent: `ocf:heartbeat:apache`, `systemd:haproxy`. */
-export function buildAgent(text: string): AgentName {
+export function buildAgent(text: string): ResourceAgentName {
   const [standard = "", second = "", third] = text.split(":");
   if (third === undefined) return { standard, provider: null, type: second };
   return { standard, provider: second, type: third };

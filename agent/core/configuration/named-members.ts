@@ -1,7 +1,6 @@
 /** Members as texts: the options of commands on constraints, the attributes of CIB files. */
 import { assert } from "../base/index.ts";
 import {
-  AGENT_NAME,
   CONSTRAINT,
   CONSTRAINT_OPTIONS,
   type Constraint,
@@ -11,6 +10,7 @@ import {
   type ObjectOf,
   object,
   RESOURCE,
+  RESOURCE_AGENT_NAME,
   RESOURCE_SET,
   type Resource,
   renderScore,
@@ -105,7 +105,7 @@ const MEMBERS: Readonly<Record<string, Members>> = {
   ...membersByKind(CONSTRAINT),
   ...membersByKind(RESOURCE),
   set: RESOURCE_SET.members,
-  agent: AGENT_NAME.members,
+  agent: RESOURCE_AGENT_NAME.members,
   template: TEMPLATE.members,
 };
 

@@ -1,6 +1,5 @@
 // biome-ignore-all lint/complexity/useMaxParams: history, whose, what, how: no two of one type.
 import {
-  type AgentName,
   endsRecurring,
   type Failcount,
   INFINITY_SCORE,
@@ -9,6 +8,7 @@ import {
   type NodeHistory,
   type OnFail,
   type OperationRecord,
+  type ResourceAgentName,
   type ResourceHistory,
   type ResourceId,
 } from "../model/index.ts";
@@ -24,7 +24,7 @@ export interface RecordOptions {
   /** The `on-fail` of the operation, resolved, as its order says it. */
   readonly onFail: OnFail;
   /** Agent and parameters of the operation, kept for the stop; absent: what is known stays. */
-  readonly call?: { readonly agent: AgentName; readonly parameters: NameValues };
+  readonly call?: { readonly agent: ResourceAgentName; readonly parameters: NameValues };
   /** Time since which the resource is kept for this node, by the order; absent: it is not. */
   readonly lockedSinceS?: number | undefined;
 }

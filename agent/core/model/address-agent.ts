@@ -1,9 +1,9 @@
-import { type AgentName, renderAgentName } from "./configuration/resource.ts";
+import { type ResourceAgentName, renderResourceAgentName } from "./configuration/resource.ts";
 
 const ADDRESS_TYPE = "IPaddr2";
 
 /** True for IPaddr2 of any provider: its resources are addresses, named by the parameter `ip`. */
-export function isAddressAgent({ type }: AgentName): boolean {
+export function isAddressAgent({ type }: ResourceAgentName): boolean {
   return type === ADDRESS_TYPE;
 }
 
@@ -11,6 +11,6 @@ export function isAddressAgent({ type }: AgentName): boolean {
  * True for the built-in IPaddr2 alone. Only its operations are known to be safe when they overlap
  * (docs/decisions/0029); another provider's script keeps the order of the plan.
  */
-export function isBuiltInAddressAgent(agent: AgentName): boolean {
-  return renderAgentName(agent) === `ocf:heartbeat:${ADDRESS_TYPE}`;
+export function isBuiltInAddressAgent(agent: ResourceAgentName): boolean {
+  return renderResourceAgentName(agent) === `ocf:heartbeat:${ADDRESS_TYPE}`;
 }

@@ -1,4 +1,4 @@
-import type { AgentName } from "./configuration/resource.ts";
+import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
@@ -14,7 +14,7 @@ export type FencingRequest = "reboot" | "off" | "confirm" | "forget";
 /** One device that is to fence a node; whoever carries it out needs nothing else. */
 export interface FenceOrder {
   readonly device: ResourceId;
-  readonly agent: AgentName;
+  readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
   readonly target: NodeName;
   readonly method: FencingMethod;

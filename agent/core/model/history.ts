@@ -1,5 +1,5 @@
 import type { Instant } from "../base/index.ts";
-import type { AgentName } from "./configuration/resource.ts";
+import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
@@ -90,12 +90,12 @@ export interface ResourceHistory {
    * same, so that a resource whose parameters have changed, or that is gone from the CIB, is
    * stopped as it was started. Absent: nothing was started yet.
    */
-  readonly lastCall?: { readonly agent: AgentName; readonly parameters: NameValues };
+  readonly lastCall?: { readonly agent: ResourceAgentName; readonly parameters: NameValues };
   /**
    * Agent and parameters of the last probe, as long as nothing was started or found active: it
    * names the agent of a resource that was deleted before anything was known of it.
    */
-  readonly probedWith?: { readonly agent: AgentName; readonly parameters: NameValues };
+  readonly probedWith?: { readonly agent: ResourceAgentName; readonly parameters: NameValues };
   /**
    * Time since which the resource is kept for this node, which is shutting down; wall-clock
    * seconds.

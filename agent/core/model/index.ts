@@ -88,17 +88,17 @@ export {
   tellOwnConstraint,
 } from "./configuration/own-constraints.ts";
 export {
-  AGENT_NAME,
-  type AgentName,
   type Clone,
   type Group,
   type OperationDefinition,
   type Primitive,
   primitivesOf,
   RESOURCE,
+  RESOURCE_AGENT_NAME,
   type Resource,
+  type ResourceAgentName,
   type ResourceTemplate,
-  renderAgentName,
+  renderResourceAgentName,
   TEMPLATE,
   withContents,
 } from "./configuration/resource.ts";

@@ -1,6 +1,6 @@
 import type { Change, Command } from "./configuration/change.ts";
 import type { Cib } from "./configuration/cib.ts";
-import type { AgentName } from "./configuration/resource.ts";
+import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { Asked } from "./configuration/unshared-change.ts";
 import type { DrillOrder } from "./drill.ts";
@@ -80,7 +80,7 @@ export interface Forecast {
 /** A resource in a clone, as its agent is called for the first instance. */
 export interface ClonedResource {
   readonly resource: ResourceId;
-  readonly agent: AgentName;
+  readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
   /** Facts of the clone, `CRM_meta_…`. */
   readonly meta: NameValues;

@@ -1,6 +1,6 @@
 import type { Instant } from "../base/index.ts";
 import type { Cib } from "./configuration/cib.ts";
-import type { AgentName } from "./configuration/resource.ts";
+import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeHistory } from "./history.ts";
 import type { NodeName, ResourceId } from "./names.ts";
@@ -8,7 +8,7 @@ import type { NodeName, ResourceId } from "./names.ts";
 /** One call of a resource agent, complete: the node that runs it needs nothing else. */
 export interface OperationOrder {
   readonly resource: ResourceId;
-  readonly agent: AgentName;
+  readonly agent: ResourceAgentName;
   readonly operation: string;
   /** 0: once. Otherwise the executor repeats it until it is cancelled or the resource stops. */
   readonly intervalMs: number;

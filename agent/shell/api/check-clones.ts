@@ -2,7 +2,11 @@
  * Asks agents whether they can run as the clone that a change makes of their resource, before the
  * change is made: some, such as that of an address, can only run once.
  */
-import { type ClonedResource, type Problem, renderAgentName } from "../../core/model/index.ts";
+import {
+  type ClonedResource,
+  type Problem,
+  renderResourceAgentName,
+} from "../../core/model/index.ts";
 import { type ResourceAgentCatalogue, refusalOf } from "./agent-catalogue.ts";
 
 /** One problem for each resource that its agent cannot run as the clone that it would be. */
@@ -17,7 +21,7 @@ async function askResourceAgent(
   { agent: name, ...call }: ClonedResource,
   agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
-  const agent = await agents.find(renderAgentName(name));
+  const agent = await agents.find(renderResourceAgentName(name));
   if (typeof agent === "string") return [];
   const refusal = refusalOf(await agents.validate(agent, call));
   if (refusal === null) return [];

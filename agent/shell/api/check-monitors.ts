@@ -15,7 +15,7 @@ import {
   type OperationOrder,
   type Primitive,
   type Problem,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../../core/model/index.ts";
 import { TRIAL_MAX_MS } from "../monitor-trials/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
@@ -81,7 +81,7 @@ async function askForParameters(
     .map((level) => (/^\d+$/.test(level) ? Number(level) : 0));
   const checkLevel = Math.max(0, ...levels);
   if (checkLevel === 0) return [];
-  const agent = await agents.find(renderAgentName(name));
+  const agent = await agents.find(renderResourceAgentName(name));
   // To other agents a check level of their validation means something else.
   if (typeof agent === "string" || agent.findDeep === undefined) return [];
   const { status, reason } = await agents.validate(agent, { resource: id, parameters, checkLevel });
@@ -107,7 +107,7 @@ async function addPlain(
 ): Promise<readonly PlannedTrial[]> {
   const { order, isRestarted = false } = trial;
   const plain = { ...order, checkLevel: 0, timeoutMs: TRIAL_MAX_MS };
-  const agent = await agents.find(renderAgentName(order.agent));
+  const agent = await agents.find(renderResourceAgentName(order.agent));
   const isBalancer = typeof agent !== "string" && agent.findDeep !== undefined;
   const former = listPrimitives(before).find(({ id }) => id === order.resource);
   if (isBalancer && former !== undefined) {

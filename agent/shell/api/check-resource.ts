@@ -11,7 +11,6 @@ import {
 import { nearestName, nearestResourceAgent } from "../../../resource-agents/index.ts";
 import { HIDDEN, secretValues, shownValue } from "../../core/base/index.ts";
 import {
-  type AgentName,
   type Change,
   type Cib,
   listPrimitives,
@@ -19,7 +18,8 @@ import {
   type OperationDefinition,
   type Primitive,
   type Problem,
-  renderAgentName,
+  type ResourceAgentName,
+  renderResourceAgentName,
 } from "../../core/model/index.ts";
 import { canonicalAddress } from "../../wire/index.ts";
 import {
@@ -121,10 +121,10 @@ async function checkChange(change: Change, check: ResourceCheck): Promise<Checke
 }
 
 async function checkCreate(given: CreateResource, check: ResourceCheck): Promise<CheckedChange> {
-  const completed = await completeAgentName(given, check.agents);
+  const completed = await completeResourceAgentName(given, check.agents);
   if ("code" in completed) return { change: given, problems: [completed] };
   const { agents, isForced, withoutDefaultOperations } = check;
-  const name = renderAgentName(completed.agent);
+  const name = renderResourceAgentName(completed.agent);
   const agent = await agents.find(name);
   if (typeof agent === "string") {
     const defaultOperations = withoutDefaultOperations ? [] : [MONITOR_OF_UNKNOWN];
@@ -153,7 +153,7 @@ async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promis
   const found = cib === null ? undefined : listPrimitives(cib).find(({ id }) => id === change.id);
   // The core refuses an unknown id, and says which ids there are.
   if (found === undefined) return unchecked;
-  const agent = await agents.find(renderAgentName(found.agent));
+  const agent = await agents.find(renderResourceAgentName(found.agent));
   if (typeof agent === "string") return unchecked;
   const parameters = assign(found.parameters, change.parameters);
   const { id, agent: agentName, parameters: former } = found;
@@ -168,7 +168,7 @@ async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promis
 
 interface WishedParameters {
   readonly id: string;
-  readonly agent: AgentName;
+  readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
   readonly changed: NameValues;
   /** The change starts it with an address that it did not have before. */
@@ -226,7 +226,7 @@ async function checkNotOfNode(
 }
 
 /** `IPaddr2` alone is `ocf:heartbeat:IPaddr2`: OCF agents are meant where there is one. */
-async function completeAgentName(
+async function completeResourceAgentName(
   change: CreateResource,
   agents: ResourceAgentCatalogue,
 ): Promise<CreateResource | Problem> {
@@ -249,7 +249,7 @@ async function unknownResourceAgent(
   reason: string,
   agents: ResourceAgentCatalogue,
 ): Promise<Problem> {
-  const name = renderAgentName(change.agent).replace(/^:+/, "");
+  const name = renderResourceAgentName(change.agent).replace(/^:+/, "");
   const names = (await agents.list()).map((agent) => agent.name);
   const isDevice = change.agent.standard === "stonith";
   const ofSameKind = names.filter((each) => each.startsWith("stonith:") === isDevice);
@@ -316,7 +316,7 @@ async function checkUnique(
   const cib = unique.length === 0 ? null : await readCib();
   if (cib === null) return [];
   const others = listPrimitives(cib).filter(
-    (other) => other.id !== id && renderAgentName(other.agent) === metadataName(metadata),
+    (other) => other.id !== id && renderResourceAgentName(other.agent) === metadataName(metadata),
   );
   const groups = new Set(unique.map(({ name, uniqueGroup }) => uniqueGroup ?? name));
   return [...groups].flatMap((group) => {

@@ -1,6 +1,10 @@
 import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import { InvariantError, messageOf } from "../../core/base/index.ts";
-import { type DeepFinding, type OperationOrder, renderAgentName } from "../../core/model/index.ts";
+import {
+  type DeepFinding,
+  type OperationOrder,
+  renderResourceAgentName,
+} from "../../core/model/index.ts";
 import type { DeepLooks } from "../../ports/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 
@@ -42,7 +46,7 @@ async function askResourceAgent(
   signal: AbortSignal,
 ): Promise<DeepFinding | null> {
   try {
-    const agent = await ports.findResourceAgent(renderAgentName(order.agent));
+    const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
     const found = (await agent?.findDeep?.(questionContext(order, ports, signal))) ?? null;
     if (found === null) return null;
     return { checks: withinLimit(found.checks), groups: withinLimit(found.groups) };

@@ -8,7 +8,7 @@ import {
   type OperationOrder,
   type OperationOutcome,
   type ResourceId,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
 import type { WriteLog } from "../log/index.ts";
@@ -229,7 +229,7 @@ class Runner {
 
   async #runJob(job: Job): Promise<JobEnd> {
     const { order } = job;
-    const name = renderAgentName(order.agent);
+    const name = renderResourceAgentName(order.agent);
     const nothing = { output: "", wasRepaired: false, agent: null };
     let agent: ResourceAgent | null;
     try {

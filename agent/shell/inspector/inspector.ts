@@ -16,7 +16,7 @@ import type {
   ResourceId,
   ResourceInspection,
 } from "../../core/model/index.ts";
-import { renderAgentName } from "../../core/model/index.ts";
+import { renderResourceAgentName } from "../../core/model/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
@@ -262,7 +262,7 @@ class RunningInspector {
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(maxMs)]);
     const ended = endedLate(signal, late);
     try {
-      const agent = await this.#findResourceAgent(renderAgentName(order.agent));
+      const agent = await this.#findResourceAgent(renderResourceAgentName(order.agent));
       if (typeof agent === "string") {
         this.#last.delete(key);
         return { ...without(blocker(agent)), facts: [] };

@@ -6,7 +6,7 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { type OperationOrder, renderAgentName } from "../../core/model/index.ts";
+import { type OperationOrder, renderResourceAgentName } from "../../core/model/index.ts";
 import type { MonitorTrials } from "../../ports/index.ts";
 import { type ActionPorts, findAction, runAction } from "../executor/index.ts";
 
@@ -36,7 +36,7 @@ export function openMonitorTrials(ports: MonitorTrialPorts): MonitorTrials {
 }
 
 async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Promise<string> {
-  const agent = await ports.findResourceAgent(renderAgentName(order.agent));
+  const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
   const isForStart = order.operation === "validate-all";
   const operation = isForStart ? readinessOf : findAction;
   const act = agent === null ? null : operation(agent, order.operation);

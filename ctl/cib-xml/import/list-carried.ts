@@ -5,7 +5,7 @@ import {
   type NameValues,
   primitivesOf,
   type Resource,
-  renderAgentName,
+  renderResourceAgentName,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import type { ImportLine } from "./import-line.ts";
@@ -26,7 +26,7 @@ export function listCarried(cib: Cib): readonly ImportLine[] {
       ...values(`capacity of node ${node.name}`, node.utilization ?? {}),
     ]),
     ...(cib.templates ?? []).map((each) =>
-      carried(`template ${each.id}`, renderAgentName(each.agent)),
+      carried(`template ${each.id}`, renderResourceAgentName(each.agent)),
     ),
     ...cib.resources.flatMap(resourceLines),
     ...cib.constraints.map(constraintLine),
@@ -51,7 +51,7 @@ function resourceLines(resource: Resource): readonly ImportLine[] {
       ? [carried(`group ${resource.child.id}`)]
       : [];
   const primitives = primitivesOf(resource).flatMap((primitive) => [
-    carried(`primitive ${primitive.id}`, renderAgentName(primitive.agent)),
+    carried(`primitive ${primitive.id}`, renderResourceAgentName(primitive.agent)),
     ...sets(`parameters of ${primitive.id}`, primitive.parameterSets),
     ...sets(`meta attributes of ${primitive.id}`, primitive.metaSets),
     ...primitive.operations.map(({ id }) => carried(`operation ${id}`)),

@@ -7,7 +7,7 @@ import {
   type Primitive,
   primitivesOf,
   type Resource,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../../../agent/core/model/index.ts";
 import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
 import { writeInterval } from "../write/write-values.ts";
@@ -70,7 +70,7 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
   if (hasMore(metaSets, undefined) || hasMore(primitive.utilizationSets, undefined)) return null;
   const spare = spareMonitor(primitive);
   const isDevice = agent.standard === "stonith";
-  const name = isDevice ? agent.type : renderAgentName(agent);
+  const name = isDevice ? agent.type : renderResourceAgentName(agent);
   return [
     [
       isDevice ? "stonith" : "resource",

@@ -1,12 +1,12 @@
 /** Reads primitives, groups, clones and templates. */
 import { attributeNames } from "../../../agent/core/configuration/index.ts";
 import type {
-  AgentName,
   Clone,
   Group,
   OperationDefinition,
   Primitive,
   Resource,
+  ResourceAgentName,
   ResourceTemplate,
   ValueSet,
 } from "../../../agent/core/model/index.ts";
@@ -155,7 +155,7 @@ function readChild(context: Context, element: XmlElement): readonly (Primitive |
   return element.name === "group" ? readGroup(context, element) : readPrimitive(context, element);
 }
 
-function readResourceAgent(reading: Reading, element: XmlElement): AgentName {
+function readResourceAgent(reading: Reading, element: XmlElement): ResourceAgentName {
   const standard = attributeOf(element, "class") ?? "";
   const provider = attributeOf(element, "provider");
   if (standard === "ocf" && provider === null) {
@@ -165,7 +165,7 @@ function readResourceAgent(reading: Reading, element: XmlElement): AgentName {
 }
 
 /** The agent that Pacemaker runs for a name: OCF agents without provider are of heartbeat. */
-export function resourceAgentOf(name: AgentName): AgentName {
+export function resourceAgentOf(name: ResourceAgentName): ResourceAgentName {
   if (name.standard !== "ocf" || name.provider !== null) return name;
   return { ...name, provider: "heartbeat" };
 }

@@ -8,7 +8,7 @@ import {
   type OperationOrder,
   primitivesOf,
   type ResourceStatus,
-  renderAgentName,
+  renderResourceAgentName,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { failed, refused } from "../../ctl-error.ts";
@@ -84,7 +84,7 @@ async function debug(
   }
   const isFull = isGiven(options, "full");
   const result = await run(session, { order, operation, facts, isFull });
-  const name = renderAgentName(order.agent);
+  const name = renderResourceAgentName(order.agent);
   const asked = { operation, id: order.resource, name, timeoutMs: order.timeoutMs, isFull };
   session.terminal.out(renderHandResult(asked, result));
   const isOk = result.status === 0 || (operation === "monitor" && STATES.has(result.status));
@@ -101,7 +101,7 @@ async function run(
   },
 ): Promise<HandResult> {
   const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
-  const name = renderAgentName(call.order.agent);
+  const name = renderResourceAgentName(call.order.agent);
   const agent = await knownResourceAgents().find(name);
   if (typeof agent === "string") throw failed(agent);
   const node = call.facts.status.localNode;

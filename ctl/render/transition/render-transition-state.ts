@@ -5,7 +5,7 @@ import {
   type Primitive,
   primitivesOf,
   type Resource,
-  renderAgentName,
+  renderResourceAgentName,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import type { Picture, PicturedResource } from "../../what-if/index.ts";
@@ -87,7 +87,7 @@ function renderInstances(clone: Clone, drawing: Drawing): readonly string[] {
 }
 
 function renderPrimitive(primitive: Primitive, { find, indent }: Drawing): readonly string[] {
-  const agent = renderAgentName(primitive.agent);
+  const agent = renderResourceAgentName(primitive.agent);
   const found = find(primitive.id);
   if (found.length === 0) return [`${indent}* ${primitive.id} (${agent}): Stopped`];
   return found.map((each) => `${indent}* ${each.id} (${agent}): ${renderRoles(each)}`);

@@ -7,7 +7,7 @@ import {
   listPrimitives,
   type Primitive,
   type Resource,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../../agent/wire/index.ts";
 import { errorOf, type Finding, warningOf } from "./finding.ts";
@@ -88,7 +88,7 @@ function verifyMonitor(cib: Cib, primitive: Primitive): readonly Finding[] {
 function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
   const addressed = primitives.filter(
     ({ agent, parameters }) =>
-      ADDRESS_AGENTS.has(renderAgentName(agent)) && (parameters["ip"] ?? "") !== "",
+      ADDRESS_AGENTS.has(renderResourceAgentName(agent)) && (parameters["ip"] ?? "") !== "",
   );
   return addressed.flatMap((primitive, index) => {
     const ip = primitive.parameters["ip"] ?? "";

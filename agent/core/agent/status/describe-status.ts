@@ -21,9 +21,9 @@ import {
   type ResourcePlace,
   type ResourceState,
   type ResourceStatus,
-  renderAgentName,
   renderCibVersion,
   renderFinding,
+  renderResourceAgentName,
   renderRing,
   type Transition,
 } from "../../model/index.ts";
@@ -257,7 +257,7 @@ function describeResource(state: AgentState, known: KnownResource): ResourceStat
 function resourceAgentOf({ primitive, told }: KnownResource): string {
   const known = told.map(({ lastCall, probedWith }) => (lastCall ?? probedWith)?.agent);
   const agent = primitive?.agent ?? known.find((each) => each !== undefined);
-  return agent === undefined ? "" : renderAgentName(agent);
+  return agent === undefined ? "" : renderResourceAgentName(agent);
 }
 
 function describeClone(

@@ -12,9 +12,9 @@ import {
   type Cib,
   emptyCib,
   listPrimitives,
-  renderAgentName,
   renderCibVersion,
   renderProblem,
+  renderResourceAgentName,
 } from "../../model/index.ts";
 import { applyChanges, checkCib, NOTHING_CHANGED } from "../index.ts";
 
@@ -266,7 +266,10 @@ suite("resources", () => {
   test("agents of the other standards are accepted", () => {
     const agent = { standard: "systemd", provider: null, type: "haproxy@main.service" };
     const cib = base(create("lb", { agent }));
-    assert.equal(renderAgentName(listPrimitives(cib)[2]?.agent ?? agent), renderAgentName(agent));
+    assert.equal(
+      renderResourceAgentName(listPrimitives(cib)[2]?.agent ?? agent),
+      renderResourceAgentName(agent),
+    );
   });
 });
 

@@ -9,7 +9,7 @@ import {
   type Problem,
   type Resource,
   type ResourceId,
-  renderAgentName,
+  renderResourceAgentName,
   withContents,
 } from "../../model/index.ts";
 import {
@@ -233,7 +233,9 @@ function checkNewId(
   const existing = findResource(cib, id);
   if (existing !== null) {
     const what =
-      existing.kind === "primitive" ? renderAgentName(existing.agent) : `a ${existing.kind}`;
+      existing.kind === "primitive"
+        ? renderResourceAgentName(existing.agent)
+        : `a ${existing.kind}`;
     const expected = `already exists as ${what}; choose another id`;
     return [{ code: "already-exists", path, found: "", expected }];
   }

@@ -1,5 +1,4 @@
 import {
-  type AgentName,
   type Cib,
   type Clone,
   type Group,
@@ -8,8 +7,9 @@ import {
   type OperationDefinition,
   type Primitive,
   type Problem,
+  type ResourceAgentName,
   type ResourceTemplate,
-  renderAgentName,
+  renderResourceAgentName,
   type ValueSet,
 } from "../../model/index.ts";
 import { checkFreeValues, checkUtilization, checkValues } from "../named-values.ts";
@@ -102,9 +102,10 @@ function checkTemplate(cib: Cib, { id, agent, template }: Primitive): readonly P
     const expected = `does not exist; the templates are ${near}`;
     return [{ code: "no-such-template", path: `${path} ${quote(template)}`, found: "", expected }];
   }
-  if (renderAgentName(found.agent) === renderAgentName(agent)) return [];
-  const expected = `must be that of template ${quote(template)}, ${renderAgentName(found.agent)}`;
-  return [{ code: "bad-agent", path: `${path} agent`, found: renderAgentName(agent), expected }];
+  const [own, shared] = [renderResourceAgentName(agent), renderResourceAgentName(found.agent)];
+  if (own === shared) return [];
+  const expected = `must be that of template ${quote(template)}, ${shared}`;
+  return [{ code: "bad-agent", path: `${path} agent`, found: own, expected }];
 }
 
 function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): readonly Problem[] {
@@ -131,11 +132,11 @@ function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): re
   ];
 }
 
-function checkResourceAgent(path: string, agent: AgentName): readonly Problem[] {
+function checkResourceAgent(path: string, agent: ResourceAgentName): readonly Problem[] {
   const problem = {
     code: "bad-agent",
     path: `${path} agent`,
-    found: quote(renderAgentName(agent)),
+    found: quote(renderResourceAgentName(agent)),
   };
   if (!STANDARDS.includes(agent.standard)) {
     const near = renderNearNames(agent.standard, STANDARDS);

@@ -1,7 +1,7 @@
 /** Requests that people may make of the cluster: configuration changes and commands. */
 import { type Cib, FENCING_TARGET } from "./cib.ts";
 import { CONSTRAINT_OPTIONS, ORDER_ACTIONS } from "./constraint.ts";
-import { AGENT_NAME, OPERATION, type OperationDefinition } from "./resource.ts";
+import { OPERATION, type OperationDefinition, RESOURCE_AGENT_NAME } from "./resource.ts";
 import { RULE } from "./rule.ts";
 import {
   COUNT,
@@ -103,7 +103,7 @@ export const CHANGE = oneOf(
   kind("setNodeAttributes", { node: TEXT, values: VALUES }),
   kind("createResource", {
     id: TEXT,
-    agent: AGENT_NAME,
+    agent: RESOURCE_AGENT_NAME,
     parameters: VALUES,
     meta: VALUES,
     operations: list<OperationInput>(OPERATION_INPUT),

@@ -16,14 +16,14 @@ import {
 } from "./shape.ts";
 
 /** The shape of names of agents. */
-export const AGENT_NAME = object({
+export const RESOURCE_AGENT_NAME = object({
   standard: attribute("class", TEXT),
   provider: attribute("provider", nullable(TEXT)),
   type: attribute("type", TEXT),
 });
 
 /** Names a kind of resource: `ocf:heartbeat:IPaddr2`, `systemd:haproxy` (provider null). */
-export interface AgentName extends ValueOf<typeof AGENT_NAME> {}
+export interface ResourceAgentName extends ValueOf<typeof RESOURCE_AGENT_NAME> {}
 
 /** The shape of operations. */
 export const OPERATION = object({
@@ -47,7 +47,7 @@ export const DESCRIPTION = { description: attribute("description", optional(TEXT
 const SETTINGS = {
   id: TEXT,
   ...DESCRIPTION,
-  agent: AGENT_NAME,
+  agent: RESOURCE_AGENT_NAME,
   parameters: VALUES,
   parameterSets: optional(VALUE_SETS),
   meta: VALUES,
@@ -127,6 +127,6 @@ export function withContents(resource: Resource): readonly Resource[] {
 }
 
 /** Full text name of an agent: `ocf:heartbeat:apache` or `systemd:haproxy`. */
-export function renderAgentName(agent: AgentName): string {
+export function renderResourceAgentName(agent: ResourceAgentName): string {
   return [agent.standard, agent.provider, agent.type].filter((part) => part !== null).join(":");
 }

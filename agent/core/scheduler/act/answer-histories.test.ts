@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
-import type { AgentName, OperationRecord, SchedulerInput } from "../../model/index.ts";
+import type { OperationRecord, ResourceAgentName, SchedulerInput } from "../../model/index.ts";
 import { assignResources } from "../assign/assign-resources.ts";
 import { beginOperations } from "../operations.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
@@ -30,7 +30,7 @@ function inputOf(small: SmallInput): SchedulerInput {
 /** The same with something added to every record of alpha, and to the history itself. */
 function refine(
   input: SchedulerInput,
-  change: { readonly record?: Partial<OperationRecord>; readonly agent?: AgentName },
+  change: { readonly record?: Partial<OperationRecord>; readonly agent?: ResourceAgentName },
 ): SchedulerInput {
   const histories = input.histories.map((history) => ({
     ...history,

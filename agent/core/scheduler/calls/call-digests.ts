@@ -1,22 +1,22 @@
 import { canonicalJson, compareText, digestText, md5, sortedText } from "../../base/index.ts";
 import {
-  type AgentName,
   type NameValues,
   type OperationOrder,
-  renderAgentName,
+  type ResourceAgentName,
+  renderResourceAgentName,
 } from "../../model/index.ts";
 import { type OperationSettings, toOnFail } from "./operation-settings.ts";
 
 /** Parts of a call of a resource agent besides the operation. */
-export interface AgentCall {
-  readonly agent: AgentName;
+export interface ResourceAgentCall {
+  readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
 }
 
 /** Digest of agent name and parameters: another one means that the resource must restart. */
-export function digestCall({ agent, parameters }: AgentCall): string {
+export function digestCall({ agent, parameters }: ResourceAgentCall): string {
   return digestText(
-    JSON.stringify({ agent: renderAgentName(agent), parameters: sorted(parameters) }),
+    JSON.stringify({ agent: renderResourceAgentName(agent), parameters: sorted(parameters) }),
   );
 }
 
@@ -24,10 +24,13 @@ export function digestCall({ agent, parameters }: AgentCall): string {
  * Digest of all that an operation is told. A change of its timeout, check level or on-fail alone
  * issues a recurring operation again without a restart, and ends a failure.
  */
-export function digestSettings(call: AgentCall, settings: Omit<OperationSettings, "task">): string {
+export function digestSettings(
+  call: ResourceAgentCall,
+  settings: Omit<OperationSettings, "task">,
+): string {
   const { timeoutMs, checkLevel } = settings;
   const parameters = sorted(call.parameters);
-  const [agent, onFail] = [renderAgentName(call.agent), toOnFail(settings.onFail)];
+  const [agent, onFail] = [renderResourceAgentName(call.agent), toOnFail(settings.onFail)];
   return digestText(JSON.stringify({ agent, checkLevel, onFail, parameters, timeoutMs }));
 }
 

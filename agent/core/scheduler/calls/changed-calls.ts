@@ -3,18 +3,18 @@ import {
   type NameValues,
   type OperationRecord,
   type ResourceHistory,
-  renderAgentName,
+  renderResourceAgentName,
 } from "../../model/index.ts";
 import type { Copy, Entry, Facts, Resource } from "../facts.ts";
 import { parametersOn } from "../values/resource-values.ts";
 import { compareVersions } from "../values/scalars.ts";
 import {
-  type AgentCall,
   digestAsPacemaker,
   digestCall,
   digestRestart,
   digestSettings,
   onlyNamed,
+  type ResourceAgentCall,
 } from "./call-digests.ts";
 import { findOperation, type OperationKey, settleOperation } from "./operation-settings.ts";
 
@@ -83,7 +83,7 @@ export function hasOnlySecretsChanged(facts: Facts, resource: Resource, entry: E
 /** True when the resource was started with another agent than it has now. */
 export function isAgentChanged({ primitive }: Resource, { lastCall }: ResourceHistory): boolean {
   if (lastCall === undefined || primitive === null) return false;
-  return renderAgentName(lastCall.agent) !== renderAgentName(primitive.agent);
+  return renderResourceAgentName(lastCall.agent) !== renderResourceAgentName(primitive.agent);
 }
 
 /**
@@ -99,7 +99,7 @@ export function isRedefined(facts: Facts, copy: Copy, failure: KnownFailure): bo
 }
 
 /** The agent of a primitive, and the parameters that it gets on a node. */
-export function callOn(facts: Facts, { resource, node }: Copy): AgentCall {
+export function callOn(facts: Facts, { resource, node }: Copy): ResourceAgentCall {
   assert(resource.primitive !== null, `call of ${resource.id}, which is no primitive`);
   return { agent: resource.primitive.agent, parameters: parametersOn(facts, resource, node) };
 }

@@ -10,7 +10,7 @@ import {
 } from "../../model/index.ts";
 import { readOptions } from "../values/cluster-options.ts";
 import { expandTemplate, resolveParameters } from "../values/resource-values.ts";
-import { type AgentCall, digestCall, digestSettings } from "./call-digests.ts";
+import { digestCall, digestSettings, type ResourceAgentCall } from "./call-digests.ts";
 import {
   isProbe,
   type OperationKey,
@@ -22,13 +22,13 @@ import {
 /** Operations that `planOperation` can be asked for; a stop can name the call of the start. */
 type PlannedOperation =
   | ("start" | "stop" | "probe" | "promote" | "demote" | "reload" | "validate-all")
-  | { readonly stopAs: AgentCall };
+  | { readonly stopAs: ResourceAgentCall };
 
 /** A complete order for the node that runs the operation. */
 export function buildOrder(
   resource: ResourceId,
   settings: OperationSettings,
-  call: AgentCall,
+  call: ResourceAgentCall,
 ): OperationOrder {
   const { task, intervalMs, timeoutMs, checkLevel } = settings;
   return {
@@ -75,7 +75,7 @@ export function digestOperation(
 }
 
 /** A resource that the configuration has lost, as it was last called. */
-export function defineOrphan(id: ResourceId, { agent, parameters }: AgentCall): Primitive {
+export function defineOrphan(id: ResourceId, { agent, parameters }: ResourceAgentCall): Primitive {
   return { kind: "primitive", id, agent, parameters, meta: {}, operations: [] };
 }
 
@@ -86,7 +86,7 @@ function resolveAlone(cib: Cib, primitive: Primitive, key: OperationKey): Operat
   return resolveOperation({ cib, options, nowS: null }, expandTemplate(cib, primitive), key);
 }
 
-function callAlone(cib: Cib, primitive: Primitive): AgentCall {
+function callAlone(cib: Cib, primitive: Primitive): ResourceAgentCall {
   const top = cib.resources.find((each) =>
     primitivesOf(each).some(({ id }) => id === primitive.id),
   );

@@ -1,5 +1,5 @@
 import { assertNever, compareText } from "../../base/index.ts";
-import type { AgentName, Condition, NameValues, Rule } from "../../model/index.ts";
+import type { Condition, NameValues, ResourceAgentName, Rule } from "../../model/index.ts";
 import { addDuration, matchesDateSpec, parseTimeS } from "./calendar.ts";
 import { compareVersions, readWhole } from "./scalars.ts";
 
@@ -8,7 +8,7 @@ export interface RuleContext {
   /** Seconds since 1970; null: unknown, and conditions on dates never hold. */
   readonly nowS: number | null;
   readonly attributes?: ReadonlyMap<string, string> | undefined;
-  readonly agent?: AgentName;
+  readonly agent?: ResourceAgentName;
   readonly operation?: { readonly name: string; readonly intervalMs: number };
   readonly parameters?: NameValues;
   readonly meta?: NameValues;

@@ -1,6 +1,6 @@
 import { compareText, OCF_STATUS } from "../../../base/index.ts";
 import type { OperationRecord, ResourceHistory, SchedulerInput } from "../../../model/index.ts";
-import type { AgentCall } from "../../calls/call-digests.ts";
+import type { ResourceAgentCall } from "../../calls/call-digests.ts";
 import { defineOrphan } from "../../calls/operation-order.ts";
 import { isProbe } from "../../calls/operation-settings.ts";
 import { instanceOf } from "../../fact-questions.ts";
@@ -109,7 +109,10 @@ export function sumUp(resource: Draft<Resource>): void {
   resource.runningOn = [...new Set(children.flatMap(({ runningOn }) => runningOn))];
 }
 
-const NO_CALL: AgentCall = { agent: { standard: "", provider: null, type: "" }, parameters: {} };
+const NO_CALL: ResourceAgentCall = {
+  agent: { standard: "", provider: null, type: "" },
+  parameters: {},
+};
 
 function addOrphan(
   reading: Reading,
