@@ -68,3 +68,38 @@ test("a request that still hangs when the cluster is calm again counts", async f
     server.close();
   }
 });
+
+test("a way back that begins early is no part of the outage", async function () {
+  this.timeout(120_000);
+  let refused: (() => void) | null = null;
+  const server = createServer((_request, response) => {
+    response.statusCode = refused === null ? 200 : 503;
+    response.end();
+    refused?.();
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const address = server.address();
+  assert.ok(typeof address === "object" && address !== null);
+  const agent: DrillAgent = {
+    drill: async (_node, { kind }) => {
+      for (let count = 0; kind === "end" && count < 10; count++) {
+        await new Promise<void>((resolve) => {
+          refused = resolve;
+        });
+      }
+      return "over";
+    },
+    listEvents: async () => ({ events: [], hasMore: false }),
+    getStatus: async () => ({ ...EXAMPLE_STATUS, pending: [] }),
+  };
+  try {
+    const url = new URL(`http://127.0.0.1:${address.port}/`);
+    const run = { url, by: "root", tell: () => {}, stop: new AbortController().signal };
+    const report = await runDrill(agent, { ...run, plan: { ...PLAN, movesService: false } });
+    assert.ok(report.lostRequests > 0);
+    assert.notEqual(report.outageMs, null);
+  } finally {
+    server.closeAllConnections();
+    server.close();
+  }
+});

@@ -81,17 +81,19 @@ async function strikeAndMeasure(
   await order(from, { kind: "begin", id, scenario, by, promisedMs });
   let result: Readonly<Record<string, string>> = { problem: "it could not start" };
   let problem = "";
+  let struck: Counted;
   try {
     await order(node, { kind: "strike", id, scenario });
     tell(`Started: ${scenario} of ${node}`);
     problem = await untilOver(agent, { run, page, goOn: () => order(from, { kind: "goOn", id }) });
-    result = resultOf(page.counted(), problem);
+    // The way back begins with the order to end, which may be answered much later.
+    struck = closeGap(page.counted());
+    result = resultOf(struck, problem);
   } finally {
     // The failed node may be down; it forgets the drill by itself.
     await order(node, { kind: "forget", id }).catch(ignoreRefusal);
     await order(from, { kind: "end", id, result }).catch(ignoreRefusal);
   }
-  const struck = closeGap(page.counted());
   if (plan.movesService)
     tell(`Waiting until ${node} has the service back; Ctrl-C does not undo it`);
   await untilReturned(() => order(from, { kind: "goOn", id }));
@@ -174,8 +176,7 @@ function isCalm({ nodes, pending, dc, resources }: ClusterStatus, plan: DrillPla
   return isThere && pending.length === 0 && dc !== "" && (isMoved || !plan.movesService);
 }
 
-function resultOf(counted: Counted, problem: string): Readonly<Record<string, string>> {
-  const ended = closeGap(counted);
+function resultOf(ended: Counted, problem: string): Readonly<Record<string, string>> {
   const outageMs = longestMs(ended);
   return {
     ...(outageMs === null ? {} : { outageMs: String(outageMs) }),
