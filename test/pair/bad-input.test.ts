@@ -44,7 +44,10 @@ const SETUP_ROWS: readonly Row[] = [
   ["lbctl cluster setup webcluster ip1 ip2 --profile quick", "'quick'", "'fast', 'lan', 'vm'"],
   ["lbctl cluster setup webcluster ip1 ip2 --transport pigeon", "'pigeon'", "'udpu', 'udp'"],
   ["lbctl cluster setup webcluster ip1 ip2 --port 65535", "'65535'", "from 1 to 65534"],
-  ["lbctl cluster setup webcluster ip1 ip2 --wait-for-all --quorum-timeout 0", "exclude"],
+  [
+    "lbctl cluster setup webcluster ip1 ip2 --wait-for-all --quorum-timeout 0",
+    "mutually exclusive",
+  ],
   ["lbctl cluster setup webcluster ip1 ip2 --color red", "--color"],
   ["lbctl cluster start", "/etc/lb-cluster", "setup"],
   ["lbctl cluster token", "/etc/lb-cluster", "setup"],

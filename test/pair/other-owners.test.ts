@@ -234,7 +234,7 @@ suite("pair: others that have the address", function () {
     try {
       await lost.crash();
       const status = await untilStatus(survivor, "it is said who has the address", (found) =>
-        found.warnings.some((line) => line.includes(`for by ${CLIENT_MAC}`)),
+        found.warnings.some((line) => line.includes(`in use by ${CLIENT_MAC}`)),
       );
       assert.notEqual(placeOf(resourceIn(status, "virtual_ip")), survivor.name);
       assert.match(status.warnings.join("\n"), /not a node of the cluster/);
