@@ -1,10 +1,11 @@
 /** Child processes of the agents: no shell, bounded output, ended as a whole group. */
+
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { execa } from "execa";
+import { messageOf } from "../agent/core/base/index.ts";
 import type { CommandResult, RunOptions } from "./contract.ts";
-import { messageOf } from "./text.ts";
 
 /** Output kept of each stream; the rest is read and dropped, so that the child never blocks. */
 const OUTPUT_MAX_BYTES = 64 * 1024;

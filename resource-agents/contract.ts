@@ -1,25 +1,9 @@
 /**
  * The contract of every built-in resource agent: metadata and actions with OCF meaning. An agent
- * module never imports the daemon: all it may use of the outside comes as `ResourceAgentContext`.
+ * module imports nothing of the daemon but `agent/core/base`. Everything that it may use of the
+ * outside world comes as `ResourceAgentContext`.
  */
-import { oneLine } from "./text.ts";
-
-/** Exit statuses of the OCF resource agent API 1.1, section "Exit status codes". */
-export const OCF = {
-  SUCCESS: 0,
-  ERR_GENERIC: 1,
-  ERR_ARGS: 2,
-  ERR_UNIMPLEMENTED: 3,
-  ERR_PERM: 4,
-  ERR_INSTALLED: 5,
-  ERR_CONFIGURED: 6,
-  NOT_RUNNING: 7,
-  RUNNING_PROMOTED: 8,
-  FAILED_PROMOTED: 9,
-  /** Status of a monitor for a resource that works, but not fully. These two are Pacemaker's. */
-  DEGRADED: 190,
-  DEGRADED_PROMOTED: 191,
-} as const;
+import { OCF_STATUS, oneLine, parseBoolean } from "../agent/core/base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -125,7 +109,7 @@ export interface DeepFinding {
 }
 
 /** The result of an action that did what it was asked for. */
-export const SUCCEEDED: ResourceAgentResult = { status: OCF.SUCCESS, reason: "" };
+export const SUCCEEDED: ResourceAgentResult = { status: OCF_STATUS.ok, reason: "" };
 
 /** A result other than success. `reason` is made one line of at most 500 characters. */
 export function failed(status: number, reason: string): ResourceAgentResult {
@@ -141,10 +125,9 @@ export function textParameter(
   return value === undefined || value === "" ? null : value;
 }
 
-/** An OCF boolean as shell agents read it (yes, true, 1, y, on and their opposites), or null. */
-export function parseBoolean(text: string): boolean | null {
-  if (/^(yes|true|1|y|on|t)$/i.test(text)) return true;
-  return /^(no|false|0|n|off|f)$/i.test(text) ? false : null;
+/** A boolean as shell agents read it: the usual words, and "t" and "f". Null for anything else. */
+export function parseOcfBoolean(text: string): boolean | null {
+  return /^[tf]$/i.test(text) ? /t/i.test(text) : parseBoolean(text);
 }
 
 /** A decimal integer of at most nine digits with a sign at most, or null. */

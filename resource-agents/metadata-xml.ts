@@ -1,3 +1,4 @@
+import { escapeXml } from "../agent/core/base/index.ts";
 import type {
   ResourceAgentActionMetadata,
   ResourceAgentMetadata,
@@ -49,12 +50,4 @@ function renderAction({ name, timeoutMs, intervalMs, depth }: ResourceAgentActio
 
 function seconds(ms: number): string {
   return ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
-}
-
-function escapeXml(text: string): string {
-  return text
-    .replaceAll("&", "&amp;")
-    .replaceAll("<", "&lt;")
-    .replaceAll(">", "&gt;")
-    .replaceAll('"', "&quot;");
 }

@@ -3,13 +3,12 @@
  * API 1.1). Parameters come as OCF_RESKEY_*; the reason goes to standard error as `ocf-exit-
  * reason:…`.
  */
-import { visibleLine, visibleText } from "../agent/core/base/index.ts";
+import { messageOf, OCF_STATUS, visibleLine, visibleText } from "../agent/core/base/index.ts";
 import { runCommand, waitMs } from "./child-process.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
-import { failed, OCF, SUCCEEDED } from "./contract.ts";
+import { failed, SUCCEEDED } from "./contract.ts";
 import { findBuiltInResourceAgent, listBuiltInResourceAgents, renderMetadataXml } from "./index.ts";
 import { ipCommandTable } from "./network/ip-command.ts";
-import { messageOf } from "./text.ts";
 
 const TIMEOUT_DEFAULT_MS = 20_000;
 const PARAMETER_PREFIX = "OCF_RESKEY_";
@@ -19,7 +18,9 @@ async function main(): Promise<void> {
   const agent = findBuiltIn(name);
   if (agent === null) {
     const known = listBuiltInResourceAgents().map(({ metadata }) => metadata.type);
-    return finish(failed(OCF.ERR_ARGS, `agent "${name}": expected one of ${known.join(", ")}`));
+    return finish(
+      failed(OCF_STATUS.invalidParameter, `agent "${name}": expected one of ${known.join(", ")}`),
+    );
   }
   if (action === "meta-data") {
     process.stdout.write(renderMetadataXml(agent.metadata));
@@ -75,7 +76,7 @@ function perform(
       break;
   }
   const expected = `expected one of ${actionNames(agent).join(", ")}`;
-  return failed(OCF.ERR_UNIMPLEMENTED, `action "${action}": not supported, ${expected}`);
+  return failed(OCF_STATUS.unimplemented, `action "${action}": not supported, ${expected}`);
 }
 
 function actionNames(agent: ResourceAgent): string[] {
@@ -132,5 +133,5 @@ function sayReason(reason: string): void {
 
 main().catch((error: unknown) => {
   sayReason(messageOf(error));
-  process.exitCode = OCF.ERR_GENERIC;
+  process.exitCode = OCF_STATUS.error;
 });

@@ -1,8 +1,10 @@
 /** The file of an agent that runs no process: it is there while the resource is started. */
+
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
+import { OCF_STATUS } from "../agent/core/base/index.ts";
 import type { ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
-import { failed, OCF, SUCCEEDED, textParameter } from "./contract.ts";
+import { failed, SUCCEEDED, textParameter } from "./contract.ts";
 
 /** A state file, and what it holds. */
 export interface StateFile {
@@ -42,7 +44,7 @@ export function stateFile(
       } catch (error) {
         const isAbsent = error instanceof Error && "code" in error && error.code === "ENOENT";
         return isAbsent
-          ? failed(OCF.NOT_RUNNING, `state file "${path}": not there`)
+          ? failed(OCF_STATUS.notRunning, `state file "${path}": not there`)
           : unusable(path, error);
       }
     },
@@ -69,5 +71,5 @@ export function explainStatePath(
 
 function unusable(path: string, error: unknown): ResourceAgentResult {
   if (!(error instanceof Error)) throw error;
-  return failed(OCF.ERR_GENERIC, `state file "${path}": ${error.message}`);
+  return failed(OCF_STATUS.error, `state file "${path}": ${error.message}`);
 }

@@ -1,4 +1,5 @@
 /** Writes elements as XML text. */
+import { escapeXml } from "../../agent/core/base/index.ts";
 import type { Problem } from "../../agent/core/model/index.ts";
 
 /** An element to be written. Attributes that are null or undefined are left out. */
@@ -16,16 +17,6 @@ export type XmlText =
 // Characters that XML 1.0 cannot write, even by number (section 2.2), half surrogates included.
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are the point.
 const NOT_IN_XML = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/u;
-
-const ESCAPES: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&quot;",
-  "\t": "&#9;",
-  "\n": "&#10;",
-  "\r": "&#13;",
-};
 
 /** An element in short. */
 export function xml(
@@ -59,7 +50,9 @@ function write(
       const expected = "contains a character that XML cannot represent";
       out.problems.push({ code: "not-in-xml", path, found, expected });
     }
-    return [` ${attribute}="${text.replace(/[&<>"\t\n\r]/g, (each) => ESCAPES[each] ?? each)}"`];
+    // A reader turns tabs and line ends in an attribute into spaces, unless they come as numbers.
+    const escaped = escapeXml(text).replace(/[\t\n\r]/g, (each) => `&#${each.charCodeAt(0)};`);
+    return [` ${attribute}="${escaped}"`];
   });
   const open = `${indent}<${name}${written.join("")}`;
   if (children.length === 0) {

@@ -2,7 +2,12 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { messageOf, secretValues, withoutSecrets } from "../../agent/core/base/index.ts";
+import {
+  messageOf,
+  OCF_STATUS,
+  secretValues,
+  withoutSecrets,
+} from "../../agent/core/base/index.ts";
 import type { OperationOrder } from "../../agent/core/model/index.ts";
 import type {
   CommandResult,
@@ -10,7 +15,6 @@ import type {
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
-import { OCF } from "../../resource-agents/contract.ts";
 import { ipCommandTable, runCommand, waitMs } from "../../resource-agents/index.ts";
 
 /** Last lines of a trace that are shown: the cause of a failure stands there. */
@@ -46,7 +50,7 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
   const act = actionOf(agent, operation);
   if (act === undefined) {
     const reason = `the agent has no action "${operation}"`;
-    return { status: OCF.ERR_UNIMPLEMENTED, reason, hasTimedOut: false, ranForMs: 0, lines };
+    return { status: OCF_STATUS.unimplemented, reason, hasTimedOut: false, ranForMs: 0, lines };
   }
   const signal = AbortSignal.timeout(order.timeoutMs);
   const traceFolder = isTraceable(call) ? mkdtempSync(join(tmpdir(), "lb-trace-")) : null;
@@ -56,7 +60,7 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
     result = await act(contextOf(call, { signal, lines, traceFolder }));
   } catch (error) {
     const reason = messageOf(error);
-    result = { status: OCF.ERR_GENERIC, reason };
+    result = { status: OCF_STATUS.error, reason };
   }
   const ranForMs = Math.round(performance.now() - beganAtMs);
   if (traceFolder !== null) lines.push(...takeTrace(traceFolder));

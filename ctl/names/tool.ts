@@ -1,10 +1,9 @@
 /** Commands of other cluster managers as `lbctl as NAME` answers them: their options as data. */
 
 import { Command, CommanderError } from "commander";
-import { visibleLine } from "../../agent/core/base/index.ts";
+import { oneLine, visibleLine } from "../../agent/core/base/index.ts";
 import { RELEASE } from "../../agent/core/model/index.ts";
 import { CtlError, EXIT, systemCode } from "../ctl-error.ts";
-import { oneLine } from "../local-agents/one-line.ts";
 import type { Session } from "../session.ts";
 
 /** Exit statuses of Pacemaker's tools, as its `crm_error --list --exit` names them. */

@@ -1,12 +1,12 @@
 /** Resource agents as `pcs resource list` and `describe` print them. */
 
+import { oneLine } from "../../agent/core/base/index.ts";
 import { renderDuration } from "../../agent/core/configuration/index.ts";
 import type {
   ResourceAgentMetadata,
   ResourceAgentParameter,
   ResourceAgentSummary,
 } from "../local-agents/index.ts";
-import { oneLine } from "../local-agents/one-line.ts";
 
 /** Actions that are not operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);

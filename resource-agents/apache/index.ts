@@ -5,13 +5,14 @@
  * left over (workers whose parent is gone; counts as stopped, and both start and stop end them).
  */
 
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { checkInstalled } from "../server-process/installed.ts";
 import { MONITOR_PARAMETERS } from "../server-process/monitor-parameters.ts";
@@ -70,7 +71,8 @@ async function withSettings(
   action: Action,
 ): Promise<ResourceAgentResult> {
   const result = readApacheSettings(context);
-  if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
+  if (result.kind === "refused")
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
   return action(context, result.settings);
 }
 
@@ -115,7 +117,7 @@ async function monitor(
 ): Promise<ResourceAgentResult> {
   const endsAt = performance.now() + context.timeoutMs - RESERVE_MS;
   if (findParent({ settings }) === null) {
-    return failed(OCF.NOT_RUNNING, `httpd of "${settings.configFile}": not running`);
+    return failed(OCF_STATUS.notRunning, `httpd of "${settings.configFile}": not running`);
   }
   // Only a status page that was not given has to be looked for in the configuration.
   const isPageGiven = settings.statusUrl !== null;
@@ -130,7 +132,7 @@ async function monitor(
   if (problem !== null) {
     // A server that ended while it was asked has stopped rather than failed.
     const isGone = findParent(server) === null;
-    return failed(isGone ? OCF.NOT_RUNNING : OCF.ERR_GENERIC, problem);
+    return failed(isGone ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
   }
   return context.checkLevel >= DEEP_CHECK_LEVEL ? checkDeepAndMembers(server, endsAt) : SUCCEEDED;
 }
@@ -146,7 +148,7 @@ async function validate(
   const refusal = await testConfig(server);
   if (refusal === null) return SUCCEEDED;
   // The file is this host's: another host may have a good one, so it is not a refusal everywhere.
-  return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal));
+  return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal));
 }
 
 /** Makes the server reload. A configuration that would not work leaves the old one in use. */
@@ -155,11 +157,12 @@ async function reload(
   settings: ApacheSettings,
 ): Promise<ResourceAgentResult> {
   const parent = findParent({ settings });
-  if (parent === null) return failed(OCF.NOT_RUNNING, "httpd: not running, nothing to reload");
+  if (parent === null)
+    return failed(OCF_STATUS.notRunning, "httpd: not running, nothing to reload");
   const server = await describeInstalled(context, settings);
   if ("status" in server) return server;
   const reloaded = await reloadServer(server, parent);
-  return reloaded.status === OCF.SUCCESS ? monitor(context, settings) : reloaded;
+  return reloaded.status === OCF_STATUS.ok ? monitor(context, settings) : reloaded;
 }
 
 async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
@@ -170,5 +173,5 @@ async function watches(context: ResourceAgentContext): Promise<readonly Watch[]>
 }
 
 function checkEnvironment({ isEnvironmentRead, problem }: Server): ResourceAgentResult | null {
-  return isEnvironmentRead ? null : failed(OCF.ERR_INSTALLED, problem ?? "no environment");
+  return isEnvironmentRead ? null : failed(OCF_STATUS.notInstalled, problem ?? "no environment");
 }

@@ -1,4 +1,5 @@
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   findSocketOwners,
   isInTheWay,
@@ -34,12 +35,12 @@ export async function reloadServer(
   parent: ServerProcess,
 ): Promise<ResourceAgentResult> {
   const refusal = server.problem ?? (await testConfig(server));
-  if (refusal !== null) return failed(OCF.ERR_INSTALLED, refusal);
+  if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal);
   if (server.config !== null) {
     const faults = problemsOf(findConfigFaults(server.config, Date.now()));
-    if (faults !== null) return failed(OCF.ERR_INSTALLED, `not reloaded: ${faults}`);
+    if (faults !== null) return failed(OCF_STATUS.notInstalled, `not reloaded: ${faults}`);
     const inTheWay = explainListens(server, server.config);
-    if (inTheWay !== null) return failed(OCF.ERR_GENERIC, `not reloaded: ${inTheWay}`);
+    if (inTheWay !== null) return failed(OCF_STATUS.error, `not reloaded: ${inTheWay}`);
   }
   const before = new Set(workersOf(server, parent));
   const log = markLog(server.config?.errorLog ?? null);
@@ -64,7 +65,7 @@ async function untilTaken(
   for (;;) {
     if (!isAlive(parent)) {
       const words = findComplaint(readSince(log));
-      return failed(OCF.ERR_GENERIC, explainEnd("httpd", "its reload", words));
+      return failed(OCF_STATUS.error, explainEnd("httpd", "its reload", words));
     }
     if (workersOf(server, parent).some((pid) => !before.has(pid))) return SUCCEEDED;
     if (context.signal.aborted || performance.now() >= endsAt) break;

@@ -1,12 +1,12 @@
 import { lstatSync, mkdirSync, readlinkSync, rmSync } from "node:fs";
 import { dirname, isAbsolute, resolve } from "node:path";
+import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { CommandResult, ResourceAgentResult } from "../contract.ts";
-import { failed, OCF } from "../contract.ts";
+import { failed } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { readPidFile } from "../server-process/processes/find-processes.ts";
 import { startUntilServing } from "../server-process/start-until-serving.ts";
-import { messageOf } from "../text.ts";
 import { explainStatus, refusesStatus } from "./check-server.ts";
 import { explainListenFaults, findConfigFaults, problemsOf } from "./readiness/find-faults.ts";
 import { explainRefusal } from "./run-config.ts";
@@ -25,7 +25,7 @@ export async function startServer(server: Server): Promise<ResourceAgentResult> 
     find: () => findParentOrLeft(server),
     launch: async (leftovers) => {
       const problem = await endLeftovers(server, leftovers);
-      return problem === null ? launch(server) : failed(OCF.ERR_GENERIC, problem);
+      return problem === null ? launch(server) : failed(OCF_STATUS.error, problem);
     },
     explain: () => explainStatus(server),
     isInVain: () => refusesStatus(server),
@@ -70,10 +70,11 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
   }
   if (result.kind === "exited" && result.status === 0) return null;
   // The configuration was refused a moment ago: clients need not wait for another test.
-  if (server.problem !== null) return failed(OCF.ERR_INSTALLED, server.problem);
+  if (server.problem !== null) return failed(OCF_STATUS.notInstalled, server.problem);
   // Only a failed start pays for the test; it tells a broken file from a port in use.
   const refusal = await testConfig(server);
-  if (refusal !== null) return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal));
+  if (refusal !== null)
+    return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal));
   // Once it has opened its log, it tells its complaints there, and not on standard error.
   const told = [explainRefusal(result), findComplaint(readSince(log))].filter(
     (each) => each !== "",
@@ -86,12 +87,12 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
  * pass, such as a port in use; both with what was found.
  */
 function diagnose({ config, settings }: Server, problem: string): ResourceAgentResult {
-  if (config === null) return failed(OCF.ERR_GENERIC, problem);
+  if (config === null) return failed(OCF_STATUS.error, problem);
   const faults = problemsOf(findConfigFaults(config, Date.now()));
-  if (faults !== null) return failed(OCF.ERR_INSTALLED, `${faults}; ${problem}`);
+  if (faults !== null) return failed(OCF_STATUS.notInstalled, `${faults}; ${problem}`);
   const listenFaults = explainListenFaults(config, settings);
   const found = listenFaults === null ? "" : `${listenFaults}; `;
-  return failed(OCF.ERR_GENERIC, `${found}${problem}`);
+  return failed(OCF_STATUS.error, `${found}${problem}`);
 }
 
 function isPortInUse(result: CommandResult): boolean {

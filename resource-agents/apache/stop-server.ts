@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgentResult } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { signalAll, untilGone } from "../server-process/processes/end-processes.ts";
 import { readPidFile, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { isStopped } from "../server-process/processes/stopped-processes.ts";
@@ -41,7 +42,7 @@ export async function stopServer(server: Server): Promise<ResourceAgentResult> {
   const { parent, others } = findServerProcesses(server.settings);
   const left = [...(parent === null ? [] : [parent]), ...others].map(({ pid }) => pid);
   if (left.length === 0) return SUCCEEDED;
-  return failed(OCF.ERR_GENERIC, `processes ${left.join(", ")}: still running after SIGKILL`);
+  return failed(OCF_STATUS.error, `processes ${left.join(", ")}: still running after SIGKILL`);
 }
 
 /** Ends workers whose parent is gone: they hold the port. Null, or a reason when some are left. */
@@ -53,7 +54,7 @@ export async function endLeftovers(
   const pids = workers.map(({ pid }) => pid).join(", ");
   server.context.log(`processes ${pids}: left without a parent`);
   const result = await stopServer(server);
-  return result.status === OCF.SUCCESS ? null : result.reason;
+  return result.status === OCF_STATUS.ok ? null : result.reason;
 }
 
 interface Running {

@@ -1,5 +1,7 @@
 /** ocf:heartbeat:Dummy and ocf:pacemaker:Dummy, see README.md of this folder. */
+
 import { hostname } from "node:os";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
@@ -7,7 +9,7 @@ import type {
   ResourceAgentParameter,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, OCF, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
+import { failed, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 
 const OP_SLEEP_MAX_SECONDS = 3600;
@@ -128,7 +130,7 @@ async function afterSleep(
   if (problem !== null) return problem;
   const seconds = parseInteger(textParameter(context, "op_sleep") ?? "0") ?? 0;
   if (seconds > 0) await context.wait(seconds * 1000);
-  if (context.signal.aborted) return failed(OCF.ERR_GENERIC, "ended while it slept");
+  if (context.signal.aborted) return failed(OCF_STATUS.error, "ended while it slept");
   return action();
 }
 
@@ -137,13 +139,13 @@ function checkParameters(context: ResourceAgentContext): ResourceAgentResult | n
   const seconds = parseInteger(text);
   if (seconds !== null && seconds >= 0 && seconds <= OP_SLEEP_MAX_SECONDS) return null;
   const expected = `expected seconds from 0 to ${OP_SLEEP_MAX_SECONDS}`;
-  return failed(OCF.ERR_CONFIGURED, `op_sleep "${text}": ${expected}`);
+  return failed(OCF_STATUS.notConfigured, `op_sleep "${text}": ${expected}`);
 }
 
 async function start(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const failsOn = textParameter(context, "fail_start_on");
   if (failsOn !== null && failsOn === hostname()) {
-    return failed(OCF.ERR_GENERIC, `fail_start_on "${failsOn}": this is that host`);
+    return failed(OCF_STATUS.error, `fail_start_on "${failsOn}": this is that host`);
   }
   return fileOf(context).write("");
 }

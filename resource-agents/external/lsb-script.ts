@@ -2,16 +2,18 @@
  * Init scripts; source: Linux Standard Base Core 5.0, sections "Init Script Actions" and "Comment
  * Conventions for Init Scripts".
  */
+
 import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentMetadata,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import type { ExternalResourceAgent } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
 
@@ -50,13 +52,13 @@ export async function loadLsbScript(
 export function monitorStatusOf(status: number): number {
   switch (status) {
     case STATUS.running:
-      return OCF.SUCCESS;
+      return OCF_STATUS.ok;
     case STATUS.deadWithPidFile:
     case STATUS.deadWithLock:
     case STATUS.notRunning:
-      return OCF.NOT_RUNNING;
+      return OCF_STATUS.notRunning;
     default: // 4 means that the status is unknown; the rest is reserved.
-      return OCF.ERR_GENERIC;
+      return OCF_STATUS.error;
   }
 }
 
@@ -65,7 +67,7 @@ export function monitorStatusOf(status: number): number {
  * both standards.
  */
 export function actionStatusOf(status: number): number {
-  return status <= OCF.NOT_RUNNING ? status : OCF.ERR_GENERIC;
+  return status <= OCF_STATUS.notRunning ? status : OCF_STATUS.error;
 }
 
 /** The value of a field of a script's header, continued lines joined; "" when it is not there. */
@@ -89,13 +91,13 @@ function scriptAgent(path: string, metadata: ResourceAgentMetadata): ResourceAge
 
 async function start(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
   const result = await act(context, path, "start");
-  if (result.status !== OCF.SUCCESS) return result;
+  if (result.status !== OCF_STATUS.ok) return result;
   const endsAt = performance.now() + START_SETTLES_MS;
   for (;;) {
     const state = await monitor(context, path);
     const isOver = performance.now() >= endsAt || context.signal.aborted;
-    if (state.status === OCF.SUCCESS) return SUCCEEDED;
-    if (isOver) return failed(OCF.ERR_GENERIC, `${state.reason} after its start`);
+    if (state.status === OCF_STATUS.ok) return SUCCEEDED;
+    if (isOver) return failed(OCF_STATUS.error, `${state.reason} after its start`);
     await context.wait(POLL_MS);
   }
 }
@@ -104,16 +106,19 @@ async function stop(context: ResourceAgentContext, path: string): Promise<Resour
   const result = await act(context, path, "stop");
   const state = await monitor(context, path);
   // The state after it is the proof, not the answer of the script.
-  if (state.status === OCF.NOT_RUNNING) return SUCCEEDED;
-  const found = state.status === OCF.SUCCESS ? "still running" : state.reason;
-  return failed(OCF.ERR_GENERIC, `init script "${path}": ${found} after its stop ${result.reason}`);
+  if (state.status === OCF_STATUS.notRunning) return SUCCEEDED;
+  const found = state.status === OCF_STATUS.ok ? "still running" : state.reason;
+  return failed(
+    OCF_STATUS.error,
+    `init script "${path}": ${found} after its stop ${result.reason}`,
+  );
 }
 
 async function monitor(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
   const result = await context.run(path, ["status"]);
   if (result.kind !== "exited") return ended(path, "status", result.kind);
   const status = monitorStatusOf(result.status);
-  if (status === OCF.SUCCESS) return SUCCEEDED;
+  if (status === OCF_STATUS.ok) return SUCCEEDED;
   const said = readReason(result.stderr || result.stdout, result.status);
   return failed(status, `init script "${path}" status: exit status ${result.status} (${said})`);
 }
@@ -126,15 +131,15 @@ async function act(
   const result = await context.run(path, [action]);
   if (result.kind !== "exited") return ended(path, action, result.kind);
   const status = actionStatusOf(result.status);
-  if (status === OCF.SUCCESS) return SUCCEEDED;
+  if (status === OCF_STATUS.ok) return SUCCEEDED;
   const said = readReason(result.stderr || result.stdout, result.status);
   return failed(status, `init script "${path}" ${action}: ${said}`);
 }
 
 function ended(path: string, action: string, how: "timedOut" | "notSpawned"): ResourceAgentResult {
   return how === "timedOut"
-    ? failed(OCF.ERR_GENERIC, `init script "${path}" ${action}: did not finish within its timeout`)
-    : failed(OCF.ERR_INSTALLED, `init script "${path}": could not be run`);
+    ? failed(OCF_STATUS.error, `init script "${path}" ${action}: did not finish within its timeout`)
+    : failed(OCF_STATUS.notInstalled, `init script "${path}": could not be run`);
 }
 
 function scriptMetadata(

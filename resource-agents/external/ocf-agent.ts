@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   CommandResult,
   ResourceAgent,
@@ -9,15 +10,15 @@ import type {
   ResourceAgentParameter,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
 import type { ExternalResourceAgent, RunResourceAgentCommand } from "./load-result.ts";
 
 const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
-const STATUS_MAX = OCF.FAILED_PROMOTED;
-const STATUSES_BEYOND: readonly number[] = [OCF.DEGRADED, OCF.DEGRADED_PROMOTED];
+const STATUS_MAX = OCF_STATUS.failedPromoted;
+const STATUSES_BEYOND: readonly number[] = [OCF_STATUS.degraded, OCF_STATUS.degradedPromoted];
 /** The interval that a recurring monitor is told when its own is not known. */
 const INTERVAL_TOLD_MS = 10_000;
 /** Facts that the scheduler keeps for itself. */
@@ -183,17 +184,17 @@ async function runAction(
     case "exited":
       break;
     case "timedOut":
-      return failed(OCF.ERR_GENERIC, `${executable.type} ${action}: ${describe(result)}`);
+      return failed(OCF_STATUS.error, `${executable.type} ${action}: ${describe(result)}`);
     case "notSpawned":
-      return failed(OCF.ERR_INSTALLED, `agent "${executable.path}": ${result.reason}`);
+      return failed(OCF_STATUS.notInstalled, `agent "${executable.path}": ${result.reason}`);
   }
   const { status, stderr } = result;
-  if (status === OCF.SUCCESS) return SUCCEEDED;
+  if (status === OCF_STATUS.ok) return SUCCEEDED;
   // This is how a monitor reports a promoted resource that runs well.
-  if (status === OCF.RUNNING_PROMOTED && stderr.trim() === "") return { status, reason: "" };
+  if (status === OCF_STATUS.promoted && stderr.trim() === "") return { status, reason: "" };
   const isKnown = status <= STATUS_MAX || STATUSES_BEYOND.includes(status);
   // Statuses beyond the API (also a death by a signal) mean nothing but failure.
-  return failed(isKnown ? status : OCF.ERR_GENERIC, readReason(stderr, status));
+  return failed(isKnown ? status : OCF_STATUS.error, readReason(stderr, status));
 }
 
 function actionEnvironment(

@@ -1,6 +1,6 @@
 /** Questions about units and commands to systemd, through `systemctl`. */
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { OCF } from "../contract.ts";
 
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";
@@ -67,15 +67,19 @@ export function parseUnitState(text: string): UnitState {
 export async function showUnit({ run }: SystemctlContext, unit: string): Promise<UnitAnswer> {
   const result = await run("systemctl", ["show", `--property=${PROPERTIES.join(",")}`, "--", unit]);
   if (result.kind === "notSpawned") {
-    return { kind: "unknown", status: OCF.ERR_INSTALLED, reason: `systemctl: ${result.reason}` };
+    return {
+      kind: "unknown",
+      status: OCF_STATUS.notInstalled,
+      reason: `systemctl: ${result.reason}`,
+    };
   }
   if (result.kind === "timedOut") {
     const reason = `unit "${unit}": systemctl show gave no answer in time`;
-    return { kind: "unknown", status: OCF.ERR_GENERIC, reason };
+    return { kind: "unknown", status: OCF_STATUS.error, reason };
   }
   if (result.status === 0) return parseUnitState(result.stdout);
   const isAbsent = /not been booted with systemd/.test(result.stderr);
-  const status = isAbsent ? OCF.ERR_INSTALLED : OCF.ERR_GENERIC;
+  const status = isAbsent ? OCF_STATUS.notInstalled : OCF_STATUS.error;
   return { kind: "unknown", status, reason: `systemctl show ${unit}: ${result.stderr}` };
 }
 

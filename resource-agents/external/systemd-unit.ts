@@ -1,5 +1,6 @@
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ComparedItem,
   ReadinessFinding,
@@ -9,7 +10,7 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import {
   SYSTEMD_RUNS,
   showUnit,
@@ -53,23 +54,23 @@ async function start(context: ResourceAgentContext, unit: string): Promise<Resou
   const problem = judgeLoaded(unit, before);
   if (problem !== null || before.kind !== "unit") return problem ?? SUCCEEDED;
   const unready = await putOverride(context, unit);
-  if (unready !== null) return failed(OCF.ERR_GENERIC, unready);
+  if (unready !== null) return failed(OCF_STATUS.error, unready);
   // Recoveries must not add up to systemd's own limit of starts: the cluster counts failures.
   if (before.active !== "active") await tellSystemd(context, ["reset-failed", "--", unit]);
   const refused = await tellSystemd(context, ["start", "--", unit]);
   const after = await settle(context, unit);
-  if (after.kind === "unknown") return failed(OCF.ERR_GENERIC, after.reason);
+  if (after.kind === "unknown") return failed(OCF_STATUS.error, after.reason);
   if (after.active === "active") return SUCCEEDED;
   const seeMore = `; see "journalctl -u ${unit}"`;
   const why = refused === null ? oneShotHint(after) : `: ${refused}`;
-  return failed(OCF.ERR_GENERIC, `${explain(unit, after)}${why}${seeMore}`);
+  return failed(OCF_STATUS.error, `${explain(unit, after)}${why}${seeMore}`);
 }
 
 async function stop(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const before = await showUnit(context, unit);
   // Where systemd does not run, none of its units does.
   if (before.kind === "unknown" && !(await isThere(SYSTEMD_RUNS))) return SUCCEEDED;
-  if (before.kind === "unknown") return failed(OCF.ERR_GENERIC, before.reason);
+  if (before.kind === "unknown") return failed(OCF_STATUS.error, before.reason);
   if (before.load === "not-found" && !isRunning(before.active)) return SUCCEEDED;
   const mode = await stopMode(context);
   const refused = await tellSystemd(context, ["stop", ...mode, "--", unit]);
@@ -81,7 +82,7 @@ async function stop(context: ResourceAgentContext, unit: string): Promise<Resour
     return SUCCEEDED;
   }
   const found = after.kind === "unit" ? `still ${after.active}` : after.reason;
-  return failed(OCF.ERR_GENERIC, `unit "${unit}": ${found} after its stop; ${refused ?? ""}`);
+  return failed(OCF_STATUS.error, `unit "${unit}": ${found} after its stop; ${refused ?? ""}`);
 }
 
 /**
@@ -98,9 +99,9 @@ async function monitor(context: ResourceAgentContext, unit: string): Promise<Res
   const state = await settle(context, unit);
   if (state.kind === "unknown") return failed(state.status, state.reason);
   if (state.active === "active" || state.active === "reloading") return SUCCEEDED;
-  if (isRunning(state.active)) return failed(OCF.ERR_GENERIC, explain(unit, state));
+  if (isRunning(state.active)) return failed(OCF_STATUS.error, explain(unit, state));
   const isAbsent = state.load === "not-found" && context.isProbe;
-  const status = isAbsent ? OCF.ERR_INSTALLED : OCF.NOT_RUNNING;
+  const status = isAbsent ? OCF_STATUS.notInstalled : OCF_STATUS.notRunning;
   return failed(status, isAbsent ? notLoaded(unit, state) : explain(unit, state));
 }
 
@@ -111,13 +112,13 @@ async function validate(context: ResourceAgentContext, unit: string): Promise<Re
 async function reload(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
   const before = await settle(context, unit);
   if (before.kind === "unknown") return failed(before.status, before.reason);
-  if (before.active !== "active") return failed(OCF.NOT_RUNNING, explain(unit, before));
+  if (before.active !== "active") return failed(OCF_STATUS.notRunning, explain(unit, before));
   if (!before.canReload) {
     const reason = `unit "${unit}": has no ExecReload, expected one for a reload`;
-    return failed(OCF.ERR_UNIMPLEMENTED, reason);
+    return failed(OCF_STATUS.unimplemented, reason);
   }
   const refused = await tellSystemd(context, ["reload", "--", unit]);
-  if (refused !== null) return failed(OCF.ERR_GENERIC, refused);
+  if (refused !== null) return failed(OCF_STATUS.error, refused);
   return monitor(context, unit);
 }
 
@@ -184,7 +185,7 @@ async function settle(context: ResourceAgentContext, unit: string): Promise<Unit
 /** Reason why the unit could not be started here; null: it could. */
 function judgeLoaded(unit: string, state: UnitAnswer): ResourceAgentResult | null {
   if (state.kind === "unknown") return failed(state.status, state.reason);
-  return state.load === "loaded" ? null : failed(OCF.ERR_INSTALLED, notLoaded(unit, state));
+  return state.load === "loaded" ? null : failed(OCF_STATUS.notInstalled, notLoaded(unit, state));
 }
 
 function notLoaded(unit: string, { load }: UnitState): string {

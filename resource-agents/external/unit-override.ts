@@ -4,10 +4,11 @@
  * the host shuts down, because the address would still be there. A drop-in in /run says so while
  * the cluster runs the unit, and is gone after a boot.
  */
+
 import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { messageOf } from "../../agent/core/base/index.ts";
 import { overridePath } from "../host-checks/index.ts";
-import { messageOf } from "../text.ts";
 import { type SystemctlContext, tellSystemd } from "./systemctl.ts";
 
 /** The cluster's own unit, as its package names it. */

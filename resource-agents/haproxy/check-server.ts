@@ -1,7 +1,7 @@
+import { oneLine } from "../../agent/core/base/index.ts";
 import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import { askSocket } from "../server-process/ask-socket.ts";
-import { oneLine } from "../text.ts";
 import {
   explainPage,
   type FetchOptions,

@@ -5,13 +5,14 @@
  * (master, no answer), left over (workers whose master is gone; counts as stopped, and both start
  * and stop end them).
  */
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { checkInstalled } from "../server-process/installed.ts";
 import { MONITOR_PARAMETERS } from "../server-process/monitor-parameters.ts";
 import { answerOrStill } from "../web-checks/index.ts";
@@ -70,7 +71,8 @@ async function withSettings(
   action: Action,
 ): Promise<ResourceAgentResult> {
   const result = readHaproxySettings(context);
-  if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
+  if (result.kind === "refused")
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
   return action(context, result.settings);
 }
 
@@ -95,7 +97,7 @@ async function monitor(
   const checksAt = performance.now() + context.timeoutMs / 2;
   if (findMaster(settings) === null) {
     const files = settings.configPaths.join(" ");
-    return failed(OCF.NOT_RUNNING, `haproxy of "${files}": not running`);
+    return failed(OCF_STATUS.notRunning, `haproxy of "${files}": not running`);
   }
   const server = describeHaproxy(context, settings);
   const problem = await answerOrStill(explainServing(server), {
@@ -105,7 +107,7 @@ async function monitor(
   });
   if (problem !== null) {
     // A server that ended while it was asked has stopped rather than failed.
-    return failed(masterOf(server) === null ? OCF.NOT_RUNNING : OCF.ERR_GENERIC, problem);
+    return failed(masterOf(server) === null ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
   }
   if (context.checkLevel < DEEP_CHECK_LEVEL) return SUCCEEDED;
   return checkDeepAndMembers(server, {
@@ -122,7 +124,7 @@ async function validate(
   if (absent !== null) return absent;
   const refusal = await testHaproxyConfig(describeHaproxy(context, settings));
   // The files are this host's: another host may have good ones, so it is not a refusal everywhere.
-  return refusal === null ? SUCCEEDED : failed(OCF.ERR_INSTALLED, refusal.reason);
+  return refusal === null ? SUCCEEDED : failed(OCF_STATUS.notInstalled, refusal.reason);
 }
 
 async function reload(

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { OCF, type ResourceAgentContext } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { parsePeers, parseProcesses } from "./ask-haproxy.ts";
 import { HAPROXY_AGENT } from "./index.ts";
 import { parseHaproxyConfig } from "./parse-config.ts";
@@ -169,7 +170,7 @@ defaults\n errorfile 503 /e/503.http\n load-server-state-from-file global`,
   test("bad parameters are named all at once", async () => {
     const context = contextOf({ conffile: "x.cfg", statusurl: "ftp://x", pidfile: "p" });
     const { status, reason } = await HAPROXY_AGENT.monitor(context);
-    assert.equal(status, OCF.ERR_CONFIGURED);
+    assert.equal(status, OCF_STATUS.notConfigured);
     assert.match(reason, /pidfile "p".*statusurl "ftp:\/\/x".*conffile "x.cfg"/);
   });
 

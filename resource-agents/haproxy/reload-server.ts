@@ -1,9 +1,9 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
-import { messageOf } from "../text.ts";
 import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
 import { explainServing } from "./check-server.ts";
 import { findHaproxyProcesses } from "./processes.ts";
@@ -28,16 +28,17 @@ export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgen
   const { context } = server;
   const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
   const master = masterOf(server);
-  if (master === null) return failed(OCF.NOT_RUNNING, "haproxy: not running, nothing to reload");
+  if (master === null)
+    return failed(OCF_STATUS.notRunning, "haproxy: not running, nothing to reload");
   const refusal = await testHaproxyConfig(server);
-  if (refusal !== null) return failed(OCF.ERR_INSTALLED, refusal.reason);
+  if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal.reason);
   await waitForPeers(server, endsAt - RELOAD_MS);
   await keepState(server);
   const old = await workersOf(server);
   process.kill(master.pid, "SIGUSR2");
   const problem = await untilReplaced(server, { master, old: new Set(old), endsAt });
   if (problem === null) return SUCCEEDED;
-  return failed(OCF.ERR_GENERIC, explainListening(server, problem));
+  return failed(OCF_STATUS.error, explainListening(server, problem));
 }
 
 /**

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { messageOf } from "../../agent/core/base/index.ts";
 import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
-import { messageOf } from "../text.ts";
 import { findHaproxyProcesses, findMaster, masterSocketOf } from "./processes.ts";
 import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
 import type { HaproxySettings } from "./settings.ts";

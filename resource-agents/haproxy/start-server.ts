@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   endLeftovers,
   endServer,
@@ -43,7 +44,7 @@ export async function stopHaproxy({
     gracefulSignal: "SIGUSR1",
     gracefulMs: settings.gracefulMs,
   });
-  if (problem !== null) return failed(OCF.ERR_GENERIC, problem);
+  if (problem !== null) return failed(OCF_STATUS.error, problem);
   removeStalePidFile(settings.pidFile);
   return SUCCEEDED;
 }
@@ -60,7 +61,7 @@ async function launch(server: HaproxyServer): Promise<ResourceAgentResult | null
   if (result.kind === "exited" && result.status === 0) return null;
   // Only a failed start pays for the test; it tells a broken file from a port in use.
   const refusal = await testHaproxyConfig(server);
-  if (refusal !== null && !refusal.isLate) return failed(OCF.ERR_INSTALLED, refusal.reason);
+  if (refusal !== null && !refusal.isLate) return failed(OCF_STATUS.notInstalled, refusal.reason);
   const told = `haproxy did not start: ${explainOutput(result)}`;
-  return failed(OCF.ERR_GENERIC, explainListening(server, told));
+  return failed(OCF_STATUS.error, explainListening(server, told));
 }

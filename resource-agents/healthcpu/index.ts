@@ -1,8 +1,10 @@
 /** ocf:pacemaker:HealthCPU, see README.md of this folder. */
+
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, OCF, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
+import { failed, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import { type Reading, readDuration } from "../server-process/read-parameters.ts";
 import { explainStatePath, type StateFile, stateFile } from "../state-file.ts";
@@ -46,7 +48,7 @@ async function withLimits(
   if (limits.redLimit > limits.yellowLimit) {
     problems.push(`red_limit "${limits.redLimit}": expected at most yellow_limit`);
   }
-  if (problems.length > 0) return failed(OCF.ERR_CONFIGURED, problems.join("; "));
+  if (problems.length > 0) return failed(OCF_STATUS.notConfigured, problems.join("; "));
   return await action(limits);
 }
 
@@ -65,7 +67,7 @@ async function start(context: ResourceAgentContext): Promise<ResourceAgentResult
   const known = await file.read();
   const before = typeof known === "string" ? parseState(known) : null;
   const time = await readCpuTime();
-  if (typeof time === "string") return failed(OCF.ERR_INSTALLED, time);
+  if (typeof time === "string") return failed(OCF_STATUS.notInstalled, time);
   return await keep(context, file, before ?? { time, colour: "green", differsSinceSec: null });
 }
 
@@ -78,7 +80,7 @@ async function monitor(
   if (typeof known !== "string") return known;
   if (context.isProbe) return SUCCEEDED;
   const time = await readCpuTime();
-  if (typeof time === "string") return failed(OCF.ERR_GENERIC, time);
+  if (typeof time === "string") return failed(OCF_STATUS.error, time);
   const before = parseState(known) ?? { time, colour: "green", differsSinceSec: null };
   const after = judgeLoad(before, { time, atSec: uptime() }, limits);
   if (after.colour !== before.colour) {
@@ -110,9 +112,9 @@ async function keep(
   state: LoadState,
 ): Promise<ResourceAgentResult> {
   const written = await file.write(JSON.stringify(state));
-  if (written.status !== OCF.SUCCESS) return written;
+  if (written.status !== OCF_STATUS.ok) return written;
   const problem = await writeAttributes(context, { [ATTRIBUTE]: state.colour });
-  return problem === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, problem);
+  return problem === null ? SUCCEEDED : failed(OCF_STATUS.error, problem);
 }
 
 function fileOf(context: ResourceAgentContext): StateFile {

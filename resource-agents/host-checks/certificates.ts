@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { messageOf } from "../../agent/core/base/index.ts";
 import type { ReadinessFinding } from "../contract.ts";
-import { messageOf } from "../text.ts";
 import { stampFile } from "./file-stamps.ts";
 import { shellWord } from "./shell-word.ts";
 

@@ -1,4 +1,5 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   AddressRequest,
   KernelAddress,
@@ -7,7 +8,7 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import {
   clearHandover,
   fallSilentWithTarget,
@@ -91,13 +92,14 @@ async function withSettings(
   action: (settings: IpSettings) => Promise<ResourceAgentResult>,
 ): Promise<ResourceAgentResult> {
   const result = readIpSettings(context);
-  if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
+  if (result.kind === "refused")
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
   try {
     return await action(result.settings);
   } catch (error) {
     // The address table could not be read: nothing is known, so nothing is claimed.
     if (!(error instanceof Error)) throw error;
-    return failed(OCF.ERR_GENERIC, `ip "${result.settings.ip}": ${error.message}`);
+    return failed(OCF_STATUS.error, `ip "${result.settings.ip}": ${error.message}`);
   }
 }
 
@@ -106,7 +108,7 @@ async function start(
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
   const cloneProblem = findCloneProblem(context);
-  if (cloneProblem !== null) return failed(OCF.ERR_CONFIGURED, cloneProblem);
+  if (cloneProblem !== null) return failed(OCF_STATUS.notConfigured, cloneProblem);
   const hadIt = context.followsStop === true;
   return hold(context, settings, {
     ownerWaitMs: hadIt ? OWNER_WAIT_AFTER_STOP_MS : OWNER_WAIT_MS,
@@ -120,7 +122,7 @@ async function migrateTo(
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
   const found = await monitor(context, settings);
-  if (found.status !== OCF.SUCCESS || settings.handoverMs === 0) return found;
+  if (found.status !== OCF_STATUS.ok || settings.handoverMs === 0) return found;
   markHandover(context);
   await fallSilentWithTarget(context, { ip: settings.ip, forMs: settings.handoverMs });
   return found;
@@ -145,7 +147,7 @@ async function migrateFrom(
     if (problem !== null) context.log(`ip "${ip}": open connections will be cut: ${problem}`);
   }
   const problem = await holdOnly(context, request, held);
-  if (problem !== null) return failed(OCF.ERR_GENERIC, problem);
+  if (problem !== null) return failed(OCF_STATUS.error, problem);
   announce(context, request, { ...settings, count: settings.announceCount });
   return SUCCEEDED;
 }
@@ -167,22 +169,22 @@ async function hold(
   const { request } = place;
   const { ip, nic } = request;
   const elsewhere = held.filter((address) => address.nic !== nic);
-  if (elsewhere.length > 0) return failed(OCF.ERR_GENERIC, explainElsewhere(elsewhere, nic));
+  if (elsewhere.length > 0) return failed(OCF_STATUS.error, explainElsewhere(elsewhere, nic));
   if (held.length === 0 && nic !== "lo") {
     const owner = await findLastOwner(context, request, patience);
     if (owner !== null) {
       // A machine outside of the cluster had it beside the node that has let go of it: to leave the
       // address to that machine alone would end the service for all clients.
       const isMove = context.followsStop === true && isStranger(context, owner);
-      if (!isMove) return failed(OCF.ERR_GENERIC, explainOwner(request, owner));
+      if (!isMove) return failed(OCF_STATUS.error, explainOwner(request, owner));
       context.log(`${explainOwner(request, owner)}: moved anyway, because it was in use before`);
     }
   }
   if (context.signal.aborted)
-    return failed(OCF.ERR_GENERIC, `ip "${ip}": ended before it was added`);
+    return failed(OCF_STATUS.error, `ip "${ip}": ended before it was added`);
   for (const word of settings.ignored) context.log(word);
   const problem = await holdOnly(context, request, held);
-  if (problem !== null) return failed(OCF.ERR_GENERIC, problem);
+  if (problem !== null) return failed(OCF_STATUS.error, problem);
   announce(context, request, { ...settings, count: settings.announceCount });
   return SUCCEEDED;
 }
@@ -212,7 +214,7 @@ async function stop(
     await letConnectionsEnd(context, { ip: settings.ip, forMs });
   }
   const result = await remove(context, settings);
-  if (result.status === OCF.SUCCESS) noteHandedOver(context);
+  if (result.status === OCF_STATUS.ok) noteHandedOver(context);
   await clearHandover(context, { olderThanMs: 0 });
   return result;
 }
@@ -236,12 +238,12 @@ async function remove(
   if (left.length > 0) {
     const where = left.map(({ nic }) => nic).join(", ");
     return failed(
-      OCF.ERR_GENERIC,
+      OCF_STATUS.error,
       `ip "${settings.ip}": still on ${where} after its removal: ${problems.join("; ")}`,
     );
   }
   // Gone, but a renewal that may go on would bring it back.
-  return problems.length === 0 ? SUCCEEDED : failed(OCF.ERR_GENERIC, problems.join("; "));
+  return problems.length === 0 ? SUCCEEDED : failed(OCF_STATUS.error, problems.join("; "));
 }
 
 type Released = Pick<KernelAddress, "ip" | "prefixLength" | "nic">;
@@ -272,12 +274,12 @@ async function monitor(
   if (held.length === 0) {
     if (context.isProbe && place.kind === "place") context.addresses.expect?.(place.request);
     const where = settings.nic ?? (place.kind === "place" ? place.request.nic : "any interface");
-    return failed(OCF.NOT_RUNNING, `ip "${settings.ip}": not on ${where}`);
+    return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": not on ${where}`);
   }
   const nic = settings.nic ?? (place.kind === "place" ? place.request.nic : null);
   const elsewhere = held.filter((address) => nic !== null && address.nic !== nic);
   if (nic !== null && elsewhere.length > 0) {
-    return failed(OCF.ERR_GENERIC, explainElsewhere(elsewhere, nic));
+    return failed(OCF_STATUS.error, explainElsewhere(elsewhere, nic));
   }
   if (context.isProbe) {
     const ended = await endDouble(context, settings, { place, held });
@@ -286,7 +288,7 @@ async function monitor(
   if (context.isProbe && context.isSupervised && place.kind === "place") {
     // A fresh agent takes over the renewal, or the address of its predecessor would run out.
     const problem = await context.addresses.hold(place.request, { lease: true });
-    if (problem !== null) return failed(OCF.ERR_GENERIC, problem);
+    if (problem !== null) return failed(OCF_STATUS.error, problem);
   }
   await clearHandover(context, { olderThanMs: settings.handoverMs });
   if (!context.isProbe && place.kind === "place") {
@@ -306,9 +308,9 @@ async function endDouble(
 ): Promise<ResourceAgentResult | null> {
   if (wasStopCutShort(context)) {
     const removed = await remove(context, settings);
-    if (removed.status !== OCF.SUCCESS) return null;
+    if (removed.status !== OCF_STATUS.ok) return null;
     noteHandedOver(context);
-    return failed(OCF.NOT_RUNNING, `ip "${settings.ip}": handed over, and removed now`);
+    return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": handed over, and removed now`);
   }
   // An address that an agent holds has a lifetime. Without one, somebody added it, or it was left
   // to the host.
@@ -317,10 +319,10 @@ async function endDouble(
   const [owner] = await listAnswering(context, place.request, true);
   if (owner === undefined) return null;
   const removed = await remove(context, settings);
-  if (removed.status !== OCF.SUCCESS) return null;
+  if (removed.status !== OCF_STATUS.ok) return null;
   const text = `ip "${settings.ip}": added here by hand while ${owner} has it, and removed now`;
   context.log(text);
-  return failed(OCF.NOT_RUNNING, text);
+  return failed(OCF_STATUS.notRunning, text);
 }
 
 async function validate(
@@ -328,16 +330,19 @@ async function validate(
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
   const cloneProblem = findCloneProblem(context);
-  if (cloneProblem !== null) return failed(OCF.ERR_CONFIGURED, cloneProblem);
+  if (cloneProblem !== null) return failed(OCF_STATUS.notConfigured, cloneProblem);
   const { place, held } = await look(context, settings);
   if (place.kind !== "place") {
-    return failed(place.kind === "noNic" ? OCF.ERR_INSTALLED : OCF.ERR_CONFIGURED, place.reason);
+    return failed(
+      place.kind === "noNic" ? OCF_STATUS.notInstalled : OCF_STATUS.notConfigured,
+      place.reason,
+    );
   }
   const { request } = place;
   const { ip, nic } = request;
   if (context.mustBeFree !== true || held.length > 0 || nic === "lo") return SUCCEEDED;
   const owner = await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS);
-  return owner === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, explainOwner(request, owner));
+  return owner === null ? SUCCEEDED : failed(OCF_STATUS.error, explainOwner(request, owner));
 }
 
 async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {
@@ -381,7 +386,7 @@ function announce(
  * A missing NIC will not come by itself; its subnet may, when the network is still being set up.
  */
 function statusOf(place: Place): number {
-  return place.kind === "noNic" ? OCF.ERR_INSTALLED : OCF.ERR_GENERIC;
+  return place.kind === "noNic" ? OCF_STATUS.notInstalled : OCF_STATUS.error;
 }
 
 function explainElsewhere(elsewhere: readonly KernelAddress[], nic: string): string {

@@ -1,6 +1,6 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";
-import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
+import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
 
 /** Longest interface name with its label that the kernel takes, in characters. */
 const LABEL_MAX_LENGTH = 15;
@@ -141,7 +141,7 @@ function readInteger(
 
 function readBoolean(context: ResourceAgentContext, problems: string[], name: string): boolean {
   const text = textParameter(context, name);
-  const value = text === null ? false : parseBoolean(text);
+  const value = text === null ? false : parseOcfBoolean(text);
   if (value === null) problems.push(`${name} "${text}": expected true or false`);
   return value ?? false;
 }
@@ -157,7 +157,7 @@ function labelProblems(nic: string | null, label: string | null): string[] {
 function ignoredWords(context: ResourceAgentContext): string[] {
   return [...IGNORED_WITH_REASON].flatMap(([name, reason]) => {
     const text = textParameter(context, name);
-    const isOff = text !== null && parseBoolean(text) === (name === "arp_bg");
+    const isOff = text !== null && parseOcfBoolean(text) === (name === "arp_bg");
     return text === null || isOff ? [] : [`${name} "${text}": ignored, ${reason}`];
   });
 }

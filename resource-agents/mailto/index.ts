@@ -1,12 +1,14 @@
 /** ocf:heartbeat:MailTo, see README.md of this folder. */
+
 import { hostname } from "node:os";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentMetadata,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED, textParameter } from "../contract.ts";
+import { failed, SUCCEEDED, textParameter } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 
@@ -69,12 +71,12 @@ export const MAILTO_AGENT: ResourceAgent = {
     if (refusal !== null) return refusal;
     if (await isStarted(context)) return SUCCEEDED;
     const written = await fileOf(context).write("");
-    return written.status === OCF.SUCCESS ? tell(context, "Takeover in progress") : written;
+    return written.status === OCF_STATUS.ok ? tell(context, "Takeover in progress") : written;
   },
   stop: async (context) => {
     if (!(await isStarted(context))) return SUCCEEDED;
     const removed = await fileOf(context).remove();
-    return removed.status === OCF.SUCCESS ? tell(context, "Migrating resource away") : removed;
+    return removed.status === OCF_STATUS.ok ? tell(context, "Migrating resource away") : removed;
   },
   monitor: async (context) => {
     const known = await fileOf(context).read();
@@ -83,7 +85,7 @@ export const MAILTO_AGENT: ResourceAgent = {
   validate: async (context) => {
     const refusal = checkParameters(context);
     if (refusal !== null) return refusal;
-    return findMailer() === null ? failed(OCF.ERR_INSTALLED, explainNoMailer()) : SUCCEEDED;
+    return findMailer() === null ? failed(OCF_STATUS.notInstalled, explainNoMailer()) : SUCCEEDED;
   },
   checkReadiness: async (context) => {
     const refusal = checkParameters(context);
@@ -96,15 +98,15 @@ export const MAILTO_AGENT: ResourceAgent = {
 function checkParameters(context: ResourceAgentContext): ResourceAgentResult | null {
   const recipients = recipientsOf(context);
   if (recipients.length === 0) {
-    return failed(OCF.ERR_CONFIGURED, "email missing: expected users or mail addresses");
+    return failed(OCF_STATUS.notConfigured, "email missing: expected users or mail addresses");
   }
   if (recipients.length > RECIPIENTS_MAX) {
     const found = `email of ${recipients.length} recipients`;
-    return failed(OCF.ERR_CONFIGURED, `${found}: expected at most ${RECIPIENTS_MAX}`);
+    return failed(OCF_STATUS.notConfigured, `${found}: expected at most ${RECIPIENTS_MAX}`);
   }
   const wrong = recipients.find((recipient) => !RECIPIENT.test(recipient));
   if (wrong === undefined) return null;
-  return failed(OCF.ERR_CONFIGURED, `email "${wrong}": expected a user or a mail address`);
+  return failed(OCF_STATUS.notConfigured, `email "${wrong}": expected a user or a mail address`);
 }
 
 function recipientsOf(context: ResourceAgentContext): string[] {

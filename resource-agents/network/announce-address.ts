@@ -2,13 +2,14 @@
  * Telling the neighbours on the link that an address is here. Without raw sockets: programs of the
  * host send, or the kernel is made to tell, by datagrams and by `ip`.
  */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import { messageOf } from "../../agent/core/base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
 import type { AddressRequest } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
-import { messageOf } from "../text.ts";
 import {
   type Announcer,
   announceDetached,

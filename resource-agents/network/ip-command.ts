@@ -2,9 +2,9 @@
  * The kernel's address table through single `ip` commands, for agents that run as OCF executables.
  */
 
+import { messageOf } from "../../agent/core/base/index.ts";
 import { runCommand } from "../child-process.ts";
 import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
-import { messageOf } from "../text.ts";
 import { announceAddress } from "./announce-address.ts";
 import { type NeighbourTable, parseNeighbours, whoHas } from "./neighbours.ts";
 import { parseShownNics, type ShownNic } from "./shown-nics.ts";

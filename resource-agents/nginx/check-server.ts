@@ -1,4 +1,5 @@
-import { type DeepFinding, failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import { askSocket } from "../server-process/ask-socket.ts";
 import {
@@ -55,7 +56,7 @@ export async function checkDeeper(
 ): Promise<ResourceAgentResult> {
   const { context, settings, config } = server;
   const pages = await checkPages(server, ends.checksAt);
-  if (pages.status !== OCF.SUCCESS && pages.status !== OCF.DEGRADED) {
+  if (pages.status !== OCF_STATUS.ok && pages.status !== OCF_STATUS.degraded) {
     return withGroups(pages, config.memberGroups, { context, endsAt: ends.allAt });
   }
   if (context.checkLevel >= LEVEL_EXTERNAL && settings.external30Command !== null) {
@@ -93,7 +94,7 @@ async function checkPages(server: NginxServer, endsAt: number): Promise<Resource
     const timeoutMs = Math.max(Math.floor(endsAt - performance.now()), 1);
     const result = await runWebChecks(read.checks, { ...fetchOptions(server), timeoutMs });
     joined = joinResults(joined, result);
-    if (joined.status === OCF.ERR_GENERIC) return joined;
+    if (joined.status === OCF_STATUS.error) return joined;
   }
   return joined;
 }
@@ -106,7 +107,7 @@ async function runExternal(
   if (result.kind === "exited" && result.status === 0) return null;
   const found = result.kind === "exited" ? `exit status ${result.status}` : result.kind;
   const reason = `external_monitor30_cmd "${command}": ${found}, expected 0`;
-  return failed(OCF.ERR_GENERIC, reason);
+  return failed(OCF_STATUS.error, reason);
 }
 
 function sourceOf10(server: NginxServer): WebCheckSource | null {

@@ -6,13 +6,14 @@
  * and stop end them).
  */
 
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { checkInstalled } from "../server-process/installed.ts";
 import { MONITOR_PARAMETERS } from "../server-process/monitor-parameters.ts";
@@ -81,7 +82,8 @@ async function withSettings(
   action: Action,
 ): Promise<ResourceAgentResult> {
   const result = await readNginxSettings(context);
-  if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
+  if (result.kind === "refused")
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
   return action(context, result.settings);
 }
 
@@ -108,7 +110,7 @@ async function monitor(
   const checksAt = performance.now() + context.timeoutMs / 2;
   const allAt = checksAt + context.timeoutMs / 2 - RESERVE_MS;
   if (findMaster(settings) === null) {
-    return failed(OCF.NOT_RUNNING, `nginx of "${settings.configFile}": not running`);
+    return failed(OCF_STATUS.notRunning, `nginx of "${settings.configFile}": not running`);
   }
   const server = describeKnownNginx(context, settings);
   const problem = await answerOrStill(explainServing(server), {
@@ -120,7 +122,7 @@ async function monitor(
     return context.checkLevel > 0 ? checkDeeper(server, { checksAt, allAt }) : SUCCEEDED;
   }
   // A server that ended while it was asked has stopped rather than failed.
-  return failed(masterOf(server) === null ? OCF.NOT_RUNNING : OCF.ERR_GENERIC, problem);
+  return failed(masterOf(server) === null ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
 }
 
 async function validate(
@@ -133,7 +135,7 @@ async function validate(
   // An address that is not here comes with the service: the file itself was read to its end.
   if (refusal === null || refusal.isAddressMissing) return SUCCEEDED;
   // The file is this host's: another host may have a good one, so it is not a refusal everywhere.
-  return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal.reason));
+  return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal.reason));
 }
 
 async function reload(

@@ -1,4 +1,5 @@
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut, withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
@@ -18,13 +19,14 @@ export async function reloadNginx(server: NginxServer): Promise<ResourceAgentRes
   const { context, settings } = server;
   const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
   const master = masterOf(server);
-  if (master === null) return failed(OCF.NOT_RUNNING, "nginx: not running, nothing to reload");
+  if (master === null)
+    return failed(OCF_STATUS.notRunning, "nginx: not running, nothing to reload");
   const refusal = await testNginxConfig(server);
   if (refusal?.isAddressMissing) {
-    return failed(OCF.ERR_GENERIC, `not reloaded: ${explainListening(server, refusal.reason)}`);
+    return failed(OCF_STATUS.error, `not reloaded: ${explainListening(server, refusal.reason)}`);
   }
   if (refusal !== null) {
-    return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal.reason));
+    return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal.reason));
   }
   const old = new Set(findServingWorkers(settings, master));
   const log = markLog(server.config.errorLog);
@@ -32,10 +34,10 @@ export async function reloadNginx(server: NginxServer): Promise<ResourceAgentRes
   const problem = await untilReplaced(server, { master, old, log, endsAt });
   if (problem !== null) {
     const told = `nginx did not reload: ${problem}`;
-    return failed(OCF.ERR_GENERIC, explainListening(server, told));
+    return failed(OCF_STATUS.error, explainListening(server, told));
   }
   const explained = await explainServing(server);
-  return explained === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, reloadedBut(explained));
+  return explained === null ? SUCCEEDED : failed(OCF_STATUS.error, reloadedBut(explained));
 }
 
 interface Replacement {

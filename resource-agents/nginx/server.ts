@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { type CommandResult, OCF, type ResourceAgentContext } from "../contract.ts";
+import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
-import { messageOf } from "../text.ts";
 import { knownBuild, readBuild } from "./build.ts";
 import { findMaster, findNginxProcesses } from "./processes.ts";
 import { type NginxConfig, readNginxConfig } from "./read-config.ts";
@@ -79,7 +79,7 @@ export async function testNginxConfig(server: NginxServer): Promise<Refusal | nu
   const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);
   const { environment } = settings;
   const result = await context.run(settings.binary, words, { timeoutMs, environment });
-  if (result.kind === "exited" && result.status === OCF.SUCCESS) return null;
+  if (result.kind === "exited" && result.status === OCF_STATUS.ok) return null;
   const reason = explainOutput(result);
   const isAddressMissing = /bind\(\) to .* failed \(99:/.test(reason);
   return { reason, isAddressMissing, isLate: result.kind === "timedOut" };

@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import {
   endLeftovers,
@@ -43,7 +44,7 @@ export async function stopNginx(server: NginxServer): Promise<ResourceAgentResul
     gracefulSignal: "SIGQUIT",
     gracefulMs: settings.gracefulMs,
   });
-  if (problem !== null) return failed(OCF.ERR_GENERIC, problem);
+  if (problem !== null) return failed(OCF_STATUS.error, problem);
   removeStalePidFile(config.pidFile);
   return SUCCEEDED;
 }
@@ -52,7 +53,7 @@ async function launch(server: NginxServer): Promise<ResourceAgentResult | null> 
   const { context, settings, config } = server;
   if (!config.isDaemon) {
     const reason = `${settings.configFile}: "daemon off", expected a server in the background`;
-    return failed(OCF.ERR_INSTALLED, reason);
+    return failed(OCF_STATUS.notInstalled, reason);
   }
   makePidFolder(server);
   removeForeignPidFile(server, config.pidFile);
@@ -63,9 +64,9 @@ async function launch(server: NginxServer): Promise<ResourceAgentResult | null> 
   // Only a failed start pays for the test; it tells a broken file from a port in use.
   const refusal = await testNginxConfig(server);
   if (refusal === null || refusal.isLate || refusal.isAddressMissing) {
-    return failed(OCF.ERR_GENERIC, explainListening(server, told));
+    return failed(OCF_STATUS.error, explainListening(server, told));
   }
-  return failed(OCF.ERR_INSTALLED, withFile(settings.configFile, refusal.reason));
+  return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal.reason));
 }
 
 /** A PID file that names no process of this server misleads people. */

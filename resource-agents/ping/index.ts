@@ -1,6 +1,7 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { callAttributeTool, describeResult, isDone, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
@@ -33,13 +34,14 @@ async function withSettings(
   action: (settings: PingSettings) => Promise<ResourceAgentResult>,
 ): Promise<ResourceAgentResult> {
   const result = readPingSettings(context);
-  if (result.kind === "refused") return failed(OCF.ERR_CONFIGURED, result.problems.join("; "));
+  if (result.kind === "refused")
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
   return await action(result.settings);
 }
 
 function checkProgram(): ResourceAgentResult {
   if (findProgram("ping") !== null) return SUCCEEDED;
-  return failed(OCF.ERR_INSTALLED, "ping: not found in PATH, expected that of iputils");
+  return failed(OCF_STATUS.notInstalled, "ping: not found in PATH, expected that of iputils");
 }
 
 async function start(
@@ -47,13 +49,13 @@ async function start(
   settings: PingSettings,
 ): Promise<ResourceAgentResult> {
   const missing = checkProgram();
-  if (missing.status !== OCF.SUCCESS) return missing;
+  if (missing.status !== OCF_STATUS.ok) return missing;
   const written = await fileOf(context).write("");
-  if (written.status !== OCF.SUCCESS) return written;
+  if (written.status !== OCF_STATUS.ok) return written;
   // Nothing is recorded yet, so there is no change to wait out.
   const score = await measure(context, settings);
   const problem = await record(context, settings, score);
-  return problem === null ? judge(settings, score) : failed(OCF.ERR_GENERIC, problem);
+  return problem === null ? judge(settings, score) : failed(OCF_STATUS.error, problem);
 }
 
 async function stop(
@@ -61,7 +63,7 @@ async function stop(
   { name }: PingSettings,
 ): Promise<ResourceAgentResult> {
   const ended = await fileOf(context).remove();
-  if (ended.status !== OCF.SUCCESS) return ended;
+  if (ended.status !== OCF_STATUS.ok) return ended;
   const removed = await callAttributeTool(context, ["-D", "-n", name]);
   // Only an attribute stays behind: no reason to fence a node.
   if (!isDone(removed)) context.log(`attribute ${name}: not removed, ${describeResult(removed)}`);
@@ -79,7 +81,7 @@ async function monitor(
   const settled = recorded === null ? score : await settle(context, settings, score);
   if (settled === null) return judge(settings, recorded ?? score);
   const problem = await record(context, settings, settled);
-  return problem === null ? judge(settings, settled) : failed(OCF.ERR_GENERIC, problem);
+  return problem === null ? judge(settings, settled) : failed(OCF_STATUS.error, problem);
 }
 
 /** The value after the delay when it is still the same, else null: the next monitor decides. */
@@ -151,7 +153,7 @@ async function record(
 
 function judge({ name, failureScore }: PingSettings, score: number): ResourceAgentResult {
   if (failureScore === null || score >= failureScore) return SUCCEEDED;
-  return failed(OCF.ERR_GENERIC, `${name} "${score}": expected failure_score ${failureScore}`);
+  return failed(OCF_STATUS.error, `${name} "${score}": expected failure_score ${failureScore}`);
 }
 
 function fileOf(context: ResourceAgentContext): StateFile {

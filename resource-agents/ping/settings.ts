@@ -1,5 +1,5 @@
 import type { ResourceAgentContext } from "../contract.ts";
-import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
+import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
 import { explainStatePath } from "../state-file.ts";
 
 const HOSTS_MAX = 64;
@@ -90,7 +90,7 @@ function readName(context: ResourceAgentContext, problems: string[]): string {
 function readVerbosity(context: ResourceAgentContext, problems: string[]): 0 | 1 | 2 {
   const text = textParameter(context, "debug") ?? "false";
   if (/^(verbose|2)$/i.test(text)) return 2;
-  const value = parseBoolean(text);
+  const value = parseOcfBoolean(text);
   if (value === null) problems.push(`debug "${text}": expected false, true or verbose`);
   return value === true ? 1 : 0;
 }

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync, type Stats, statSync } from "node:fs";
-import { failed, OCF, type ResourceAgentResult } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult } from "../contract.ts";
 
 /** A path by the name of its parameter. */
 export type NamedPath = readonly [name: string, path: string];
@@ -32,7 +33,7 @@ export function explainAbsence({
 /** Null when all is there that a server needs; else what is missing. */
 export function checkInstalled(needed: NeededFiles): ResourceAgentResult | null {
   const absence = explainAbsence(needed);
-  return absence === null ? null : failed(OCF.ERR_INSTALLED, absence);
+  return absence === null ? null : failed(OCF_STATUS.notInstalled, absence);
 }
 
 /** Processes are told by their executable, which for a script would be its shell. */

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import type { ResourceAgentContext } from "../contract.ts";
-import { parseBoolean, parseInteger, textParameter } from "../contract.ts";
+import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
 import { parseExtendedRegex } from "../web-checks/index.ts";
 
 /** The part of an action's context that a reader of parameters needs. */
@@ -63,7 +63,7 @@ export function readRegex({ context, problems }: Reading, name: string): RegExp 
 /** An OCF boolean; false when it is not given. */
 export function readFlag({ context, problems }: Reading, name: string): boolean {
   const text = textParameter(context, name);
-  const value = text === null ? false : parseBoolean(text);
+  const value = text === null ? false : parseOcfBoolean(text);
   if (value === null) problems.push(`${name} "${text}": expected true or false`);
   return value ?? false;
 }

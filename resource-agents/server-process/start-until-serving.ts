@@ -1,6 +1,6 @@
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import {
   failed,
-  OCF,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
@@ -60,7 +60,7 @@ export async function startUntilServing(server: StartableServer): Promise<Resour
   const result = await untilServing(server, endsAt);
   if (result !== null) return result;
   const reason = explainEnd(name, "its start", findComplaint(readSince(log)));
-  return diagnose?.(reason) ?? failed(OCF.ERR_GENERIC, reason);
+  return diagnose?.(reason) ?? failed(OCF_STATUS.error, reason);
 }
 
 /**
@@ -97,7 +97,7 @@ async function untilServing(
       looksWithout = 0;
     }
     if (context.signal.aborted || performance.now() >= endsAt || (await lastsForEver())) {
-      return failed(OCF.ERR_GENERIC, `${name} started but does not serve: ${problem}`);
+      return failed(OCF_STATUS.error, `${name} started but does not serve: ${problem}`);
     }
     await context.wait(POLL_MS);
   }

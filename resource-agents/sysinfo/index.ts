@@ -1,8 +1,10 @@
 /** ocf:pacemaker:SysInfo, see README.md of this folder. */
+
 import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { readMemory } from "../host-checks/index.ts";
 import { describeResult, isDone, writeAttributes } from "../node-attributes.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
@@ -31,7 +33,7 @@ async function withSettings(
 ): Promise<ResourceAgentResult> {
   const settings = readSysInfoSettings(context);
   if ("disks" in settings) return await action(settings);
-  return failed(OCF.ERR_CONFIGURED, settings.join("; "));
+  return failed(OCF_STATUS.notConfigured, settings.join("; "));
 }
 
 async function start(
@@ -39,7 +41,7 @@ async function start(
   settings: SysInfoSettings,
 ): Promise<ResourceAgentResult> {
   const written = await fileOf(context).write("");
-  return written.status === OCF.SUCCESS ? await record(context, settings) : written;
+  return written.status === OCF_STATUS.ok ? await record(context, settings) : written;
 }
 
 async function monitor(
@@ -65,7 +67,7 @@ async function record(
   const health = colour === "" ? {} : { [HEALTH]: colour };
   const values = { ...facts, ...Object.fromEntries(free), ...health };
   const problem = await writeAttributes(context, values);
-  return problem === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, problem);
+  return problem === null ? SUCCEEDED : failed(OCF_STATUS.error, problem);
 }
 
 /** A red disk stays recorded, as README.md says; everything else goes with the resource. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import {
   failed,
-  OCF,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
@@ -15,7 +15,7 @@ const CONTEXT: Pick<ResourceAgentContext, "timeoutMs" | "signal"> = {
   signal: new AbortController().signal,
 };
 const FAILED: ResourceAgentResult = {
-  ...failed(OCF.ERR_GENERIC, "page: answered 500"),
+  ...failed(OCF_STATUS.error, "page: answered 500"),
   deep: { checks: ["page"], groups: null },
 };
 /** Nobody listens on port 1. */
@@ -49,7 +49,7 @@ suite("what fails of deep checks on the host that is asked", () => {
   test("one that does not work, or whose checks are wrong, can tell nothing", async () => {
     const nothing = { checks: null, groups: null };
     assert.deepEqual(await find({ explainServing: async () => "no answer" }), nothing);
-    const refused = failed(OCF.ERR_INSTALLED, "testconffile: not there");
+    const refused = failed(OCF_STATUS.notInstalled, "testconffile: not there");
     assert.deepEqual(await find({ runChecks: async () => refused }), nothing);
   });
 

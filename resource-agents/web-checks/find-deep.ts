@@ -1,12 +1,8 @@
 import { lookup } from "node:dns/promises";
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
-import {
-  type DeepFinding,
-  OCF,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-} from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import type { DeepFinding, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { isAddressHere } from "../host-checks/index.ts";
 import { findGroupsDown, type MemberGroup } from "./member-groups.ts";
 import type { WebCheck } from "./read-web-checks.ts";
@@ -44,7 +40,7 @@ export async function findDeepHere(context: DeepContext, server: DeepServer): Pr
   if (server.isRunning && (await areAllHere(server.checks))) {
     if ((await server.explainServing()) !== null) return NOT_KNOWN;
     const { status, deep } = await server.runChecks(endsAt);
-    if (status === OCF.SUCCESS) return { checks: [], groups: null };
+    if (status === OCF_STATUS.ok) return { checks: [], groups: null };
     return deep === undefined ? NOT_KNOWN : { checks: deep.checks, groups: null };
   }
   const groups = await server.findGroups();

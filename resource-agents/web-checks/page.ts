@@ -2,7 +2,7 @@ import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect, isIP } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
-import { oneLine } from "../text.ts";
+import { oneLine } from "../../agent/core/base/index.ts";
 
 /** A page longer than this is looked at as far as this. */
 const BODY_MAX_BYTES = 512 * 1024;

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
-import { OCF } from "../contract.ts";
-import { messageOf } from "../text.ts";
+import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import { parseExtendedRegex } from "./extended-regex.ts";
 import { type Expectation, parseStatuses } from "./page.ts";
 
@@ -99,7 +98,7 @@ const NAMELESS = { name: null, host: null, tlsName: null } as const;
 function readCheckFile(path: string, { name, base }: WebCheckSource): WebChecksResult {
   const wrong = (problem: string): WebChecksResult => ({
     kind: "refused",
-    status: OCF.ERR_INSTALLED,
+    status: OCF_STATUS.notInstalled,
     reason: `testconffile "${path}": ${problem}`,
   });
   let text: string;
@@ -161,5 +160,5 @@ function showText(text: string): string {
 }
 
 function refused(reason: string): WebChecksResult {
-  return { kind: "refused", status: OCF.ERR_CONFIGURED, reason };
+  return { kind: "refused", status: OCF_STATUS.notConfigured, reason };
 }

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { failed, OCF, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   explainPage,
   type FetchOptions,
@@ -44,8 +45,8 @@ export async function runWebChecks(
   if (wrong.length === 0) return SUCCEEDED;
   const deep = { checks: wrong, groups: null };
   const failures = wordsOf("failed");
-  if (failures !== "") return { ...failed(OCF.ERR_GENERIC, failures), deep };
-  return { ...failed(OCF.DEGRADED, wordsOf("membersDown")), deep };
+  if (failures !== "") return { ...failed(OCF_STATUS.error, failures), deep };
+  return { ...failed(OCF_STATUS.degraded, wordsOf("membersDown")), deep };
 }
 
 /** Joins two results of deep checks: the worse one, with the failures of both. */
@@ -53,7 +54,7 @@ export function joinResults(
   first: ResourceAgentResult,
   second: ResourceAgentResult,
 ): ResourceAgentResult {
-  const isFirstWorse = first.status === OCF.ERR_GENERIC || second.status === OCF.SUCCESS;
+  const isFirstWorse = first.status === OCF_STATUS.error || second.status === OCF_STATUS.ok;
   const worse = isFirstWorse ? first : second;
   const checks = [...(first.deep?.checks ?? []), ...(second.deep?.checks ?? [])];
   return checks.length === 0 ? worse : { ...worse, deep: { checks, groups: null } };

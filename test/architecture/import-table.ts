@@ -28,12 +28,13 @@ const API = "proto/";
 const XML = "xml/";
 const OUTSIDE = ["node:", "library:"];
 
+/** Of the daemon, resource agents have only `base`: exit statuses, true words, helpers for text. */
 const SHARED_BY_AGENTS = [
+  BASE,
   "resource-agents/contract.ts",
   "resource-agents/find-program.ts",
   "resource-agents/node-attributes.ts",
   "resource-agents/state-file.ts",
-  "resource-agents/text.ts",
   "resource-agents/server-process/",
   "resource-agents/host-checks/",
   "resource-agents/web-checks/",
@@ -112,13 +113,11 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "resource-agents/external/", mayImport: [...SHARED_BY_AGENTS, XML, ...OUTSIDE] },
   // Code that the agents of servers share: their processes and pages, and checks of the host.
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
-  // A program of its own, whose words go to people.
-  { files: "resource-agents/ocf.ts", mayImport: [AGENTS, BASE, ...OUTSIDE] },
   // Suggests names to people, by the same measure as the checks of the configuration.
   { files: "resource-agents/nearest-name.ts", mayImport: [MODEL] },
-  { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
+  { files: AGENTS, mayImport: [AGENTS, BASE, ...OUTSIDE] },
   { files: XML, mayImport: ["library:saxes"] },
-  { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
+  { files: "test/conformance/", mayImport: [AGENTS, BASE, ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 

@@ -17,6 +17,15 @@ export {
   withoutSecrets,
 } from "./secret-words.ts";
 export { andThen, inTurn, type Step, unchanged } from "./step.ts";
-export { canonicalJson, compareText, digestText, messageOf, quote, sortedText } from "./text.ts";
+export {
+  canonicalJson,
+  compareText,
+  digestText,
+  escapeXml,
+  messageOf,
+  oneLine,
+  quote,
+  sortedText,
+} from "./text.ts";
 export { parseBoolean, parseMs } from "./value-words.ts";
 export { visibleLine, visibleText } from "./visible-text.ts";

@@ -1,4 +1,4 @@
-/** Exit statuses of resource agents by the OCF API; the last three are those of Pacemaker. */
+/** Exit statuses of resource agents by the OCF API 1.1; the last three are Pacemaker's. */
 export const OCF_STATUS = {
   ok: 0,
   error: 1,

@@ -1,4 +1,5 @@
 /** Values that only root should see: which they are, and texts without them. */
+import { oneLine } from "./text.ts";
 import { visibleLine } from "./visible-text.ts";
 
 /** Text in the place of a secret. It cannot be set as a secret itself. */
@@ -84,7 +85,7 @@ export function secretValues(
       return [...value.matchAll(IN_ADDRESS)].map(([, password = ""]) => password);
     })
     .filter((value) => value.length >= SECRET_MIN_CHARACTERS)
-    .flatMap((value) => [value, value.replace(/\s+/g, " ").trim(), visibleLine(value)]);
+    .flatMap((value) => [value, oneLine(value), visibleLine(value)]);
 }
 
 /** The text without these values, wherever they stand in it. */

@@ -44,6 +44,20 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** The text with each run of white space as one space, trimmed, and cut to `charactersMax`. */
+export function oneLine(text: string, charactersMax = Number.POSITIVE_INFINITY): string {
+  return text.replace(/\s+/g, " ").trim().slice(0, charactersMax);
+}
+
+/** The text as the content of an XML or HTML element, or of an attribute in double quotes. */
+export function escapeXml(text: string): string {
+  return text
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll('"', "&quot;");
+}
+
 /** Longest text of a person that a message repeats, in UTF-16 units. */
 const QUOTED_LENGTH_MAX = 80;
 

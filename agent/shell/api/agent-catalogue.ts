@@ -1,10 +1,9 @@
-import {
-  type AddressTable,
-  OCF,
-  type ReadinessFinding,
-  type ResourceAgent,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
+import type {
+  AddressTable,
+  ReadinessFinding,
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
 } from "../../../resource-agents/contract.ts";
 import {
   knownResourceAgents,
@@ -15,7 +14,7 @@ import {
   runCommand,
   waitMs,
 } from "../../../resource-agents/index.ts";
-import { messageOf, secretValues, withoutSecrets } from "../../core/base/index.ts";
+import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../core/base/index.ts";
 
 export { metadataName } from "../../../resource-agents/index.ts";
 
@@ -89,7 +88,7 @@ function withoutSecretsOf(agent: ResourceAgent, call: ValidateCall, text: string
 
 /** The reason why an agent's own check refuses a resource; null: it accepts it, or has no check. */
 export function refusalOf({ status, reason }: ResourceAgentResult): string | null {
-  if (status === OCF.SUCCESS || status === OCF.ERR_UNIMPLEMENTED) return null;
+  if (status === OCF_STATUS.ok || status === OCF_STATUS.unimplemented) return null;
   return reason === "" ? `the agent's check ended with status ${status}` : reason;
 }
 
@@ -103,7 +102,7 @@ async function validate(
   } catch (error) {
     // One agent's mistake is a refusal of its resource, not the end of the daemon.
     const reason = messageOf(error);
-    return { status: OCF.ERR_GENERIC, reason: `check of the parameters failed: ${reason}` };
+    return { status: OCF_STATUS.error, reason: `check of the parameters failed: ${reason}` };
   }
 }
 

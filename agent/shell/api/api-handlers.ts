@@ -1,4 +1,5 @@
 /** One handler for each call of the API: decode, ask, encode. */
+
 import {
   status as GRPC,
   Metadata,
@@ -9,7 +10,7 @@ import {
 } from "@grpc/grpc-js";
 import type { MessageCodec } from "../../../proto/message-source.ts";
 import { CHANGING_GROUP } from "../../../proto/socket-owners.ts";
-import { OCF } from "../../../resource-agents/contract.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import {
   type ApiReply,
   type Asked,
@@ -204,7 +205,7 @@ async function isActive(
     intervalMs: VALIDATE_TIMEOUT_MS,
     timeoutMs: VALIDATE_TIMEOUT_MS,
     checkLevel: 0,
-    expectedStatus: OCF.NOT_RUNNING,
+    expectedStatus: OCF_STATUS.notRunning,
     onFail: "ignore",
     digest: "",
   };

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { failed, OCF, SUCCEEDED } from "../../../resource-agents/contract.ts";
+import { failed, SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { findBuiltInResourceAgent } from "../../../resource-agents/index.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -32,7 +33,7 @@ const CATALOGUE: ResourceAgentCatalogue = {
   findObstacles: async () => [],
   validate: async (_agent, { parameters, checkLevel = 0 }) =>
     checkLevel >= 10 && parameters["testurl"] === undefined
-      ? failed(OCF.ERR_CONFIGURED, "testurl missing")
+      ? failed(OCF_STATUS.notConfigured, "testurl missing")
       : SUCCEEDED,
 };
 

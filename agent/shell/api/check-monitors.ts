@@ -4,8 +4,7 @@
  * knows which parameters a check level needs is asked for those, also for a resource that does not
  * run yet.
  */
-import { OCF } from "../../../resource-agents/contract.ts";
-import { canonicalJson } from "../../core/base/index.ts";
+import { canonicalJson, OCF_STATUS } from "../../core/base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -86,7 +85,7 @@ async function askForParameters(
   if (typeof agent === "string" || agent.findDeep === undefined) return [];
   const { status, reason } = await agents.validate(agent, { resource: id, parameters, checkLevel });
   // Any other failure is this host's own, and may not occur on the other.
-  if (status !== OCF.ERR_CONFIGURED) return [];
+  if (status !== OCF_STATUS.notConfigured) return [];
   return [problemOf(id, `monitor with OCF_CHECK_LEVEL=${checkLevel}`, reason)];
 }
 

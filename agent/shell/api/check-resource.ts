@@ -3,8 +3,8 @@
  * whether the parameters are the agent's, and what the agent itself says of them here.
  */
 import {
-  parseBoolean,
   parseInteger,
+  parseOcfBoolean,
   type ResourceAgent,
   type ResourceAgentParameter,
 } from "../../../resource-agents/contract.ts";
@@ -368,7 +368,7 @@ function checkType(
   const isRight =
     parameter.type === "integer"
       ? parseInteger(value) !== null
-      : parameter.type !== "boolean" || parseBoolean(value) !== null;
+      : parameter.type !== "boolean" || parseOcfBoolean(value) !== null;
   if (isRight) return [];
   const expected =
     parameter.type === "integer" ? "must be a whole number" : "must be true or false";

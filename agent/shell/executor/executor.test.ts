@@ -5,26 +5,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
-
 import { runCommand } from "../../../resource-agents/child-process.ts";
-import {
-  type AddressTable,
-  OCF,
-  type ResourceAgent,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-  type Watch,
+import type {
+  AddressTable,
+  ResourceAgent,
+  ResourceAgentContext,
+  ResourceAgentResult,
+  Watch,
 } from "../../../resource-agents/contract.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import type { OperationOrder } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
 import { type Executor, openExecutor } from "./executor.ts";
 
-const DONE: ResourceAgentResult = { status: OCF.SUCCESS, reason: "" };
+const DONE: ResourceAgentResult = { status: OCF_STATUS.ok, reason: "" };
 
-const ABSENT: ResourceAgentResult = { status: OCF.NOT_RUNNING, reason: "no\n file" };
+const ABSENT: ResourceAgentResult = { status: OCF_STATUS.notRunning, reason: "no\n file" };
 /** What a monitor of what runs answers, by its parameter `deep`. */
 const DEEP: Readonly<Record<string, ResourceAgentResult>> = {
-  fails: { status: OCF.ERR_GENERIC, reason: "page", deep: { checks: ["page"], groups: null } },
+  fails: { status: OCF_STATUS.error, reason: "page", deep: { checks: ["page"], groups: null } },
 };
 
 /** A small real agent: started means that its file exists; `do` says what else each action does. */

@@ -1,6 +1,5 @@
-import type { ResourceAgent } from "../../../resource-agents/contract.ts";
-import { type AddressTable, OCF, type Watch } from "../../../resource-agents/contract.ts";
-import { InvariantError, messageOf } from "../../core/base/index.ts";
+import type { AddressTable, ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
+import { InvariantError, messageOf, OCF_STATUS } from "../../core/base/index.ts";
 import {
   countRepair,
   endsRecurring,
@@ -236,16 +235,16 @@ class Runner {
       agent = await this.#ports.findResourceAgent(name);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_GENERIC };
+      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.error };
       return { ...nothing, outcome, reason: reasonLine(`agent ${name}: ${messageOf(error)}`) };
     }
     if (agent === null) {
-      const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_INSTALLED };
+      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.notInstalled };
       return { ...nothing, outcome, reason: `agent ${name}: not installed` };
     }
     const act = findAction(agent, order.operation);
     if (act === null) {
-      const outcome: OperationOutcome = { kind: "exited", status: OCF.ERR_UNIMPLEMENTED };
+      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.unimplemented };
       return { ...nothing, outcome, reason: `agent ${name}: has no action "${order.operation}"` };
     }
     const described = agent.metadata.parameters;
@@ -342,7 +341,7 @@ function noteGood(
 
 function isSuccess(outcome: OperationOutcome): boolean {
   if (outcome.kind !== "exited") return false;
-  return outcome.status === OCF.SUCCESS || outcome.status === OCF.RUNNING_PROMOTED;
+  return outcome.status === OCF_STATUS.ok || outcome.status === OCF_STATUS.promoted;
 }
 
 function textOf(outcome: OperationOutcome): string {

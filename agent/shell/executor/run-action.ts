@@ -7,9 +7,15 @@ import type {
   ResourceAgentResult,
   RunOptions,
 } from "../../../resource-agents/contract.ts";
-import { OCF, SUCCEEDED } from "../../../resource-agents/contract.ts";
-import { oneLine } from "../../../resource-agents/text.ts";
-import { InvariantError, messageOf, secretValues, withoutSecrets } from "../../core/base/index.ts";
+import { SUCCEEDED } from "../../../resource-agents/contract.ts";
+import {
+  InvariantError,
+  messageOf,
+  OCF_STATUS,
+  oneLine,
+  secretValues,
+  withoutSecrets,
+} from "../../core/base/index.ts";
 import type { DeepFinding, OperationOrder, OperationOutcome } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { KeptOutput } from "./kept-output.ts";
@@ -100,7 +106,7 @@ async function validate(
   context: ResourceAgentContext,
 ): Promise<ResourceAgentResult> {
   const result = await agent.validate(context);
-  return result.status === OCF.ERR_UNIMPLEMENTED ? SUCCEEDED : result;
+  return result.status === OCF_STATUS.unimplemented ? SUCCEEDED : result;
 }
 
 /**
@@ -168,7 +174,7 @@ function hiderOf({ order, described }: ActionCall): (text: string) => string {
 }
 
 function neverCalled(): Promise<ResourceAgentResult> {
-  return Promise.resolve({ status: OCF.ERR_UNIMPLEMENTED, reason: "not an action" });
+  return Promise.resolve({ status: OCF_STATUS.unimplemented, reason: "not an action" });
 }
 
 function clampTimeout(timeoutMs: number): number {
@@ -190,7 +196,7 @@ async function callResourceAgent(
     if (error instanceof InvariantError) throw error;
     // One agent's mistake is the failure of its resource, not of the cluster.
     const reason = messageOf(error);
-    return { status: OCF.ERR_GENERIC, reason };
+    return { status: OCF_STATUS.error, reason };
   }
 }
 

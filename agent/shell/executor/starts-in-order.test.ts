@@ -3,12 +3,12 @@ import { suite, test } from "mocha";
 import {
   type AddressTable,
   failed,
-  OCF,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
 import { openExecutor } from "./executor.ts";
@@ -94,7 +94,7 @@ function addressAgent(troubles: Troubles, startsByHold: boolean): ResourceAgent 
     return { ip: resource, prefixLength: 32, nic: "eth0", broadcast: null, label: null };
   };
   const end = (problem: string | null): ResourceAgentResult =>
-    problem === null ? SUCCEEDED : failed(OCF.ERR_GENERIC, problem);
+    problem === null ? SUCCEEDED : failed(OCF_STATUS.error, problem);
   return {
     metadata: {
       standard: "ocf",

@@ -1,6 +1,5 @@
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import { OCF } from "../../../resource-agents/contract.ts";
-import { compareText, secretValues, withoutSecrets } from "../../core/base/index.ts";
+import { compareText, OCF_STATUS, secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { ComparedFact, ReadinessFinding, ResourceInspection } from "../../core/model/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";
@@ -15,10 +14,10 @@ const FACTS_MAX = 1000;
 const REMEDY_MAX_CHARACTERS = 200;
 /** Exit statuses of a monitor for a resource that runs. */
 const RUNNING: ReadonlySet<number> = new Set([
-  OCF.SUCCESS,
-  OCF.RUNNING_PROMOTED,
-  OCF.DEGRADED,
-  OCF.DEGRADED_PROMOTED,
+  OCF_STATUS.ok,
+  OCF_STATUS.promoted,
+  OCF_STATUS.degraded,
+  OCF_STATUS.degradedPromoted,
 ]);
 
 /** The input of one look at a resource. */
@@ -69,7 +68,7 @@ async function runsUnasked(agent: ResourceAgent, look: Look): Promise<boolean> {
   if (!isStoppedHere()) return false;
   if (RUNNING.has(status)) return true;
   // It may run and not answer as its monitor wants: then there is a process to watch.
-  return status === OCF.ERR_GENERIC && ((await agent.watches?.(context)) ?? []).length > 0;
+  return status === OCF_STATUS.error && ((await agent.watches?.(context)) ?? []).length > 0;
 }
 
 async function findProblems(
@@ -79,7 +78,7 @@ async function findProblems(
   if (agent.checkReadiness !== undefined) return agent.checkReadiness(context);
   if (before !== undefined && pass % VALIDATED_EACH !== 0) return before.findings;
   const { status, reason } = await agent.validate(context);
-  if (status === OCF.SUCCESS || status === OCF.ERR_UNIMPLEMENTED) return [];
+  if (status === OCF_STATUS.ok || status === OCF_STATUS.unimplemented) return [];
   const words = reason === "" ? `its own check ended with status ${status}` : reason;
   return [{ severity: "blocks", problem: words, remedy: "" }];
 }

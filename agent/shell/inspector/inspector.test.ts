@@ -6,13 +6,13 @@ import { setup, suite, teardown, test } from "mocha";
 import {
   type ComparedItem,
   failed,
-  OCF,
   type ReadinessFinding,
   type ResourceAgent,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import type {
   Inspection,
   OperationOrder,
@@ -129,10 +129,10 @@ suite("inspection of what resources need", function () {
   });
 
   for (const [name, status, wasStopped, isStopped, isStray] of [
-    ["runs though the cluster has stopped it", OCF.SUCCESS, true, true, true],
-    ["is stopped, as it should be", OCF.NOT_RUNNING, true, true, undefined],
-    ["runs, and the cluster has started it", OCF.SUCCESS, false, false, undefined],
-    ["runs, and the cluster has started it during the look", OCF.SUCCESS, true, false, undefined],
+    ["runs though the cluster has stopped it", OCF_STATUS.ok, true, true, true],
+    ["is stopped, as it should be", OCF_STATUS.notRunning, true, true, undefined],
+    ["runs, and the cluster has started it", OCF_STATUS.ok, false, false, undefined],
+    ["runs, and the cluster has started it during the look", OCF_STATUS.ok, true, false, undefined],
   ] as const) {
     test(`a resource that ${name}`, async () => {
       let isStoppedNow: boolean = wasStopped;
@@ -234,7 +234,7 @@ suite("inspection of what resources need", function () {
       ...AGENT,
       validate: async () => {
         calls += 1;
-        return failed(OCF.ERR_INSTALLED, "no such program");
+        return failed(OCF_STATUS.notInstalled, "no such program");
       },
     };
     const context = questionContext(
@@ -275,7 +275,7 @@ suite("inspection of what resources need", function () {
     const agent: ResourceAgent = {
       ...AGENT,
       validate: async ({ parameters }) =>
-        parameters["port"] === "80" ? SUCCEEDED : failed(OCF.ERR_CONFIGURED, "bad port"),
+        parameters["port"] === "80" ? SUCCEEDED : failed(OCF_STATUS.notConfigured, "bad port"),
     };
     const looks = await twoLooks((ended) => {
       return { agent, order: { ...EXAMPLE_ORDER, parameters: { port: ended === 0 ? "x" : "80" } } };

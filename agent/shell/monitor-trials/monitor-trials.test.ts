@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
   failed,
-  OCF,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import type { OperationOrder } from "../../core/model/index.ts";
 import { openMonitorTrials } from "./index.ts";
 
@@ -19,7 +19,7 @@ const ORDER: OperationOrder = {
   intervalMs: 60_000,
   timeoutMs: 10_000,
   checkLevel: 10,
-  expectedStatus: OCF.SUCCESS,
+  expectedStatus: OCF_STATUS.ok,
   onFail: "restart",
   digest: "",
 };
@@ -43,10 +43,10 @@ function problemOf(monitor: Monitor | null, order: Partial<OperationOrder> = {})
 suite("trials of monitors", () => {
   const ends = [
     ["works", SUCCEEDED, "7"],
-    ["works, if not fully", failed(OCF.DEGRADED, "one member is down"), "7"],
-    ["has stopped meanwhile", failed(OCF.NOT_RUNNING, "not running"), "7"],
-    ["fails", failed(OCF.ERR_GENERIC, "answered 404"), "7 answered 404"],
-    ["fails without a word", failed(OCF.ERR_GENERIC, ""), "7 ended with status 1"],
+    ["works, if not fully", failed(OCF_STATUS.degraded, "one member is down"), "7"],
+    ["has stopped meanwhile", failed(OCF_STATUS.notRunning, "not running"), "7"],
+    ["fails", failed(OCF_STATUS.error, "answered 404"), "7 answered 404"],
+    ["fails without a word", failed(OCF_STATUS.error, ""), "7 ended with status 1"],
   ] as const;
   for (const [name, result, said] of ends) {
     test(`one that ${name}: "${said}"`, async () => {
@@ -56,7 +56,7 @@ suite("trials of monitors", () => {
 
   test("it runs as it would be run, with its own check level and timeout", async () => {
     const said = problemOf(async ({ checkLevel, timeoutMs, intervalMs, isProbe }) => {
-      return failed(OCF.ERR_GENERIC, [checkLevel, timeoutMs, intervalMs, isProbe].join());
+      return failed(OCF_STATUS.error, [checkLevel, timeoutMs, intervalMs, isProbe].join());
     });
     assert.equal(await said, "7 10,10000,60000,false");
   });

@@ -1,11 +1,11 @@
 import {
   failed,
-  OCF,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
+import { OCF_STATUS } from "../../core/base/index.ts";
 import { type OperationOrder, renderResourceAgentName } from "../../core/model/index.ts";
 import type { MonitorTrials } from "../../ports/index.ts";
 import { type ActionPorts, findAction, runAction } from "../executor/index.ts";
@@ -17,7 +17,7 @@ export const TRIAL_MAX_MS = 20_000;
 export const READINESS_MAX_MS = 1000;
 
 /** Statuses of a resource that works, if not fully: a server behind it may be down. */
-const WORKING: readonly number[] = [OCF.DEGRADED, OCF.DEGRADED_PROMOTED];
+const WORKING: readonly number[] = [OCF_STATUS.degraded, OCF_STATUS.degradedPromoted];
 
 /** Ports that the trials need. */
 export interface MonitorTrialPorts extends ActionPorts {
@@ -51,9 +51,11 @@ async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Prom
   if (outcome.kind !== "exited") return "";
   const { status } = outcome;
   // A resource that has stopped meanwhile tells nothing about its monitor.
-  const isFine = [order.expectedStatus ?? OCF.SUCCESS, OCF.NOT_RUNNING, ...WORKING].includes(
-    status,
-  );
+  const isFine = [
+    order.expectedStatus ?? OCF_STATUS.ok,
+    OCF_STATUS.notRunning,
+    ...WORKING,
+  ].includes(status);
   if (isFine) return "";
   return reason === "" ? `ended with status ${status}` : reason;
 }
@@ -64,6 +66,6 @@ function readinessOf({ checkReadiness }: ResourceAgent) {
   return async (context: ResourceAgentContext): Promise<ResourceAgentResult> => {
     const findings = await checkReadiness(context);
     const [first] = findings.filter(({ severity }) => severity === "blocks");
-    return first === undefined ? SUCCEEDED : failed(OCF.ERR_GENERIC, first.problem);
+    return first === undefined ? SUCCEEDED : failed(OCF_STATUS.error, first.problem);
   };
 }

@@ -1,4 +1,5 @@
 /** State that all parts of the reading share: notes, the index of ids, the age of the document. */
+import { oneLine } from "../../../agent/core/base/index.ts";
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 
 /** Most characters of stray text that a note shows. */
@@ -41,7 +42,7 @@ export function beginReading(root: XmlElement): Reading {
 
 /** Notes text between elements: a CIB can hold none, so its writer meant something else. */
 function noteTexts(reading: Reading, element: XmlElement): void {
-  const shown = element.text.trim().replace(/\s+/g, " ").slice(0, TEXT_SHOWN_MAX);
+  const shown = oneLine(element.text, TEXT_SHOWN_MAX);
   if (shown !== "") {
     const text = `holds the text "${shown}", which does not belong in a CIB`;
     note(reading, element, { kind: "dropped", text });

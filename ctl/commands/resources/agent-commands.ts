@@ -1,10 +1,10 @@
 /** `lbctl resource standards`, `providers`, `agents`, `list`, `describe`: this host's agents. */
 
 import type { Command } from "commander";
+import { oneLine } from "../../../agent/core/base/index.ts";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { KnownResourceAgents, ResourceAgentSummary } from "../../local-agents/index.ts";
-import { oneLine } from "../../local-agents/one-line.ts";
 import {
   renderResourceAgentDescription,
   renderResourceAgentLine,

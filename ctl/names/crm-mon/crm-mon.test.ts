@@ -249,7 +249,7 @@ suite("crm_mon", () => {
   test("a page for browsers shows what others wrote as text", async () => {
     const { out } = await crmMon("--output-as=html", SITUATIONS["a resource failed"]);
     assert.match(out, /<pre>Cluster Summary:/);
-    assert.match(out, /says "&#60;&#38;&#62;"/);
+    assert.match(out, /says &quot;&lt;&amp;&gt;&quot;/);
   });
 });
 

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { hideSecrets } from "../../../agent/core/base/index.ts";
+import { escapeXml, hideSecrets } from "../../../agent/core/base/index.ts";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
 import type { XmlTree } from "../../cib-xml/xml-text.ts";
@@ -243,8 +243,6 @@ function write({ terminal }: Session, given: Given, text: string): void {
 }
 
 function htmlPage(text: string, given: Given): string {
-  const escaped = (raw: string): string =>
-    raw.replace(/[&<>]/g, (each) => `&#${each.codePointAt(0)};`);
   const title = given.text("html-title") ?? "Cluster Status";
   const hasHeader = given.has("web-cgi") || given.has("html-cgi");
   const seconds = Math.ceil((parseDuration(given.text("interval") ?? "") ?? REFRESH_MS) / 1000);
@@ -253,9 +251,9 @@ function htmlPage(text: string, given: Given): string {
     ...(hasHeader ? ["Content-Type: text/html", ""] : []),
     "<!DOCTYPE html>",
     '<html lang="en">',
-    `<head><meta charset="utf-8">${refresh}<title>${escaped(title)}</title></head>`,
+    `<head><meta charset="utf-8">${refresh}<title>${escapeXml(title)}</title></head>`,
     "<body>",
-    `<pre>${escaped(text)}</pre>`,
+    `<pre>${escapeXml(text)}</pre>`,
     "</body>",
     "</html>",
   ].join("\n");

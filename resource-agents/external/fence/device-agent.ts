@@ -2,13 +2,14 @@
  * A fence device as a resource: started, it is watched by its monitor. It fences whether it is
  * started or not, as long as it is enabled.
  */
+import { OCF_STATUS } from "../../../agent/core/base/index.ts";
 import type {
   ReadinessFinding,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../contract.ts";
-import { failed, OCF, SUCCEEDED } from "../../contract.ts";
+import { failed, SUCCEEDED } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import { callDevice } from "./call-device.ts";
 import type { FenceAgent } from "./describe-agent.ts";
@@ -47,7 +48,7 @@ async function start(
   agent: FenceAgent,
 ): Promise<ResourceAgentResult> {
   const answer = await ask(context, agent);
-  return answer.status === OCF.SUCCESS ? stateOf(context).write("started\n") : answer;
+  return answer.status === OCF_STATUS.ok ? stateOf(context).write("started\n") : answer;
 }
 
 async function monitor(
@@ -63,7 +64,7 @@ async function ask(context: ResourceAgentContext, agent: FenceAgent): Promise<Re
   const { parameters, timeoutMs, run } = context;
   const call = { agent, parameters, timeoutMs, action: "monitor", node: null } as const;
   const { status, reason } = await callDevice(call, run);
-  return status === 0 ? SUCCEEDED : failed(OCF.ERR_GENERIC, reason);
+  return status === 0 ? SUCCEEDED : failed(OCF_STATUS.error, reason);
 }
 
 async function validate(
@@ -71,7 +72,7 @@ async function validate(
   agent: FenceAgent,
 ): Promise<ResourceAgentResult> {
   const mistakes = findMistakes(context.parameters, agent.able);
-  if (mistakes.length > 0) return failed(OCF.ERR_CONFIGURED, mistakes.join("; "));
+  if (mistakes.length > 0) return failed(OCF_STATUS.notConfigured, mistakes.join("; "));
   if (!agent.able.has("validate-all")) return SUCCEEDED;
   const parameters = { ...context.parameters, pcmk_monitor_action: "validate-all" };
   const call = { agent, parameters, timeoutMs: context.timeoutMs } as const;
@@ -79,7 +80,7 @@ async function validate(
     { ...call, action: "monitor", node: null },
     context.run,
   );
-  return status === 0 ? SUCCEEDED : failed(OCF.ERR_CONFIGURED, reason);
+  return status === 0 ? SUCCEEDED : failed(OCF_STATUS.notConfigured, reason);
 }
 
 /** A device that hangs, or refuses the password, has to be known before it is needed. */

@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
-import { OCF, type ResourceAgentContext, type ResourceAgentResult } from "../../contract.ts";
+import { OCF_STATUS } from "../../../agent/core/base/index.ts";
+import type { ResourceAgentContext, ResourceAgentResult } from "../../contract.ts";
 import { signalAll, untilGone } from "./end-processes.ts";
 import {
   isLiveId,
@@ -62,7 +63,7 @@ export async function endLeftovers(
   const pids = workers.map(({ pid }) => pid).join(", ");
   context.log(`processes ${pids}: left without a master, ended`);
   const result = await stop();
-  return result.status === OCF.SUCCESS ? null : result;
+  return result.status === OCF_STATUS.ok ? null : result;
 }
 
 /** Removes a PID file that names a dead process; that of a foreign one is left alone. */

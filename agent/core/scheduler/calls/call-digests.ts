@@ -1,4 +1,11 @@
-import { canonicalJson, compareText, digestText, md5, sortedText } from "../../base/index.ts";
+import {
+  canonicalJson,
+  compareText,
+  digestText,
+  escapeXml,
+  md5,
+  sortedText,
+} from "../../base/index.ts";
 import {
   type NameValues,
   type OperationOrder,
@@ -59,9 +66,4 @@ export function digestAsPacemaker(parameters: NameValues): string {
 /** Digests are stored, so names are always in code-unit order, here and in the objects above. */
 function sorted(values: NameValues): NameValues {
   return Object.fromEntries(Object.entries(values).sort(([a], [b]) => compareText(a, b)));
-}
-
-function escapeXml(text: string): string {
-  const plain = text.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
-  return plain.replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 }
