@@ -1,6 +1,5 @@
 /**
- * A broken invariant: the state can no longer be trusted, the process must end (STYLE: never
- * caught).
+ * A broken invariant: the state can no longer be trusted, so the process must end. Never catch it.
  */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

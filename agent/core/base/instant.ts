@@ -1,6 +1,6 @@
 /**
  * A moment of this node's monotonic clock, in whole milliseconds. Belongs to one node and one
- * process: never sent, never stored. What travels is a duration.
+ * process: never sent, never stored. Messages carry durations instead.
  */
 export type Instant = number;
 

@@ -1,5 +1,5 @@
-// MD5 as RFC 1321 defines it. Pacemaker names the parameters of an operation by it, so a history
-// that comes from there can be compared only this way. It protects nothing.
+// MD5 as RFC 1321 defines it. Pacemaker uses it for the digest of an operation's parameters, so a
+// history from Pacemaker can only be compared with it. Not used for security.
 
 // Four for each round.
 const ROTATIONS = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21] as const;

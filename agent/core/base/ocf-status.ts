@@ -12,7 +12,7 @@ export const OCF_STATUS = {
   failedPromoted: 9,
   /** It works, but not fully: counts as 0. */
   degraded: 190,
-  /** The same of a promoted one: counts as 8. */
+  /** The same for a promoted resource: counts as 8. */
   degradedPromoted: 191,
   unknown: 193,
 } as const;

@@ -1,4 +1,4 @@
-/** Values that only root should see: which they are, and texts without them. */
+/** Recognises values that only root should see, and removes them from texts. */
 import { oneLine } from "./text.ts";
 import { visibleLine } from "./visible-text.ts";
 
@@ -6,9 +6,9 @@ import { visibleLine } from "./visible-text.ts";
 export const HIDDEN = "(hidden)";
 
 /**
- * Names of parameters that hold a secret, by how they end. Metadata of OCF agents has no mark for
- * them but its descriptions, of which `DescribedParameter` tells. A key alone may be a path, or the
- * key of a reservation; `passwd_script`, `key_file` and the like say where a secret is.
+ * Endings of parameter names that hold a secret. OCF metadata has no flag for secrets, only
+ * descriptions (see `DescribedParameter`). A plain `key` may be a path or the key of a reservation;
+ * `passwd_script`, `key_file` and the like only say where a secret is.
  */
 const SECRET_NAME = new RegExp(
   [
@@ -23,12 +23,12 @@ const SECRET_NAME = new RegExp(
 /** Shorter secrets are hidden only as whole words: a text would be full of holes otherwise. */
 const ANYWHERE_MIN_CHARACTERS = 8;
 /**
- * Least length of a hidden secret: a shorter one protects nothing, and hiding it would take numbers
- * out of every text.
+ * Minimum length of a hidden secret: a shorter one protects nothing, and hiding it would take
+ * numbers out of every text.
  */
 const SECRET_MIN_CHARACTERS = 4;
 
-/** The user and the password of an address such as `http://me:word@host/`. */
+/** The user and the password of a URL such as `http://me:word@host/`. */
 const IN_ADDRESS = /\/\/[^/@:\s]*:([^/@\s]+)@/g;
 
 /** Description of a parameter in an agent's metadata. */
@@ -38,20 +38,20 @@ export interface DescribedParameter {
   readonly isSecret?: boolean;
 }
 
-/** True for the name of a parameter or field whose value nobody should read. */
+/** True for the name of a parameter or field whose value must not be shown. */
 export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name) && !name.startsWith("pcmk_");
 }
 
-/** The value as it may be shown: nothing of a secret, and an address without its password. */
+/** The value for display: a secret is hidden completely, a URL loses its user and password. */
 export function shownValue(name: string, value: string): string {
   if (value !== "" && isSecretName(name)) return HIDDEN;
   return value.includes("//") ? value.replace(IN_ADDRESS, `//${HIDDEN}@`) : value;
 }
 
 /**
- * The value with something else in the place of each secret: of the whole value, or of the password
- * in an address. `isSecret`: it is one, whatever its name.
+ * Replaces each secret in a value by `standIn`: the whole value, or the password in a URL.
+ * `isSecret`: treat the value as a secret, whatever its name.
  */
 export function replaceSecret(
   { name, value, isSecret }: { name: string; value: string; isSecret: boolean },
@@ -65,14 +65,14 @@ export function replaceSecret(
   });
 }
 
-/** True for a text that stands in the place of a secret, or of an address that has one. */
+/** True for the placeholder of a secret, and for a URL that contains the placeholder. */
 export function isShownValue(value: string): boolean {
   return value === HIDDEN || value.includes(`//${HIDDEN}@`);
 }
 
 /**
- * The secrets among the values, as texts may repeat them: by their names, and by what the agent's
- * metadata says where `described` has it.
+ * The secrets among the values, in each form in which a text may repeat them. They are recognised
+ * by name, and by the agent's metadata in `described`.
  */
 export function secretValues(
   values: Readonly<Record<string, string>>,
@@ -88,7 +88,7 @@ export function secretValues(
     .flatMap((value) => [value, oneLine(value), visibleLine(value)]);
 }
 
-/** The text without these values, wherever they stand in it. */
+/** The text with every occurrence of these secrets hidden. */
 export function withoutSecrets(text: string, secrets: readonly string[]): string {
   // The longest first: one may begin with another.
   return [...new Set(secrets)]
@@ -104,8 +104,8 @@ function patternOf(secret: string): RegExp {
 }
 
 /**
- * `name value`, `name=value` and `--name value` in lines of files and commands. What is hidden
- * already stays: a quotation mark behind it belongs to the command line.
+ * `name value`, `name=value` and `--name value` in lines of files and commands. A value that is
+ * already hidden stays: a quotation mark after it belongs to the command line.
  */
 const ASSIGNED = new RegExp(
   [
@@ -118,13 +118,15 @@ const ASSIGNED = new RegExp(
   "gi",
 );
 
-/** A word of a command line without the secret that it sets, or that an address in it has. */
+/**
+ * A word of a command line with its secret hidden: the value of `name=value`, or a URL's password.
+ */
 export function withoutSecret(word: string): string {
   const [, name = "", value = ""] = /^([^=\s]+)=(.*)$/s.exec(word) ?? [];
   return name === "" ? shownValue("", word) : `${name}=${shownValue(name, value)}`;
 }
 
-/** The text without the values that stand behind the name of a secret in it. */
+/** The text with every value hidden that follows the name of a secret. */
 export function withoutAssignedSecrets(text: string): string {
   return text.replace(ASSIGNED, `$1$2${HIDDEN}`);
 }

@@ -12,8 +12,8 @@ export function unchanged<State>(state: State): Step<State, never> {
 }
 
 /**
- * Runs the next part of a step on the state that the first one left, and joins the effects. Most
- * steps have none, many times a second: then nothing is copied.
+ * Runs the next part of a step on the state that the first part left, and joins the effects. Most
+ * steps have no effects and run many times a second, so that case copies nothing.
  */
 export function andThen<State, Effect>(
   first: Step<State, Effect>,
@@ -25,7 +25,7 @@ export function andThen<State, Effect>(
   return { state: second.state, effects: [...first.effects, ...second.effects] };
 }
 
-/** Runs several parts one after the other, each on the state that the former left. */
+/** Runs several parts one after the other, each on the state that the previous one left. */
 export function inTurn<State, Effect>(
   state: State,
   parts: readonly ((state: State) => Step<State, Effect>)[],

@@ -39,7 +39,7 @@ export function digestText(text: string): string {
   return value.toString(16).padStart(14, "0");
 }
 
-/** Message of an error, or text of a thrown value that is no error. */
+/** Message of an error, or the text of any other thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
@@ -58,10 +58,10 @@ export function escapeXml(text: string): string {
     .replaceAll('"', "&quot;");
 }
 
-/** Longest text of a person that a message repeats, in UTF-16 units. */
+/** Longest user input that a message repeats, in UTF-16 units. */
 const QUOTED_LENGTH_MAX = 80;
 
-/** A text as messages repeat it: in double quotes, on one line, cut when long. */
+/** A text quoted for a message: in double quotes, on one line, cut when long. */
 export function quote(text: string): string {
   const isLong = text.length > QUOTED_LENGTH_MAX;
   return JSON.stringify(isLong ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text);

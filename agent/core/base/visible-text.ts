@@ -1,8 +1,8 @@
-/** Texts from elsewhere, made fit to be shown: what is in them cannot steer a terminal. */
+/** Escapes untrusted texts for display, so that they cannot control a terminal. */
 
-// Control characters, of which terminals take orders (those of ISO 8859 too), the separators of
-// lines and paragraphs, the marks that turn the direction of writing, halves of characters, and
-// marks that take no room: with them two names can look the same.
+// Control characters (including those of ISO 8859), line and paragraph separators, marks that
+// change the direction of writing, lone surrogates, and zero-width marks, which can make two names
+// look the same.
 const STEERING = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\p{Cs}\u200b\u2060\ufeff]/gu;
 
 const NAMES: ReadonlyMap<string, string> = new Map([
@@ -11,13 +11,13 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   ["\t", "\\t"],
 ]);
 
-/** The text as one line: what would steer a terminal or end the line is written as an escape. */
+/** The text as one line: line ends and characters that could control a terminal are escaped. */
 export function visibleLine(text: string): string {
   return text.replace(STEERING, escapeOf);
 }
 
 /**
- * The text with the same escapes, but with its line ends and tabs. JSON keeps its meaning: the
+ * The text with the same escapes, except that line ends and tabs stay. JSON keeps its meaning: the
  * escapes are those of JSON.
  */
 export function visibleText(text: string): string {

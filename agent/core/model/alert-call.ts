@@ -2,18 +2,18 @@ import type { Alert, AlertRecipient } from "./configuration/alert.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName } from "./names.ts";
 
-/** Something that people want to know, in a few plain words. */
+/** One notification for people, in a few plain words. */
 export interface News {
   readonly atWallMs: number;
   readonly node: NodeName;
-  /** The code of its event; `outage` for the end of one, `test` for a test. */
+  /** The code of its event; `outage` for the end of an outage, `test` for a test. */
   readonly code: string;
   readonly text: string;
 }
 
 /** The subject of one call of an alert agent. */
 export type AlertMessage =
-  /** For an executable: facts by the names that Pacemaker has for them, without their prefix. */
+  /** For an executable: facts under Pacemaker's names, without their prefix. */
   | { readonly kind: "facts"; readonly atWallMs: number; readonly facts: NameValues }
   | { readonly kind: "news"; readonly news: readonly News[] };
 
@@ -23,7 +23,7 @@ export interface AlertCall {
   /** Null: the alert has none. */
   readonly recipient: AlertRecipient | null;
   readonly message: AlertMessage;
-  /** Earlier messages that this one stands for too, because there were too many. */
+  /** Number of earlier messages that were merged into this one because there were too many. */
   readonly joined: number;
 }
 

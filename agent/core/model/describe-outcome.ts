@@ -20,7 +20,7 @@ const DEGRADED_WORDS: Readonly<Record<number, string>> = {
   [OCF_STATUS.degradedPromoted]: "promoted (degraded)",
 };
 
-/** The outcome in the words that Pacemaker's tools have for it. */
+/** The outcome as Pacemaker's tools word it. */
 export function describeOutcome(outcome: OperationOutcome): string {
   switch (outcome.kind) {
     case "exited":

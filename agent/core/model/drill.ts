@@ -11,12 +11,12 @@ export const DRILL_SCENARIOS = [
   "host-crash",
 ] as const;
 
-/** One of them. */
+/** One of `DRILL_SCENARIOS`. */
 export type DrillScenario = (typeof DRILL_SCENARIOS)[number];
 
 /**
- * Time without a word of `lbctl` after which a drill ends by itself. Longer than a busy host needs
- * for the next word, which comes each second.
+ * Time without a message from `lbctl` after which a drill ends by itself. Messages come each
+ * second; this leaves room for a busy host.
  */
 export const DRILL_LEASE_MS = 10_000;
 
@@ -24,25 +24,25 @@ const ID = { id: TEXT };
 const SCENARIO = { scenario: choice(DRILL_SCENARIOS) };
 
 const DRILL_ORDER = oneOf(
-  // To the node that is passive, and measures: the drill begins.
+  // To the passive node, which measures: the drill begins.
   kind("begin", { ...ID, ...SCENARIO, by: TEXT, promisedMs: INTEGER }),
-  // To the same: it is still wanted.
+  // To the passive node: the drill goes on.
   kind("goOn", ID),
-  // To the same: give back what has moved, and keep what was measured.
+  // To the passive node: move the resources back, and keep the measurements.
   kind("end", { ...ID, result: VALUES }),
-  // To the node that serves: do it.
+  // To the node that serves: cause the failure.
   kind("strike", { ...ID, ...SCENARIO }),
-  // To the same: forget the failures that came of it.
+  // To the node that was struck: forget the failures that the drill caused.
   kind("forget", ID),
 );
 
-/** An order of a drill, which all orders of it name by its id. */
+/** One order of a drill; all orders of a drill carry its id. */
 export type DrillOrder = ValueOf<typeof DRILL_ORDER>;
 
-/** Progress of a drill, as the node that measures answers: `returning` while it gives back. */
+/** Progress of a drill, from the node that measures: `returning` while resources move back. */
 export type DrillProgress = "open" | "returning" | "over";
 
-/** Reads an order out of JSON; null: it is of a newer release, or none. */
+/** Parses an order from JSON; null: it is invalid, or from a newer release. */
 export function parseDrillOrder(text: string): DrillOrder | null {
   try {
     const order: unknown = JSON.parse(text);

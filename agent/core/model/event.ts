@@ -26,16 +26,15 @@ export interface OperationReport {
    */
   readonly reason: string;
   /**
-   * True when the failure was put right at once by the agent's `repair`: then `outcome` is a
-   * success.
+   * True when the failure was fixed at once by the agent's `repair`: then `outcome` is a success.
    */
   readonly wasRepaired: boolean;
   /**
    * For a recurring monitor that fails, or that found something to repair: the time since the
-   * resource was surely good.
+   * resource was last known to work.
    */
   readonly lastGoodMsAgo?: number;
-  /** True for a start that was left undone because one that it was `behind` has not succeeded. */
+  /** True for a start that was skipped because a start in its `behind` list did not succeed. */
   readonly wasHeldBack?: true;
   /**
    * Parameters of the agent that need a restart when they change; absent: all of them do, because
@@ -53,14 +52,14 @@ export interface OperationReport {
 export interface ProbeTarget {
   readonly ip: string;
   readonly nic: string;
-  /** The address of the host itself, which answers whatever runs there. Absent: it is not. */
+  /** True for a host's own address, which answers whatever resources run there. */
   readonly isHost?: true;
 }
 
 /**
- * The answer for an address. `answeredBy` is a hardware address; for a host that was asked for
- * itself it is the address in question; null: no answer came. Silence counts only when this node
- * `couldAsk`: its own link was up, and the question went out.
+ * The answer for an address. `answeredBy` is a hardware address, or the probed address itself for
+ * an `isHost` target; null: no answer came. Silence counts only when this node `couldAsk`: its own
+ * link was up, and the question went out.
  */
 export interface ProbeAnswer {
   readonly ip: string;
@@ -69,8 +68,8 @@ export interface ProbeAnswer {
 }
 
 /**
- * All that can happen to the agent. `now` comes beside it; `wallMs`, in milliseconds since 1970, is
- * for people to read, and for rules on dates.
+ * All events of the agent. `now` is passed separately; `wallMs`, in milliseconds since 1970, is for
+ * people to read, and for rules on dates.
  */
 export type AgentEvent =
   | { readonly kind: "heartbeat"; readonly report: HeartbeatReport }
@@ -112,22 +111,22 @@ export type AgentEvent =
   | {
       readonly kind: "inspected";
       readonly inspection: Inspection;
-      /** Left out while the facts that were told before still hold. */
+      /** Absent while the facts that were last reported still hold. */
       readonly hostFacts?: HostFacts;
       readonly wallMs: number;
       readonly askId: number;
     }
   | { readonly kind: "filesRead"; readonly askId: number; readonly files: readonly ShownFile[] }
-  /** The failing ones of the deep checks that were asked for; null: that could not be found out. */
+  /** The requested deep checks that fail; null: that could not be found out. */
   | { readonly kind: "deepLooked"; readonly lookId: number; readonly finding: DeepFinding | null }
   /**
    * Connections that the kernel has accepted wait for a server of this node to take them; `forMs`
-   * is the longest wait. Told each second while it lasts; 0: none waits any more.
+   * is the longest wait. Reported each second while it lasts; 0: the wait is over.
    */
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
   /** A monitor was run for a requested change; "": it works, or that cannot be found out. */
   | { readonly kind: "monitorTried"; readonly askId: number; readonly problem: string }
-  /** A device has ended what it was told to do to a node. */
+  /** A fence device has finished its action on a node. */
   | {
       readonly kind: "fenceEnded";
       readonly callId: number;
@@ -140,7 +139,7 @@ export type AgentEvent =
   /** A deadline, or a sign of life that was asked for. */
   | { readonly kind: "timePassed"; readonly wallMs: number };
 
-/** Names of what is logged; the closed list. */
+/** The closed list of events that the core logs. */
 export type LogEventName =
   | "ringChanged"
   | "dcChanged"
@@ -188,20 +187,20 @@ export type LogEventName =
   | "drillBegun"
   | "drillEnded";
 
-/** All that the agent can do to the world, as data; performed in list order. */
+/** All effects of the agent, as data; performed in list order. */
 export type AgentEffect =
   | { readonly kind: "sendPacket"; readonly packet: MessagePacket }
   | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
   /** Ends the wait for a suspected peer; see `HeartbeatCommand`. */
   | { readonly kind: "peerSilent" }
-  /** Addresses that stay here without an agent, all of them; see `HeartbeatCommand`. */
+  /** The full list of addresses that stay here without an agent; see `HeartbeatCommand`. */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
-  /** Time that leases last without another word; see `HeartbeatCommand`. */
+  /** Time that leases last without a further command; see `HeartbeatCommand`. */
   | { readonly kind: "boundLeases"; readonly forMs: number | null }
   /** Feed, starve or stop the watchdog of this host from now on. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
   | { readonly kind: "leave" }
-  /** Neither hear nor be heard by the peer for so long; see `HeartbeatCommand`. */
+  /** Drop all tokens from and to the peer for this long; see `HeartbeatCommand`. */
   | { readonly kind: "muteTokens"; readonly forMs: number }
   /** Fail on purpose, for a drill: the servers of these resources, this agent, or its host. */
   | {
@@ -215,7 +214,7 @@ export type AgentEffect =
       readonly cib: Cib;
       readonly notes: CibNotes;
     }
-  /** Changes to remember after a restart too: all of them, replacing those written before. */
+  /** The full list of changes to remember across a restart; replaces the list written before. */
   | { readonly kind: "writeUnshared"; readonly changes: readonly UnsharedChange[] }
   | {
       readonly kind: "setAsideCib";
@@ -223,7 +222,7 @@ export type AgentEffect =
       readonly label: string;
       readonly lost: readonly UnsharedChange[];
     }
-  /** A copy of which nothing is missing any more. */
+  /** Delete a copy that was set aside, once none of its changes is missing. */
   | { readonly kind: "dropSetAside"; readonly name: string }
   | { readonly kind: "writeRingSeq"; readonly seq: number }
   | { readonly kind: "runOperation"; readonly orderId: number; readonly order: OperationOrder }
@@ -263,9 +262,9 @@ export type AgentEffect =
   | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationOrder }
   /** Run this monitor once, beside the operations of its resource. */
   | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationOrder }
-  /** Let this device do something to a node. */
+  /** Run a fence device against a node. */
   | { readonly kind: "fence"; readonly callId: number; readonly order: FenceOrder }
-  /** Look at what resources need as soon as this node is not busy. */
+  /** Check what resources need, as soon as this node is idle. */
   | { readonly kind: "inspectNow"; readonly askId: number }
   | { readonly kind: "reply"; readonly requestId: number; readonly reply: ApiReply }
   | {

@@ -2,27 +2,27 @@ import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
-/** The action on a node; `on`: it gets back what fencing took (unfencing). */
+/** The action on a node; `on` restores the access that fencing removed (unfencing). */
 export type FencingMethod = "reboot" | "off" | "on";
 
 /**
- * Requests that a person may make. `confirm`: the node is known to touch nothing, no device is
- * needed. `forget`: drop the records of fencings.
+ * Requests that a person may make. `confirm`: the node is known to be down, so no device is needed.
+ * `forget`: drop the records of fencings.
  */
 export type FencingRequest = "reboot" | "off" | "confirm" | "forget";
 
-/** One device that is to fence a node; whoever carries it out needs nothing else. */
+/** An order for one device to fence a node, with everything needed to carry it out. */
 export interface FenceOrder {
   readonly device: ResourceId;
   readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
   readonly target: NodeName;
   readonly method: FencingMethod;
-  /** For devices that have no time of their own, in milliseconds. */
+  /** For devices without a timeout of their own, in milliseconds. */
   readonly timeoutMs: number;
   /** True: the device's own delay is kept. */
   readonly isDelayed: boolean;
-  /** True: the target may be fencing this node right now, and is to be the quicker one. */
+  /** True: the target may be fencing this node right now, and should win the race. */
   readonly letsTargetWin: boolean;
 }
 

@@ -4,7 +4,7 @@ import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
 /**
- * Result of an operation. Only `exited` is knowledge; the others are unknowns: after `timedOut` the
+ * Result of an operation. Only `exited` says anything about the resource. After `timedOut` the
  * operation may have run or may still run; `notSpawned` means that it never began.
  */
 export type OperationOutcome =
@@ -28,7 +28,7 @@ export interface OperationRecord {
   /** Digest of agent name and parameters that the operation ran with. */
   readonly digest: string;
   /**
-   * For a failure: digest of all that the operation was told, its timeout included. Once that
+   * For a failure: digest of the operation's whole definition, including its timeout. Once that
    * definition changes, the failure no longer counts. Absent: an older release did not record it.
    */
   readonly definition?: string;
@@ -63,7 +63,7 @@ export interface RestartDigest {
   readonly parameters: readonly string[];
 }
 
-/** Facts of a Pacemaker history entry that this model lacks, as they stand in its CIB. */
+/** Fields of a Pacemaker history entry that this model lacks, unchanged from its CIB. */
 export interface PacemakerEntry {
   /** `op-status` and `rc-code` as numbers. */
   readonly execStatus: number;
@@ -83,7 +83,7 @@ export interface PacemakerEntry {
 export interface ResourceHistory {
   readonly resource: ResourceId;
   readonly records: readonly OperationRecord[];
-  /** Number of times that the agent put back what somebody removed, since the history began. */
+  /** Number of times that the agent repaired the resource in place, since the history began. */
   readonly repairs: number;
   /**
    * Agent and parameters of the last start, or of the probe that found it active. A stop uses the

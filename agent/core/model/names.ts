@@ -4,7 +4,7 @@ export type NodeName = string;
 /** The id of a resource (primitive or group); unique in the CIB together with all other ids. */
 export type ResourceId = string;
 
-/** The id of a primitive without the number of an instance behind it: `web` of `web:1`. */
+/** The id of a primitive without its instance number: `web` for `web:1`. */
 export function withoutNumber(id: ResourceId): ResourceId {
   return id.replace(/:\d+$/, "");
 }

@@ -16,11 +16,11 @@ export type ApiRequest =
   | { readonly kind: "getCib" }
   /** The texts of files that should be the same on both nodes, as `node` has them. */
   | { readonly kind: "readFiles"; readonly node: NodeName; readonly names: readonly string[] }
-  /** Look at what resources need on `node` now; answered by `done` when it has been done. */
+  /** Check now what resources need on `node`; answered by `done` when the check has finished. */
   | { readonly kind: "inspectNow"; readonly node: NodeName }
-  /** Part of a failover that somebody tries; answered by `done`, with a `DrillProgress` as note. */
+  /** One step of a failover drill; answered by `done`, with a `DrillProgress` as note. */
   | { readonly kind: "drill"; readonly node: NodeName; readonly order: DrillOrder }
-  /** Carried out by the other node: none can fence itself. */
+  /** Carried out by the other node: a node cannot fence itself. */
   | {
       readonly kind: "fencing";
       readonly node: NodeName;
@@ -30,7 +30,7 @@ export type ApiRequest =
       readonly asked?: Asked;
     }
   /**
-   * Run this monitor once on `node`; answered by `done`, with a note where it does not work. With
+   * Run this monitor once on `node`; answered by `done`, with a note if it fails. With
    * `validate-all` the note says what keeps the resource from starting there.
    */
   | { readonly kind: "tryMonitor"; readonly node: NodeName; readonly order: OperationOrder }
@@ -38,13 +38,13 @@ export type ApiRequest =
       readonly kind: "apply";
       readonly changes: readonly Change[];
       /**
-       * Validate and say what would happen; change nothing. Without changes: how things stand.
-       * Answered by the node that is asked, from what it knows.
+       * Validate and say what would happen; change nothing. Without changes it reports the current
+       * plan. The node that is asked answers from its own knowledge.
        */
       readonly isDryRun: boolean;
       readonly by: string;
       readonly atWallMs: number;
-      /** Left out by older releases, and by clients that are no command. */
+      /** Left out by older releases, and by clients other than commands. */
       readonly asked?: Asked;
     }
   | {
@@ -56,10 +56,10 @@ export type ApiRequest =
       readonly asked?: Asked;
     };
 
-/** Time for which running resources are down before they run again, by their last operations. */
+/** Expected downtime of running resources, estimated from their last operations. */
 export interface Absence {
   readonly ms: number;
-  /** False: one of the operations has never run, so that it takes longer. */
+  /** False: one of the operations has never run, so the real downtime is longer. */
   readonly isWhole: boolean;
 }
 
@@ -71,9 +71,9 @@ export interface Forecast {
   readonly absence: Absence | null;
   /** Monitors that begin or change for resources that already run. */
   readonly trials?: readonly MonitorTrial[];
-  /** Starts of what runs on another node now, as `validate-all`. */
+  /** Starts of resources that now run on another node, as `validate-all` orders. */
   readonly arrivals?: readonly MonitorTrial[];
-  /** Resources that come to run as a clone, or as one with another number of instances. */
+  /** Resources that become a clone, or whose number of instances changes. */
   readonly clones?: readonly ClonedResource[];
 }
 
@@ -101,7 +101,7 @@ export type ApiReply =
   | {
       readonly kind: "applied";
       readonly cibVersion: string;
-      /** Lines for the person: what was added, removed along, warned about. */
+      /** Lines for the person: additions, dependent removals, warnings. */
       readonly notes: readonly string[];
       /** Nodes that have the change on disk; one name when the peer is away. */
       readonly savedOn: readonly NodeName[];

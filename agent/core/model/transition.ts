@@ -26,14 +26,14 @@ export interface OperationOrder {
   readonly migration?: { readonly source: NodeName; readonly target: NodeName };
   /**
    * True for a start shortly after a successful stop of the resource, here or on the peer, or after
-   * the peer has let go of everything. Another owner of its address would have been in the way
-   * until then.
+   * the peer has released everything. Any other owner of its address would have caused a conflict
+   * before.
    */
   readonly followsStop?: boolean;
   /** True for a stop of a server that has failed while its clients waited. */
   readonly followsHang?: boolean;
   /**
-   * True for the first look at a resource that the cluster manages: an address that somebody added
+   * True for the first probe of a resource that the cluster manages: an address that somebody added
    * here while another host has it is removed.
    */
   readonly removesDouble?: boolean;
@@ -59,14 +59,14 @@ const ENDING_RECURRING: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * True for an operation that ends the recurring ones of its resource: others fit the state that
- * follows.
+ * True for an operation that ends the recurring ones of its resource: the next state needs
+ * different ones.
  */
 export function endsRecurring(operation: string): boolean {
   return ENDING_RECURRING.has(operation);
 }
 
-/** True for an operation that gives new parameters to what runs, without a restart. */
+/** True for an operation that gives new parameters to a running resource, without a restart. */
 export function isReload(operation: string): boolean {
   return operation === "reload-agent" || operation === "reload";
 }
@@ -134,8 +134,8 @@ export interface Decision {
   readonly to: NodeName | null;
   readonly isBlocked: boolean;
   /**
-   * True where it is kept as it is, stopped or running, by something that a person has set or has
-   * to see to: disabled, not managed, maintenance, fencing without a device.
+   * True when a setting or a problem that needs a person keeps it as it is, stopped or running:
+   * disabled, not managed, maintenance, fencing without a device.
    */
   readonly isHeld?: true;
   /** One sentence for people. */
@@ -171,7 +171,7 @@ export interface ResourceState {
    * entries `ID:N` of their own.
    */
   readonly roles?: RoleNodes;
-  /** Sorted; each word once, for whichever node or instance it holds. */
+  /** Sorted; each flag appears once if it holds for any node or instance. */
   readonly flags?: readonly ResourceFlag[];
   /** For several joined instances: the nodes of each flag that holds for only some of them. */
   readonly flaggedOn?: Readonly<Partial<Record<ResourceFlag, readonly NodeName[]>>>;
@@ -197,8 +197,8 @@ export type ActiveRole =
 export type RoleNodes = Readonly<Partial<Record<ActiveRole, readonly NodeName[]>>>;
 
 /**
- * Remarks on a resource, in crm_simulate's words. `failed`: its last result is one;
- * `failure ignored`: that failure counts for nothing; `blocked`: nothing may be done with it;
+ * Remarks on a resource, in crm_simulate's words. `failed`: its last result is a failure;
+ * `failure ignored`: that failure has no effect; `blocked`: nothing may be done with it;
  * `unmanaged`, `maintenance` (shown instead of unmanaged, where the resource or its node is in
  * maintenance); `disabled`: a target role of Stopped, or of Unpromoted for a promotable one;
  * `orphan`: has a history and no configuration; `UNCLEAN`: on a node that must be fenced; `LOCKED`:
@@ -222,7 +222,7 @@ export type ResourceFlag =
  * State of a node, in crm_simulate's words: `online`, `offline`, `pending`, `standby`,
  * `standby (with active resources)`, `standby (on-fail)`, `OFFLINE (standby)`, `maintenance`,
  * `OFFLINE (maintenance)`, `UNCLEAN (online)`, `UNCLEAN (pending)`, `UNCLEAN (offline)`; with
- * ` (health is RED)` or `YELLOW` behind it where a health attribute says so.
+ * ` (health is RED)` or `YELLOW` appended where a health attribute says so.
  */
 export interface NodeStanding {
   readonly name: NodeName;
@@ -297,7 +297,7 @@ export interface ResourceExplanation {
   /** Events that have to happen first, in words, when one of its actions cannot run yet. */
   readonly waitsFor: readonly string[];
   readonly places: readonly PlaceExplanation[];
-  /** Absent for all but instances of promotable clones that are to run. */
+  /** Present only for instances of promotable clones that are to run. */
   readonly promotion?: PromotionExplanation;
 }
 
@@ -317,11 +317,11 @@ export interface Transition {
   readonly nodeStates?: readonly NodeStanding[];
   /** State of every node if every action succeeds. */
   readonly nodeStatesAfter?: readonly NodeStanding[];
-  /** For `explain`: one entry a primitive or instance. */
+  /** For `explain`: one entry per primitive or instance. */
   readonly explanations?: readonly ResourceExplanation[];
   /**
-   * Of each instance of a promotable clone, by its id (`db:0`; a group for all its members): the
-   * node that it is to have (null: none) and its promotion score there.
+   * For each instance of a promotable clone, by its id (`db:0`; a group for all its members): its
+   * assigned node (null: none) and its promotion score there.
    */
   readonly promotions?: Readonly<Record<ResourceId, PromotionScore>>;
   /** As `states`, if every action succeeds. */
@@ -330,9 +330,7 @@ export interface Transition {
   readonly implied?: readonly ImpliedAction[];
 }
 
-/**
- * Resources that one node leaves to the other for sure, by the ids under which histories know them.
- */
+/** Resources that one node is certain to leave to the other, by their ids in the histories. */
 export interface LeftToOthers {
   /** Resources that it does not start. */
   readonly started: readonly ResourceId[];
@@ -344,8 +342,8 @@ export interface LeftToOthers {
 export interface NodeState {
   readonly name: NodeName;
   /**
-   * `online`: a member of this ring. `offline`: surely holds nothing. `unclean`: must be fenced
-   * first. `held`: not a member, may still be active, must not be taken over: what it has stays
+   * `online`: a member of this ring. `offline`: known to hold nothing. `unclean`: must be fenced
+   * first. `held`: not a member, may still be active, must not be taken over: its resources stay
    * untouched.
    */
   readonly presence: "online" | "offline" | "unclean" | "held";
@@ -365,8 +363,8 @@ export interface NodeState {
   readonly isMember?: boolean;
   /**
    * Given while it is `held` or `unclean`: that node may start everything else at any moment. Two
-   * nodes must not start the same thing, so everything else starts nowhere. Absent: the other nodes
-   * leave it only what its history shows active there.
+   * nodes must not start the same resource, so the scheduler starts only these. Absent: only the
+   * resources that its history shows as active are reserved for it.
    */
   readonly leavesToOthers?: LeftToOthers;
 }

@@ -33,7 +33,7 @@ const OPERATION_INPUT = object({
 export interface OperationInput extends ValueOf<typeof OPERATION_INPUT> {}
 
 const CLONE_INPUT = object({
-  /** Null: an id is made from that of the resource. */
+  /** Null: an id is generated from the resource's id. */
   id: nullable(TEXT),
   meta: VALUES,
 });
@@ -59,25 +59,25 @@ const RULE_INPUT = object({
 });
 
 /**
- * One rule of a location constraint as a person wrote it. In it, and in the rules of defaults, an
- * id that is "" is made by the DC.
+ * One rule of a location constraint as a person wrote it. Here and in the rules of defaults, the DC
+ * generates an id where it is "".
  */
 export interface LocationRuleInput extends ValueOf<typeof RULE_INPUT> {}
 
-/** The defaults that are meant: those of resources, or those of operations. */
+/** Selects the resource defaults or the operation defaults. */
 export type DefaultsOwner = "resource" | "operation";
 
 const OWNER: Shape<DefaultsOwner> = choice(["resource", "operation"]);
 const VALUES_OF_ALL = { values: VALUES };
 const ID = { id: TEXT };
-/** Null: an id is made. */
+/** Null: an id is generated. */
 const OWN_ID = { id: nullable(TEXT) };
-/** Next to this one in a list; null: at the end. */
+/** The neighbour in a list; both null: at the end. */
 const PLACE = { before: nullable(TEXT), after: nullable(TEXT) };
 const ACTION = choice(ORDER_ACTIONS);
 const MOVE = {
   id: TEXT,
-  /** Null: the one on which it runs is meant. */
+  /** Null: the node on which the resource runs. */
   node: nullable(TEXT),
   /** Nodes on which it runs now, when the DC knows them; needed when `node` is null. */
   activeOn: list(TEXT),
@@ -92,7 +92,7 @@ const RECIPIENT_SETTINGS = {
   /** Another recipient of the alert may have the same value. */
   isForced: FLAG,
 };
-// Checked where the change is applied, which tells each mistake in it.
+// Checked where the change is applied, which reports each mistake in it.
 const WHOLE_CIB: Shape<Cib> = { form: "json" };
 
 /** The shape of changes. */
@@ -112,7 +112,7 @@ export const CHANGE = oneOf(
     /** Put into this group (made when missing); null: on its own. */
     group: nullable(TEXT),
     ...PLACE,
-    /** Run it as a clone; absent: once. */
+    /** Run it as a clone; absent: as a single instance. */
     clone: optional<CloneInput>(CLONE_INPUT),
   }),
   kind("updateResource", {
@@ -150,7 +150,7 @@ export const CHANGE = oneOf(
     /** True: `resource` is a regular expression of ids. */
     isPattern: optional(FLAG),
     ...CONSTRAINT_OPTIONS.location,
-    /** In any case, which other clients than `lbctl` may rely on. */
+    /** Case-insensitive; clients other than `lbctl` may rely on that. */
     discovery: optional(TEXT),
   }),
   kind("addLocationRule", {
@@ -222,8 +222,8 @@ export const CHANGE = oneOf(
   // `resource move`: prefer `node` with INFINITY (id `cli-prefer-…`), or ban the one where it runs.
   kind("moveResource", MOVE),
   kind("banResource", MOVE),
-  // Beside other changes: they are taken back unless `confirmChanges` comes in time. `until` is the
-  // end of that time for people.
+  // Sent with other changes: they are rolled back unless `confirmChanges` arrives in time. `until`
+  // is the deadline as shown to people.
   kind("awaitConfirmation", { withinMs: COUNT, until: TEXT }),
   kind("confirmChanges", {}),
   // Removes `cli-prefer-…` and `cli-ban-…` constraints of the resource (on one node, or all).
@@ -241,7 +241,7 @@ const SCOPE = { resource: nullable(TEXT), node: nullable(TEXT) };
 
 /** The shape of commands. */
 export const COMMAND = oneOf(
-  // Forget failures and look again. `refresh` forgets successes too.
+  // Forget failures and probe again. `refresh` forgets successes too.
   kind("cleanup", SCOPE),
   kind("refresh", SCOPE),
   // Absent `node`: wherever it runs.

@@ -3,7 +3,7 @@ import { quote } from "../../base/index.ts";
 import type { Problem } from "../names.ts";
 import type { Form, Shape } from "./shape.ts";
 
-/** Most problems of one document that are reported; where one thing is wrong, many are. */
+/** Maximum number of problems reported for one document; one mistake often causes many. */
 export const SHAPE_PROBLEMS_MAX = 20;
 
 /** One place in a document. */

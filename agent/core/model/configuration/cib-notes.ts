@@ -7,14 +7,14 @@ const UNCONFIRMED = object({
   without: CIB,
   /** The commands that were typed, oldest first. */
   commands: list(TEXT),
-  /** The time for which people wanted to wait, and its end by the clock of the DC. */
+  /** The time allowed for the confirmation, and its deadline by the clock of the DC. */
   withinMs: COUNT,
   untilWallMs: COUNT,
-  /** That end for people, as the clock of their host shows it. */
+  /** The deadline as shown to the user, by the clock of their host. */
   until: TEXT,
 });
 
-/** Changes that the cluster takes back unless somebody confirms them in time. */
+/** Changes that the cluster rolls back unless somebody confirms them in time. */
 export interface Unconfirmed extends ValueOf<typeof UNCONFIRMED> {}
 
 /** The shape of the notes. */
@@ -24,8 +24,8 @@ export const CIB_NOTES = object({
   unconfirmed: nullable<Unconfirmed>(UNCONFIRMED),
 });
 
-/** Notes beside a configuration; a release that does not know them does without. */
+/** Notes beside a configuration; releases that do not know them ignore them. */
 export interface CibNotes extends ValueOf<typeof CIB_NOTES> {}
 
-/** The notes of a configuration of which nothing more is known. */
+/** Empty notes: no known command, and no change that waits for a confirmation. */
 export const NO_NOTES: CibNotes = { command: "", unconfirmed: null };

@@ -51,7 +51,7 @@ const TAG = object({ id: TEXT, members: list(TEXT) });
 /** A name for several ids; constraints may use it. */
 export interface Tag extends ValueOf<typeof TAG> {}
 
-/** The shape of what a fencing level is for. */
+/** The shape of the target of a fencing level. */
 export const FENCING_TARGET = oneOf(
   kind("node", { node: TEXT }),
   kind("pattern", { pattern: TEXT }),
@@ -102,9 +102,9 @@ export const CIB = object({
 export interface Cib extends ValueOf<typeof CIB> {}
 
 /**
- * Most instances of one clone (`clone-max`). More are a mistake: each is compared with every other,
- * so that a plan with them would take minutes. Changes that ask for more are refused; for a
- * configuration that was not made here the scheduler uses only this many.
+ * Maximum number of instances of one clone (`clone-max`). Each instance is compared with every
+ * other, so planning more would take minutes. Changes that ask for more are refused; for a
+ * configuration that was made elsewhere, the scheduler uses only this many.
  */
 export const CLONE_INSTANCES_MAX = 1000;
 

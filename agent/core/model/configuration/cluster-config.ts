@@ -25,11 +25,9 @@ export interface ClusterConfig {
   readonly profile: "fast" | "lan" | "vm";
   readonly tokenTimeoutMs: number;
   readonly quorum: QuorumConfig;
-  /**
-   * The witness that decides between two nodes that do not hear each other; left out: nothing does.
-   */
+  /** The witness that decides between two nodes that do not hear each other; absent: none. */
   readonly witness?: WitnessConfig;
-  /** The watchdog that resets a host that cannot stop its resources; left out: nothing does. */
+  /** The watchdog that resets a host that cannot stop its resources; absent: none. */
   readonly watchdog?: WatchdogConfig;
 }
 
@@ -52,8 +50,8 @@ export const PROFILE_TOKEN_MS = { fast: 200, lan: 1000, vm: 5000 } as const;
 export const TOKEN_TIMEOUT_MIN_MS = 100;
 
 /**
- * True for a token timeout as short as that of the profile `fast`: whoever asks for that speed gets
- * all of it. The wait for a lost peer then ends as soon as neither it nor its addresses answer
+ * True for a token timeout as short as that of the profile `fast`, which also enables the other
+ * shortcut: the wait for a lost peer ends as soon as both the peer and its addresses are silent
  * (docs/decisions/0022).
  */
 export function isQuick(tokenTimeoutMs: number): boolean {

@@ -20,7 +20,7 @@ import {
 
 /** Roles that a constraint can ask for. */
 export const CONSTRAINT_ROLES = ["Started", "Stopped", "Promoted", "Unpromoted"] as const;
-/** Rules by which a node is probed for a resource that a location constraint names. */
+/** Values of `resource-discovery`: whether a node is probed for the constraint's resource. */
 export const DISCOVERIES = ["always", "never", "exclusive"] as const;
 /** Actions that can come first or second in an order constraint. */
 export const ORDER_ACTIONS = ["start", "stop", "promote", "demote"] as const;
@@ -31,7 +31,7 @@ export const SET_ORDERINGS = ["group", "listed"] as const;
 
 /** A role that a constraint can ask for. */
 export type ConstraintRole = (typeof CONSTRAINT_ROLES)[number];
-/** Rule by which a node is probed for a resource that a location constraint names. */
+/** A value of `resource-discovery`. */
 export type ResourceDiscovery = (typeof DISCOVERIES)[number];
 /** An action that can come first or second in an order constraint. */
 export type OrderAction = (typeof ORDER_ACTIONS)[number];
@@ -63,7 +63,7 @@ export const RESOURCE_SET = object({
 
 /**
  * Resources (or tags) of a constraint that are treated the same. `isSequential`: each depends on
- * the one before it; `needsAll` false: one of them is enough for what comes after.
+ * the one before it; `needsAll` false: one of them is enough for the next set.
  */
 export interface ResourceSet extends ValueOf<typeof RESOURCE_SET> {}
 
@@ -106,7 +106,7 @@ const LOCATION_RULES = kind("locationRules", {
   ...PLACEMENT,
 });
 
-/** A location constraint of several resources, by rules, or of names that fit a pattern. */
+/** A location constraint of several resources, by rules, or of names that match a pattern. */
 export interface LocationRules extends ValueOf<typeof LOCATION_RULES> {}
 
 const COLOCATION_OPTIONS = {
@@ -178,7 +178,7 @@ export type Constraint =
 
 /**
  * The options that a constraint may have, by its kind. An option that is added here can be given to
- * `lbctl constraint`, and is in lists, imports, exports and messages.
+ * `lbctl constraint`, and appears in lists, imports, exports and messages.
  */
 export const CONSTRAINT_OPTIONS = {
   location: LOCATION_OPTIONS,

@@ -1,7 +1,7 @@
 import type { Change } from "./change.ts";
 import { mayClone } from "./clone-changes.ts";
 
-/** Changes that may bring or alter monitors, which are tried before the change is made. */
+/** Changes that may add or alter monitors, which are tried before the change is made. */
 export const MONITOR_CHANGES: ReadonlySet<Change["kind"]> = new Set([
   "createResource",
   "updateResource",

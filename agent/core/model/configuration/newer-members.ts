@@ -1,20 +1,22 @@
 /**
  * Members of the configuration that the first release refuses. They are sent and stored beside the
- * rest, so that such a node can still read the rest, also after a way back.
+ * rest, so that such a node can still read the rest, even after a downgrade.
  */
 import type { Alert } from "./alert.ts";
 import type { Cib } from "./cib.ts";
 import type { Group, Primitive, Resource } from "./resource.ts";
 import type { NameValues } from "./shape.ts";
 
-/** Those of one configuration. */
+/** The newer members of one configuration. */
 export interface NewerMembers {
   readonly alerts?: readonly Alert[];
   /** By the id of the resource or template. */
   readonly descriptions?: NameValues;
 }
 
-/** A configuration as the first release knows it, and what else there is; null: nothing. */
+/**
+ * Splits a configuration into the part that the first release knows and the rest, null if empty.
+ */
 export function splitNewer(cib: Cib): {
   readonly known: Cib;
   readonly newer: NewerMembers | null;
@@ -30,7 +32,7 @@ export function splitNewer(cib: Cib): {
   return { known, newer: { ...(alerts === undefined ? {} : { alerts }), ...descriptions } };
 }
 
-/** Puts them back; descriptions of what is no longer there are left out. */
+/** Reverses `splitNewer`; descriptions of resources that no longer exist are left out. */
 export function joinNewer(known: Cib, { alerts, descriptions = {} }: NewerMembers): Cib {
   const cib = describeAll(known, ({ id }) => descriptions[id]);
   return alerts === undefined ? cib : { ...cib, alerts };

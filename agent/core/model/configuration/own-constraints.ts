@@ -37,7 +37,7 @@ export function isOwnConstraint(id: string): boolean {
   return ALL.some(({ mark }) => id.includes(mark));
 }
 
-/** The meaning of such a constraint, in words; null: it is not one of them. */
+/** The meaning of such a constraint, in words; null: the id is that of another constraint. */
 export function tellOwnConstraint(id: string): string | null {
   for (const { mark, words } of ALL) {
     const at = id.indexOf(mark);
@@ -46,7 +46,7 @@ export function tellOwnConstraint(id: string): string | null {
   return null;
 }
 
-/** A reason of the scheduler, with these words in place of the names. */
+/** A reason from the scheduler, with the names of such constraints replaced by their meaning. */
 export function explainOwnConstraints(reason: string): string {
   return reason.replace(
     /location constraint (\S+) (?:forbids|prefers) it \(-?\w+\)/g,

@@ -66,7 +66,7 @@ export interface ResourceTemplate extends ValueOf<typeof TEMPLATE> {}
 
 const PRIMITIVE = kind("primitive", {
   ...SETTINGS,
-  /** Id of the template that gives what this primitive does not say itself. */
+  /** Id of the template that supplies the settings that this primitive leaves out. */
   template: attribute("template", optional(TEXT)),
 });
 

@@ -100,8 +100,8 @@ export const RULE: Kind<Rule> = {
 const CONDITION: Shape<Condition> = oneOf(RULE, ATTRIBUTE, DATE, OF_RESOURCE, OF_OPERATION);
 
 /**
- * Values that hold while their rule does (null: always). Sets are asked by falling score, in list
- * order where equal, and the first that names a value wins; the plain values of their bearer come
+ * Values that apply while their rule is true (null: always). Sets are searched by falling score,
+ * then in list order, and the first that has a value wins. The plain values of their owner come
  * after the sets with a score above 0 and before the others.
  */
 export interface ValueSet extends ValueOf<typeof VALUE_SET> {}

@@ -1,5 +1,5 @@
 /**
- * Descriptions of values. Each thing of the configuration is described once, by a shape: its type,
+ * Descriptions of values. Each part of the configuration is described once, by a shape: its type,
  * the check of what comes from outside (`parseCib`) and its message (`agent/wire`) follow from it.
  */
 
@@ -38,9 +38,9 @@ declare const VALUE: unique symbol;
 export type Shape<Value = unknown> = Form & {
   /** True: a member that may be left out. */
   readonly isOptional?: true;
-  /** Name of the attribute that CIB files have for it. */
+  /** Name of its XML attribute in CIB files. */
   readonly attribute?: string;
-  /** Never there: it only carries the type. */
+  /** Absent at run time: it only carries the type. */
   readonly [VALUE]?: Value;
 };
 
@@ -85,7 +85,7 @@ export const ATTRIBUTE_SCORE: Shape<number | { readonly attribute: string }> = {
   form: "attributeScore",
 };
 
-/** A member that CIB files have as an attribute. */
+/** A member that is an XML attribute in CIB files. */
 export function attribute<Of extends Shape>(name: string, of: Of): Of {
   return { ...of, attribute: name };
 }
@@ -105,7 +105,7 @@ export function optional<Value>(of: Shape<Value>): Optional<Value> {
   return { ...of, isOptional: true };
 }
 
-/** A list of at most so many. */
+/** A list of at most `lengthMax` entries. */
 export function list<Value>(of: Shape<Value>, lengthMax = Number.MAX_SAFE_INTEGER) {
   const shape: Shape<readonly Value[]> = { form: "list", of, lengthMax };
   return shape;
@@ -116,7 +116,7 @@ export function object<All extends Members>(members: All): Shape<ObjectOf<All>> 
   return { form: "object", kind: null, members };
 }
 
-/** An object whose member `kind` tells it from others. */
+/** An object whose member `kind` distinguishes it from others. */
 export function kind<Name extends string, All extends Members>(
   name: Name,
   members: All,

@@ -20,24 +20,26 @@ export interface LostChange extends Asked {
 export interface UnsharedChange extends LostChange {
   /** The configuration after it. */
   readonly stamp: CibStamp;
-  /** Empty: too long to be kept, or of a release that knows more. */
+  /** Empty: too long to be kept, or written by a newer release. */
   readonly changes: readonly Change[];
   /** By the clock of the node that took it; left out by older releases. */
   readonly atWallMs?: number;
-  /** The configuration was like that already; the other side's may not be. Left out: it changed. */
+  /**
+   * The change had no effect here, but may have one on the other side. Absent: it had an effect.
+   */
   readonly isRepeated?: true;
 }
 
-/** A change that the winning side of a split made while it was alone, as the other side hears. */
+/** A change that the winning side of a split made while it was alone, as sent to the other side. */
 export interface ChangeApart {
-  /** Empty: too long to be told. */
+  /** Empty: too long to be sent. */
   readonly changes: readonly Change[];
   readonly agoMs: number;
 }
 
 /** A configuration that gave way to the other one after a split. */
 export interface SetAsideCopy {
-  /** Its file; its version until that is written. */
+  /** Its file name, or its version until the file is written. */
   readonly name: string;
   /** Changes that were accepted on this side and were lost with it. */
   readonly lost: readonly UnsharedChange[];

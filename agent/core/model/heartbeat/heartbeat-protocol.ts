@@ -4,7 +4,7 @@ import type { NodeName } from "../names.ts";
 import type { RingId, RingReason } from "./ring.ts";
 import type { WatchdogFacts, WatchdogFeeding } from "./watchdog.ts";
 
-/** Facts that a node tells about itself in each of its tokens, beside ring and echo. */
+/** Facts that a node reports about itself in each of its tokens, in addition to ring and echo. */
 export interface TokenFacts {
   /** `unwell`: the agent behind the heartbeat process hangs or is gone. */
   readonly state: "joining" | "member" | "leaving" | "unwell";
@@ -38,7 +38,7 @@ export type HeartbeatCommand =
       readonly localNode: NodeName;
       /** Hexadecimal text of the authkey: never logged, never in an argument list. */
       readonly authkeyHex: string;
-      /** Accepted beside it while the authkey is being rotated. */
+      /** A second key that is accepted while the authkey is being rotated. */
       readonly otherAuthkeyHex: string | null;
       /** Ring sequence numbers start above this one: the highest that this host has seen. */
       readonly ringSeqFloor: number;
@@ -46,13 +46,13 @@ export type HeartbeatCommand =
       readonly isSupervised: boolean;
       readonly facts: TokenFacts;
     }
-  /** Answers report `ping`; null: the agent works through events, and has not read it yet. */
+  /** Answers report `ping`; null: the agent is busy with events and has not read the ping yet. */
   | { readonly kind: "alive"; readonly ping: number | null }
   /** `claims`: see `Token.claims`. */
   | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
   /** Nothing answers for the addresses of a peer that is suspected: the wait for it ends. */
   | { readonly kind: "peerSilent" }
-  // The ring and time of the request go with it: carried out late, it may have become wrong.
+  // The request carries its ring and time, because it may no longer be valid if it is read late.
   | {
       readonly kind: "holdLease";
       readonly requestId: number;
@@ -71,18 +71,18 @@ export type HeartbeatCommand =
       readonly nic: string;
     }
   /**
-   * Unmanaged addresses; they replace those named before: while they are held they need no renewal,
-   * and stay when the agent or its host stands still or ends.
+   * Unmanaged addresses; the list replaces the previous one. While held they need no renewal, and
+   * they stay when the agent or its host pauses or ends.
    */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /**
-   * Leased addresses may stay for this long, counted again from each such command; null: without an
-   * end. An agent that hangs cannot let go when the witness no longer lets this node keep them.
+   * Leased addresses may stay for this long, counted again from each such command; null: no limit.
+   * Needed because a hung agent cannot release them when the witness withdraws its permission.
    */
   | { readonly kind: "boundLeases"; readonly forMs: number | null }
   /** Feeding of the watchdog from now on; it is `off` until the first of these commands. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
-  /** For a drill: tokens of and to the peer are lost for so long. */
+  /** For a drill: tokens from and to the peer are dropped for this long. */
   | { readonly kind: "muteTokens"; readonly forMs: number }
   // Say goodbye a few times, then exit. Held addresses stay for good: they are no longer managed.
   | { readonly kind: "leave" }
@@ -104,7 +104,7 @@ export interface ProtocolVersions {
   readonly newest: number;
 }
 
-/** Packets refused by cause, and sent and accepted ones; since the start. */
+/** Packets sent, accepted, and refused by cause, since the start. */
 export interface PacketCounters {
   readonly sent: number;
   readonly accepted: number;
@@ -121,13 +121,13 @@ export interface PacketCounters {
  * from the start.
  */
 export interface HeartbeatMeasures {
-  /** Tokens of the peer that have not come. */
+  /** Tokens from the peer that never arrived. */
   readonly tokensLost: number;
-  /** Longest time of a token to the peer and back. */
+  /** Longest round trip of a token. */
   readonly roundTripMs: number;
-  /** Longest time by which this process ran later than it wanted. */
+  /** Longest delay with which this process was scheduled. */
   readonly delayMs: number;
-  /** Times in which this node, or its agent, stood still for longer than a lease lasts. */
+  /** Number of times that this node, or its agent, paused for longer than a lease lasts. */
   readonly pauses: number;
   /** Shortest time that was left of a lease when it was renewed; left out: none was. */
   readonly leaseMarginMs?: number;
@@ -142,7 +142,7 @@ export type PeerVoice = "silent" | "heard" | "deaf";
 /** Packets of one sender that were refused for one cause, since the peer was last heard. */
 export interface RefusedPackets {
   readonly cause: Exclude<keyof PacketCounters, "sent" | "accepted">;
-  /** The address that they came from; whoever sends them chose it. */
+  /** The address that they came from; the sender can forge it. */
   readonly from: string;
   readonly count: number;
   /** With `wrongVersion`: the versions that the sender speaks, by its header alone. */
@@ -181,14 +181,14 @@ export type HeartbeatReport =
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
    * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
-   * the token timeout. Told on each change.
+   * the token timeout. Reported on each change.
    */
   | { readonly kind: "peerVoice"; readonly voice: PeerVoice }
-  // Whenever they differ from the last.
+  // Reported on each change.
   | { readonly kind: "peerFacts"; readonly facts: TokenFacts }
   | { readonly kind: "linkChanged"; readonly link: number; readonly isUp: boolean }
   | { readonly kind: "counters"; readonly counters: HeartbeatCounters }
-  /** Whenever they differ from the last; none: such packets have stopped, or the peer is heard. */
+  /** Reported on each change; an empty list: such packets have stopped, or the peer is heard. */
   | {
       readonly kind: "packetsRefused";
       readonly refused: readonly RefusedPackets[];
@@ -204,12 +204,12 @@ export type HeartbeatReport =
       readonly ip: string;
       readonly nic: string;
       readonly reason: string;
-      /** True when somebody else has removed the address; left out: this node has let go of it. */
+      /** True when somebody else has removed the address; left out: this node has released it. */
       readonly wasRemoved?: true;
     }
   /**
    * This process, and so probably this host, stood still for longer than a lease lasts. `isAgent`:
-   * the agent did, and answers again.
+   * it was the agent that paused, and it answers again.
    */
   | {
       readonly kind: "paused";
@@ -218,7 +218,7 @@ export type HeartbeatReport =
       /** Added on the way to the agent; see `Pause`. */
       readonly beganAt?: string;
     }
-  /** Whenever it differs from the last. */
+  /** Reported on each change. */
   | { readonly kind: "watchdog"; readonly facts: WatchdogFacts }
   | { readonly kind: "warning"; readonly text: string }
   // One clear line; the process then exits with 1.

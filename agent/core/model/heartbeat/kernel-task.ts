@@ -26,10 +26,10 @@ export type KernelAnswer =
     }
   /** It is not known whether the task was carried out. */
   | { readonly kind: "unanswered"; readonly reason: string }
-  /** The task was not let through: nothing was carried out. */
+  /** The task was refused: nothing was carried out. */
   | { readonly kind: "refused"; readonly reason: string };
 
-/** A task for the kernel; each is answered once, those of one place in their sequence. */
+/** A task for the kernel; each is answered once, and tasks for the same place in order. */
 export type KernelTask =
   /** Add the address or set its lifetime, then show it. `isFresh`: by a new child process. */
   | {

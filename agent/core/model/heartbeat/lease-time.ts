@@ -1,7 +1,8 @@
 /**
- * Longest time after its lifetime until the kernel removes an address. It looks at lifetimes at
- * most once a second, counted from the last change of any address of the host, and rounds up by a
- * quarter (`check_lifetime` in net/ipv4/devinet.c, `addrconf_verify_rtnl` in net/ipv6/addrconf.c).
+ * Longest delay between the end of an address's lifetime and its removal. The kernel checks
+ * lifetimes at most once a second, counted from the last change of any address of the host, and
+ * rounds up by a quarter (`check_lifetime` in net/ipv4/devinet.c, `addrconf_verify_rtnl` in
+ * net/ipv6/addrconf.c).
  */
 const REMOVED_LATE_MAX_MS = 1250;
 

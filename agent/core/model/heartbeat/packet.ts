@@ -18,7 +18,7 @@ export interface Token {
   readonly from: number;
   /** Index of the link that it was sent on, from 0. */
   readonly link: number;
-  /** The sender's process life: 16 hexadecimal digits. */
+  /** Identifies this run of the sender's process: 16 hexadecimal digits. */
   readonly incarnation: string;
   /** Counts the sender's rounds of tokens; the same on all links in one round. */
   readonly sequence: number;
@@ -27,15 +27,13 @@ export interface Token {
   readonly ring: RingId;
   /** Node ids of the ring's members, ascending. */
   readonly memberIds: readonly number[];
-  /**
-   * The sender stands alone because of itself (start, pause, unwell), not because it lost the peer.
-   */
+  /** The sender is alone for a reason of its own (start, pause, unwell), not by losing the peer. */
   readonly hasWithdrawn: boolean;
   /** The ring that the representative asks the other to install. */
   readonly proposal: RingId | null;
   /**
-   * The sender hears nothing from the peer, and takes over, or has taken over, what the peer had.
-   * Null: its release does not say.
+   * The sender hears nothing from the peer, and takes over, or has taken over, the peer's
+   * resources. Null: its release does not send this.
    */
   readonly claims: boolean | null;
   readonly facts: TokenFacts;

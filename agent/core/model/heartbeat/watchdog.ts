@@ -2,7 +2,7 @@
 export interface WatchdogConfig {
   /** A device such as `/dev/watchdog`, or the pipe of `lb-watchdog.service`. */
   readonly device: string;
-  /** Timeout that the device is told before it is opened; null: it keeps the one that it has. */
+  /** Timeout that is set before the device is opened; null: the device keeps its current one. */
   readonly timeoutMs: number | null;
 }
 
@@ -12,7 +12,7 @@ export interface WatchdogConfig {
  */
 export type WatchdogFeeding = "fed" | "starved" | "off";
 
-/** The watchdog of one host, as it says itself. */
+/** The watchdog of one host, as that host reports it. */
 export interface WatchdogFacts {
   /** Time after the last feeding at which the host is reset; 0: nothing resets it. */
   readonly timeoutMs: number;

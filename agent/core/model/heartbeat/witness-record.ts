@@ -6,17 +6,17 @@ import type { NodeName } from "../names.ts";
  */
 export interface WitnessConfig {
   /**
-   * `gateway`, the weak form, keeps no records: it tells a node that reaches it from one that does
-   * not, and lets both serve where both reach it.
+   * `gateway`, the weak form, keeps no records: it only shows whether a node reaches the gateway,
+   * so both nodes serve when both reach it.
    */
   readonly model: "etcd" | "gateway";
   /**
    * Addresses of one store, such as `https://192.0.2.30:2379`, or of gateways; at least one.
    */
   readonly hosts: readonly string[];
-  /** Certificates that the store's own has to be signed by; null: those of the system. */
+  /** CA certificates that must have signed the store's certificate; null: those of the system. */
   readonly caFile: string | null;
-  /** Certificate that this host shows of itself; null: none. */
+  /** Client certificate of this host; null: none. */
   readonly certFile: string | null;
   readonly keyFile: string | null;
   readonly user: string | null;
@@ -24,9 +24,9 @@ export interface WitnessConfig {
 }
 
 /**
- * Right that a node has by the witness while it hears nothing of its peer. `lease`: it holds
- * something, and has let go of it once the lease was not renewed for long enough; `sole`: the same
- * without an end.
+ * The right that the witness grants a node while its peer is silent. `lease`: the node holds
+ * resources, and has released them once the lease has gone unrenewed for long enough. `sole`: the
+ * node holds resources with no time limit.
  */
 export type WitnessRight = "none" | "lease" | "sole";
 
@@ -42,15 +42,16 @@ export interface WitnessRecord {
   readonly right: WitnessRight;
 }
 
-/** The records of both nodes, as one answer of the store has them; null: there is none. */
+/** The records of both nodes in one answer of the store; null: the node has no record. */
 export interface WitnessRecords {
   readonly own: WitnessRecord | null;
   readonly peer: WitnessRecord | null;
 }
 
 /**
- * Writes, all or nothing, if the store has what is expected; in any case the answer says what it
- * has afterwards. What `expected` leaves out may be anything, and what `write` leaves out stays.
+ * An atomic compare-and-set: writes only if the store holds the expected records. The answer always
+ * has the records as they are afterwards. A record missing from `expected` is not compared, and one
+ * missing from `write` is not changed.
  */
 export interface WitnessQuestion {
   readonly expected: Partial<WitnessRecords>;

@@ -77,13 +77,13 @@ export interface ClusterEvent {
   /** The node and a number that only grows: `ip1-1766546262123`. */
   readonly id: string;
   readonly node: NodeName;
-  /** An event of a newer release may have another one. */
+  /** An event of a newer release may have a code that is unknown here. */
   readonly code: EventCode;
-  /** Wall-clock milliseconds on the clock of the node that tells it. */
+  /** Wall-clock milliseconds on the clock of the node that reports it. */
   readonly atWallMs: number;
   /** Milliseconds on the monotonic clock of `node`. */
   readonly atMonotonicMs: number;
-  /** Lead of the clock of `node` over the one that `atWallMs` is of; left out: it is the same. */
+  /** How far the clock of `node` is ahead of the clock of `atWallMs`; absent: they are the same. */
   readonly clockAheadMs?: number;
   readonly fields: Readonly<Record<string, string>>;
 }
@@ -93,7 +93,7 @@ export function eventNumber({ id }: Pick<ClusterEvent, "id">): number {
   return Number(id.slice(id.lastIndexOf("-") + 1));
 }
 
-/** The id of the event of this number. */
+/** The id of a node's event with this number. */
 export function eventId(node: NodeName, number: number): string {
   return `${node}-${number}`;
 }
@@ -101,8 +101,8 @@ export function eventId(node: NodeName, number: number): string {
 const QUESTION = /^lb-cluster events after (\d{1,16})$/;
 
 /**
- * The name under which a node tells the other one its events after this number. It is asked for
- * like a file, so that an older release refuses it.
+ * The file name by which a node requests the peer's events after this number. Events are requested
+ * like a file so that an older release refuses the request.
  */
 export function eventsFileName(afterNumber: number): string {
   return `lb-cluster events after ${afterNumber}`;

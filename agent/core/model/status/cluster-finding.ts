@@ -1,7 +1,6 @@
 /**
- * The thing at stake. `service`: something that should run does not, or not fully. `failover`:
- * everything runs, but the loss of a node would not be handled as it should. `nothing`: look when
- * there is time.
+ * The impact of a finding. `service`: a resource that should run is down or degraded. `failover`:
+ * everything runs, but the loss of a node would not be handled as it should. `nothing`: not urgent.
  */
 export type FindingStake = "service" | "failover" | "nothing";
 
@@ -70,7 +69,7 @@ export type FindingCode = keyof typeof STAKES;
 /** All codes, as docs/findings.md lists them. */
 export const FINDING_CODES: ReadonlyMap<string, FindingStake> = new Map(Object.entries(STAKES));
 
-/** One thing that is not as it should be in the running cluster. */
+/** One problem of the running cluster. */
 export interface ClusterFinding {
   readonly code: FindingCode;
   readonly affects: FindingStake;
@@ -84,7 +83,7 @@ export interface ClusterFinding {
   readonly lookAt: string;
 }
 
-/** Makes a finding; the sentence stands for the few words where they would be the same. */
+/** Makes a finding; `summary` defaults to `text`. */
 export function findingOf(
   code: FindingCode,
   told: Pick<ClusterFinding, "text"> & Partial<ClusterFinding>,
@@ -93,7 +92,7 @@ export function findingOf(
   return { code, affects: STAKES[code], summary, text, fix, lookAt };
 }
 
-/** The sentence with what to do, as warnings show it. */
+/** The sentence followed by the remedy, as warnings show it. */
 export function renderFinding({
   text,
   fix,

@@ -1,13 +1,13 @@
-/** A worst case that has no end of its own: until the failure ends, or a person ends it. */
+/** An unbounded worst case: it lasts until the failure ends or a person steps in. */
 export const WITHOUT_END_MS = -1;
 
-/** The cluster's answer to one kind of failure, and the worst that can come of it. */
+/** The cluster's handling of one kind of failure, and its worst case. */
 export interface Coverage {
   /** In words: `host crash`, `all paths between the hosts cut`. */
   readonly failure: string;
   /** False: it ends with two owners, or without service, until a person deals with it. */
   readonly isCovered: boolean;
-  /** The means that covers it, or that would. */
+  /** The mechanism that covers it, or that would. */
   readonly by: string;
   /** Longest time with two owners of an address; -1: without end. */
   readonly twoOwnersMs: number;

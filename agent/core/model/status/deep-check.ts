@@ -7,7 +7,7 @@ import type { ResourceId } from "../names.ts";
 export interface DeepFinding {
   /** Checks that fail when this node's server makes them; null: no server here can make them. */
   readonly checks: readonly string[] | null;
-  /** Groups of members none of which accepts a connection from this node; null: not known. */
+  /** Groups in which no member accepts a connection from this node; null: not known. */
   readonly groups: readonly string[] | null;
 }
 

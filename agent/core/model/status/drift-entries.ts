@@ -24,7 +24,7 @@ export function splitDriftEntries(text: string): readonly string[] {
   return [...new Set(text.split(/\s+/).filter((entry) => entry !== ""))];
 }
 
-/** Reason why an entry can fit nothing that is compared; null: it may fit something. */
+/** Reason why an entry can never match a compared fact; null: it may match one. */
 export function explainDriftEntry(entry: string): string | null {
   if (/,(?:$|[/*]|[a-z]+:)|;$/.test(entry)) return `commas are not separators: ${FORM}`;
   const [, prefix, rest = ""] = /^([A-Za-z]+):(.*)$/.exec(entry) ?? [];
@@ -42,7 +42,7 @@ export function explainDriftEntry(entry: string): string | null {
   return null;
 }
 
-/** True for what an entry declares to differ; `*` in it stands for any characters. */
+/** True when an entry matches the fact; `*` in it stands for any characters. */
 export function fitsDriftEntry(
   entry: string,
   { kind, name }: Pick<ComparedFact, "kind" | "name">,
@@ -50,7 +50,7 @@ export function fitsDriftEntry(
   return fits(entry, name) || fits(entry, `${kind}:${name}`);
 }
 
-/** Works without a regular expression, because one with many stars could stop the agent. */
+/** Works without a regular expression, because one with many stars could stall the agent. */
 function fits(pattern: string, text: string): boolean {
   const [head = "", ...rest] = pattern.split("*");
   if (rest.length === 0) return text === pattern;

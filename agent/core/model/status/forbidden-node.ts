@@ -1,4 +1,4 @@
-/** The start of a finding that says why a resource may not run on a node; both nodes read it. */
+/** The prefix of a finding that says why a resource may not run on a node; both nodes read it. */
 const FORBIDDEN = "may not run there";
 
 /** The problem of a finding about a node that constraints or failures forbid. */

@@ -1,14 +1,14 @@
 /**
- * Load, memory, disks and interfaces of a host. Sizes are in bytes; a node tells the other once a
- * minute.
+ * Load, memory, disks and interfaces of a host. Sizes are in bytes; a node sends them to its peer
+ * once a minute.
  */
 export interface HostFacts {
-  /** `availableBytes`: what programs could still get, caches that would give way included. */
+  /** `availableBytes`: memory that programs could still get, including reclaimable caches. */
   readonly memory: { readonly totalBytes: number; readonly availableBytes: number };
   /** The load average of the last minute, times 100. */
   readonly loadHundredths: number;
   readonly processorCount: number;
-  /** One entry a file system that matters and that can be written to. */
+  /** One entry for each relevant, writable file system. */
   readonly disks: readonly DiskFacts[];
   /** The interfaces that carry heartbeats and the addresses of resources, by name. */
   readonly nics: readonly NicFacts[];
@@ -34,6 +34,6 @@ export interface DiskFacts {
 export interface NicFacts {
   readonly name: string;
   readonly isUp: boolean;
-  /** In megabits a second; 0: it does not say, as most virtual ones. */
+  /** In megabits a second; 0: unknown, as for most virtual interfaces. */
   readonly speedMbps: number;
 }

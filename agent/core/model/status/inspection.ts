@@ -2,7 +2,7 @@ import type { NodeName, ResourceId } from "../names.ts";
 
 /** A problem that a node would meet if it had to take a resource over now, or to start it again. */
 export interface ReadinessFinding {
-  /** `blocks`: a start there would fail. `warns`: it would start, and something is still amiss. */
+  /** `blocks`: a start there would fail. `warns`: it would start despite the problem. */
   readonly severity: "blocks" | "warns";
   readonly problem: string;
   /** A command that fixes it or shows more; "": none is known. */
@@ -28,7 +28,7 @@ export interface ComparedFact {
   readonly value: string;
 }
 
-/** Findings of a node when it looked at all that one resource needs there. */
+/** A node's findings about everything that one resource needs there. */
 export interface ResourceInspection {
   readonly resource: ResourceId;
   readonly findings: readonly ReadinessFinding[];
@@ -37,14 +37,14 @@ export interface ResourceInspection {
   readonly isStray?: boolean;
 }
 
-/** The problem with a good cluster.yaml that is not the one with which the agent was started. */
+/** The problem when cluster.yaml is valid but differs from the one that the agent started with. */
 export const CLUSTER_FILE_CHANGED =
   "cluster.yaml was changed; to use it, restart both agents with the same file";
 
-/** The same with a good authkey, as after each step of a key replacement. */
+/** The same for a valid authkey, as after each step of a key replacement. */
 export const AUTHKEY_CHANGED = "authkey was changed; to use it, restart lb-agent";
 
-/** Findings of a node when it looked at its host, whatever runs there. */
+/** A node's findings about its host, independent of resources. */
 export interface HostInspection {
   /** Problem with the folder that holds the configuration; "": none. */
   readonly stateFolder: string;
@@ -63,11 +63,11 @@ export interface HostInspection {
 /** Findings of a node for all resources; ordered by resource, facts by kind and name. */
 export interface Inspection {
   readonly resources: readonly ResourceInspection[];
-  /** Hardware addresses of the node, in lower case; an older release does not say them. */
+  /** Hardware addresses of the node, in lower case; an older release does not send them. */
   readonly macs?: readonly string[];
-  /** Left out by releases that do not look at it. */
+  /** Left out by releases that do not inspect the host. */
   readonly host?: HostInspection;
-  /** Ports of servers at which the other node lets nothing in from this one. Absent: not asked. */
+  /** Server ports that the other node blocks for this one. Absent: not tested. */
   readonly closedPorts?: readonly number[];
 }
 

@@ -1,16 +1,14 @@
-/**
- * Bytes of a report in one part: even a third larger as text, it is no burden between the nodes.
- */
+/** Bytes of a report per part: small enough for the link, even when a third larger as text. */
 export const REPORT_PART_BYTES = 36 * 1024;
 
 /**
- * A part of the report that a node makes of itself for the other one. It is asked for like a file,
- * by its name. The first part begins a new report; one without text is behind the end.
+ * A part of the report that a node writes about itself for its peer. It is requested like a file,
+ * by its name. The first part begins a new report; an empty part is past the end.
  */
 export interface ReportPart {
   /** From 0. */
   readonly number: number;
-  /** The time that it is about, wall-clock milliseconds; 0: from the beginning, until now. */
+  /** The period that it covers, wall-clock milliseconds; 0: from the beginning, until now. */
   readonly sinceMs: number;
   readonly untilMs: number;
 }
@@ -22,7 +20,7 @@ export function reportPartName({ number, sinceMs, untilMs }: ReportPart): string
   return `lb-cluster report ${number} ${sinceMs} ${untilMs}`;
 }
 
-/** Null: the name of a file. */
+/** The part that a name stands for; null: it is an ordinary file name. */
 export function parseReportPart(name: string): ReportPart | null {
   const numbers = NAME.exec(name)?.slice(1).map(Number);
   if (numbers === undefined) return null;

@@ -1,4 +1,4 @@
-/** Commands that only show something: whoever runs one has fixed nothing yet. */
+/** Commands that only show information and fix nothing. */
 const SHOWING = new RegExp(
   `^(?:${[
     "ls|df|ss|cat|getent|journalctl|openssl x509",
@@ -10,8 +10,9 @@ const SHOWING = new RegExp(
 );
 
 /**
- * Sorts the remedy that a resource agent proposes: it fixes the problem, or only shows more of it.
- * With `node` it names the node where it has to be run; `lbctl` does the same on each.
+ * Classifies the remedy that a resource agent proposes: it either fixes the problem or only shows
+ * more about it. With `node`, the text says where to run it, except for `lbctl`, which works on
+ * either node.
  */
 export function splitRemedy(
   remedy: string,

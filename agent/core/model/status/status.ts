@@ -37,14 +37,11 @@ export interface ClusterStatus {
   readonly counters: Readonly<Record<string, number>>;
   /** Work under way, one sentence each; empty when the cluster is stable. */
   readonly pending: readonly string[];
-  /**
-   * Things that are not as they should be, most urgent first, one sentence each; empty when all is
-   * well.
-   */
+  /** Problems, most urgent first, one sentence each; empty when all is well. */
   readonly warnings: readonly string[];
   /**
-   * All that is not as it should be, also what other members say; most urgent first. Each command
-   * shows its part.
+   * All problems, including those that other members of this object already show; most urgent
+   * first. Each command shows its part.
    */
   readonly findings: readonly ClusterFinding[];
   /** Scheduling of the heartbeat process: `realtime`, or why not. */
@@ -54,30 +51,28 @@ export interface ClusterStatus {
   readonly resourceCount: number;
   readonly disabledCount: number;
   readonly blockedCount: number;
-  /** One entry a node: could it start what it does not run now, and start again what it runs? */
+  /** One entry per node: could it start what it does not run now, and start again what it runs? */
   readonly readiness: readonly ReadinessStatus[];
   readonly drift: DriftStatus;
-  /** The cluster's answer to each kind of failure now. Absent: from an older release. */
+  /** The cluster's current handling of each kind of failure. Absent: from an older release. */
   readonly coverage?: readonly Coverage[];
   /** Fencings of either node, also failed ones; the newest first. Absent: none. */
   readonly fencings?: readonly FencingRecord[];
-  /**
-   * The watchdogs that reset hosts that cannot stop their resources. Null or absent: nothing does.
-   */
+  /** The watchdogs that reset hosts that cannot stop their resources. Null or absent: none. */
   readonly watchdogs?: WatchdogsStatus | null;
-  /** The last time that clients were without something. Null or absent: none is known. */
+  /** The last interruption of the service. Null or absent: none is known. */
   readonly lastInterruption?: Interruption | null;
   /** Files with the certificates that resources use on this node. Absent: from an older release. */
   readonly certificates?: readonly string[];
 }
 
-/** A time in which clients were without something that should run. */
+/** A period in which a resource that should run was down. */
 export interface Interruption {
   readonly resources: readonly string[];
   readonly fromWallMs: number;
   /** 0: it has not come back. */
   readonly untilWallMs: number;
-  /** The first event of all that led to it; null: unknown. */
+  /** The first event in the chain of causes; null: unknown. */
   readonly cause: ClusterEvent | null;
 }
 
@@ -91,7 +86,7 @@ export interface WatchdogsStatus {
 /** Readiness of a node to take over now. */
 export interface ReadinessStatus {
   readonly node: string;
-  /** `unknown`: it has not been looked at, or too long ago. `active`: it runs all there is. */
+  /** `unknown`: it has not been checked recently. `active`: it already runs every resource. */
   readonly state: "ready" | "notReady" | "unknown" | "active";
   /** Reason why it is not ready, or why that is not known; "": `findings` say it. */
   readonly reason: string;
@@ -140,7 +135,7 @@ export interface QuorumStatus {
   readonly waitsForAll: boolean;
   /** True while a starting node waits for its peer. */
   readonly isWaiting: boolean;
-  /** Null: there is no witness, or the agent is of a release that knows none. */
+  /** Null: there is no witness, or the agent's release does not support one. */
   readonly device: WitnessStatus | null;
 }
 
@@ -159,7 +154,7 @@ export interface WitnessStatus {
    */
   readonly ownRight: string;
   readonly peerRight: string;
-  /** Time without a change of its record after which a node has let go of everything. */
+  /** Time without a change of its record after which a node has released everything. */
   readonly leaseMs: number;
   /** Time after a renewal for which a node keeps what it has. */
   readonly holdMs: number;
@@ -213,7 +208,7 @@ export interface ResourceStatus {
   readonly nodes: readonly string[];
   /** Its role on each node where it is active. */
   readonly places: readonly ResourcePlace[];
-  /** False: no copy of it is managed; `places` say it of each. */
+  /** False: no copy of it is managed; `places` has the value for each copy. */
   readonly isManaged: boolean;
   /** True when no copy of it is managed and maintenance is the reason for all. */
   readonly isInMaintenance: boolean;
