@@ -8,6 +8,7 @@ import type { Change, UnsharedChange } from "../../../agent/core/model/index.ts"
 import { sealCopy } from "../../../agent/wire/index.ts";
 import { changingAgent } from "../../../test/ctl/changing-agent.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { exampleInput } from "../../../test/what-if/example.ts";
 
 const FILE = "cib.set-aside-0.12.0-ip1.json";
 
@@ -57,6 +58,22 @@ suite("lbctl config conflicts", () => {
     assert.equal(world.cib().properties["cluster-delay"], "90s");
     assert.equal((await run("", world)).out, "No conflicts on this host");
   });
+
+  for (const missing of [[[timeout]], []]) {
+    test(`apply --plan keeps a copy with ${missing.length} missing changes`, async () => {
+      const world = worldWith(...missing);
+      const apply: typeof world.agent.apply = async (changes, how) => ({
+        ...(await world.agent.apply(changes, how)),
+        input: exampleInput(),
+      });
+      const { exitCode, err } = await run(" apply --plan", {
+        ...world,
+        agent: { ...world.agent, apply },
+      });
+      assert.deepEqual([exitCode, existsSync(join(folder, FILE))], [0, true], err);
+      assert.equal(world.cib().properties["cluster-delay"], undefined);
+    });
+  }
 
   test("what cannot be made again is named, and its copy kept", async () => {
     const world = worldWith([timeout], []);

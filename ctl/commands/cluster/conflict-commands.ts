@@ -11,6 +11,7 @@ import {
   doAndWait,
   FORMAT,
   isGiven,
+  isPlanned,
   type Options,
   printNotes,
   show,
@@ -120,10 +121,15 @@ function showDifferences(session: Session, words: readonly string[]): Promise<vo
 
 function apply(session: Session, words: readonly string[], options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
-    const cib = await agent.getCib();
+    const copies = readCopies(session.paths.lib, await agent.getCib(), words);
+    if (isPlanned(options)) {
+      // One plan for all changes, because a plan ends the command. The copies stay.
+      await agent.apply(copies.flatMap(({ missing }) => missing.flatMap(({ changes }) => changes)));
+      return;
+    }
     const act = async (): Promise<void> => {
       const problems: string[] = [];
-      for (const copy of readCopies(session.paths.lib, cib, words)) {
+      for (const copy of copies) {
         const failures = await makeAgain(session, agent, copy);
         problems.push(...failures);
         // A copy is kept while some of its changes could not be made again.
