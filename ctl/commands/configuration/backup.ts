@@ -28,7 +28,7 @@ import {
 import type { Session } from "../../session.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
-import { readKept } from "./kept-configurations.ts";
+import { findInForce, readKept } from "./kept-configurations.ts";
 
 const KIND = "lb-cluster-backup";
 const SECRET_MODE = 0o600;
@@ -106,22 +106,20 @@ function parseBackup(file: string): { readonly texts: ClusterTexts; readonly cib
   return { texts, cib: parsed.cib };
 }
 
-/** The existing configuration becomes an older generation, so that it can be restored. */
+/** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */
 function writeCib(folder: string, cib: Cib): void {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const path = (name: string): string => join(folder, name);
-  const command = "lbctl config restore";
-  if (!existsSync(path(CIB_FILE))) {
-    replaceFile(path(CIB_FILE), sealCib(cib, { ...NO_NOTES, command }), SECRET_MODE);
-    return;
+  const present = findInForce(folder)?.cib;
+  if (present !== undefined && hasSameContent(present, cib)) return;
+  const next = present === undefined ? cib : nextVersion(cib, present, cib.lastChange);
+  if (existsSync(path(CIB_FILE))) {
+    for (let number = GENERATIONS_MAX - 1; number >= 1; number--) {
+      const name = path(generationName(number));
+      if (existsSync(name)) renameSync(name, path(generationName(number + 1)));
+    }
+    linkSync(path(CIB_FILE), path(generationName(1)));
   }
-  const [{ cib: present }] = readKept(folder);
-  if (hasSameContent(present, cib)) return;
-  const next = nextVersion(cib, present, cib.lastChange);
-  for (let number = GENERATIONS_MAX - 1; number >= 1; number--) {
-    const name = path(generationName(number));
-    if (existsSync(name)) renameSync(name, path(generationName(number + 1)));
-  }
-  linkSync(path(CIB_FILE), path(generationName(1)));
-  replaceFile(path(CIB_FILE), sealCib(next, { ...NO_NOTES, command }), SECRET_MODE);
+  const notes = { ...NO_NOTES, command: "lbctl config restore" };
+  replaceFile(path(CIB_FILE), sealCib(next, notes), SECRET_MODE);
 }

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { nextVersion } from "../../../agent/core/configuration/index.ts";
 import { type Change, type Cib, emptyCib } from "../../../agent/core/model/index.ts";
 import { sealCib } from "../../../agent/wire/index.ts";
+import { ownAddress } from "../../../test/ctl/own-address.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { readPaths } from "../../paths.ts";
 import { runProgram } from "../../program.ts";
@@ -101,6 +102,20 @@ suite("taking back changes of the configuration", () => {
     assert.equal((await run(`config backup ${file} --force`)).exitCode, 0);
     const { err } = await run(`config backup ${join(folder, "no", "b")}`);
     assert.match(err, /b: not written: there is no such folder/);
+  });
+
+  test("a backup is restored over a damaged configuration, which is kept", async () => {
+    const nodes = CLUSTER_FILE.replace(/192\.0\.2\.1\b/, ownAddress());
+    writeFileSync(join(folder, "cluster.yaml"), nodes.replace("[192.0.2.2]", "[198.51.100.77]"));
+    write("cib.json", emptyCib(["p1", "p2"]), "lbctl saved");
+    const file = join(folder, "backup");
+    assert.equal((await run(`config backup ${file}`)).exitCode, 0);
+    writeFileSync(join(folder, "cib.json"), "damaged");
+    const paths = { LB_CLUSTER_LIB: folder, LB_CLUSTER_ETC: folder, LB_CLUSTER_RUN: folder };
+    const { exitCode, err } = await runWithAgent(`config restore ${file}`, {}, paths);
+    assert.equal(exitCode, 0, err);
+    assert.match((await run("config history")).out, /lbctl config restore/);
+    assert.equal(readFileSync(join(folder, "cib-1.json"), "utf8"), "damaged");
   });
 
   test("a backup named - goes to standard output, as without a name", async () => {
