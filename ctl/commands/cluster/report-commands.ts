@@ -17,7 +17,7 @@ import { runHost } from "../../host/run-host.ts";
 import type { Period } from "../../report/collect-host.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, isGiven, isRoot, type Options, optionText } from "../command-kit.ts";
-import { parseMoment } from "../history/parse-moment.ts";
+import { hasRealDay, parseMoment } from "../history/parse-moment.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const TIME =
@@ -94,7 +94,7 @@ function parseTime(option: string, text: string): number {
   if (!TIME.test(text)) return parseMoment(option, text, Date.now());
   // Without a time, the standard reads some forms of a date as one of UTC.
   const time = Date.parse(text.includes(":") ? text : `${text} 00:00`);
-  if (Number.isNaN(time)) {
+  if (Number.isNaN(time) || !hasRealDay(text)) {
     throw refused(`${option} '${text}': expected a time such as '2026-12-23 13:00:00'`);
   }
   return time;

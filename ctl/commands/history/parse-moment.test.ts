@@ -23,4 +23,17 @@ suite("moments as people write them", () => {
       assert.equal(new Date(parseMoment("--since", text, NOON_MS)).toISOString(), expected);
     });
   }
+
+  for (const text of ["25:00", "10:61", "10:41:99", "2026-02-30", "2026-04-31 10:41"]) {
+    test(`${text} does not exist, and is refused`, () => {
+      assert.throws(() => parseMoment("--since", text, NOON_MS), /expected a time such as/);
+    });
+  }
+
+  test("yesterday's time of day is right after the clocks were changed", () => {
+    process.env["TZ"] = "Europe/Berlin";
+    const moment = parseMoment("--since", "22:00", Date.parse("2026-10-25T12:00:00+01:00"));
+    process.env["TZ"] = "Asia/Tokyo";
+    assert.equal(moment, Date.parse("2026-10-24T22:00:00+02:00"));
+  });
 });
