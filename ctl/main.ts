@@ -62,7 +62,8 @@ async function run(session: Session): Promise<number> {
   if (isCallForHelp(args) && !process.stdout.isTTY) {
     const { HELP_TEXTS } = await import("./help/help-texts.ts");
     const text = HELP_TEXTS[args.slice(0, -1).join(" ")];
-    if (text !== undefined) {
+    // The table also has members that every object inherits, such as `constructor`.
+    if (typeof text === "string") {
       session.terminal.out(text);
       return EXIT.done;
     }

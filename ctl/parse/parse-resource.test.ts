@@ -102,6 +102,12 @@ suite("words of lbctl resource", () => {
     });
   }
 
+  test("a word that every JavaScript object has as a member is a word like any other", () => {
+    const clone = { id: "constructor", meta: {} };
+    const created = parseCreate(words("x Dummy clone constructor"));
+    assert.deepEqual(created, { ...created, clone });
+  });
+
   test("an agent's name", () => {
     const rows = [
       ["systemd:haproxy", { standard: "systemd", provider: null, type: "haproxy" }],

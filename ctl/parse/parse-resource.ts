@@ -28,10 +28,10 @@ const CREATE =
 const RESOURCE_AGENT_NAME = /^(?:ocf|systemd|lsb|service|stonith):/;
 const SECTIONS = ["op", "meta"];
 const CLONE_SECTIONS = ["clone", "promotable"];
-const NOT_SUPPORTED: Readonly<Record<string, string>> = {
-  master: "'master' is not supported, use 'promotable'",
-  bundle: "'bundle' is not supported by this release: it runs no containers",
-};
+const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
+  ["master", "'master' is not supported, use 'promotable'"],
+  ["bundle", "'bundle' is not supported by this release: it runs no containers"],
+]);
 
 /** `resource create`. Operations that the agent recommends are added by the daemon. */
 export function parseCreate(words: readonly string[], options: CreateOptions = {}): Change {
@@ -226,7 +226,7 @@ function parseSections(words: readonly string[], cloneSections: readonly string[
   let verb: "clone" | "promotable" | null = null;
   let section = parameters;
   for (const word of words) {
-    const unsupported = NOT_SUPPORTED[word];
+    const unsupported = NOT_SUPPORTED.get(word);
     if (unsupported !== undefined) throw refused(unsupported);
     if (cloneSections.includes(word)) {
       if (verb !== null) throw refused("you can specify only one of clone or promotable");

@@ -13,8 +13,6 @@ import { type CtlError, refused } from "../ctl-error.ts";
 import { COMPARISONS, PRESENCES, VALUE_SOURCES } from "./rule-words.ts";
 
 const TOKEN = /\s*(?:"((?:[^"\\]|\\.)*)"|([()])|([^\s()"]+))/y;
-// A name that pcs has accepted for years, although Pacemaker knows the other one.
-const FIELD_NAMES: Readonly<Record<string, string>> = { yearsdays: "yeardays" };
 
 interface Token {
   readonly text: string;
@@ -180,7 +178,8 @@ function readFields(reader: Reader, noun: string): NameValues {
   for (;;) {
     const [, name, value] = /^([A-Za-z_]+)=(.*)$/.exec(peek(reader)?.text ?? "") ?? [];
     if (name === undefined || value === undefined) break;
-    fields.set(FIELD_NAMES[name] ?? name, value);
+    // For years pcs has accepted `yearsdays`, although Pacemaker only knows `yeardays`.
+    fields.set(name === "yearsdays" ? "yeardays" : name, value);
     reader.position += 1;
   }
   if (fields.size > 0) return Object.fromEntries(fields);
