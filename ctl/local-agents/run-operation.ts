@@ -83,7 +83,7 @@ function takeTrace(folder: string): readonly string[] {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true });
   const lines = files
     .filter((entry) => entry.isFile())
-    .flatMap(({ path, name }) => readFileSync(join(path, name), "utf8").split("\n"))
+    .flatMap(({ parentPath, name }) => readFileSync(join(parentPath, name), "utf8").split("\n"))
     .filter((line) => line !== "");
   rmSync(folder, { recursive: true, force: true });
   return lines.slice(-TRACE_LINES_MAX).map((line) => `trace: ${line}`);
