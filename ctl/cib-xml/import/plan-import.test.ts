@@ -375,3 +375,13 @@ test("a time is read alike in operations, meta attributes and properties", () =>
   assert.deepEqual(resource.meta, { "failure-timeout": "60s" });
   assert.equal(resource.operations[0]?.intervalMs, 60_000);
 });
+
+test("a parameter may have the name of a property that the cluster sets itself", () => {
+  const set = `<instance_attributes id="i">${pairs("i", { "cluster-name": "db" })}
+    </instance_attributes>`;
+  const options = propertySet({ "cluster-name": "old" });
+  const planned = plan({ options, resources: dummy("d", set) });
+  assert.deepEqual(linesOf(planned, "dropped"), [
+    "property cluster-name: is set by the cluster itself",
+  ]);
+});

@@ -17,6 +17,13 @@ import type { ImportLine } from "./import-line.ts";
 import { listCarried } from "./list-carried.ts";
 import { mapNodes, type NodeMap } from "./map-nodes.ts";
 
+/** Known names by the kind of value. Other kinds, such as parameters, may have any name. */
+const KNOWN_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
+  property: namesOf(PROPERTIES),
+  "meta attribute": namesOf(META_ATTRIBUTES),
+  "operation option": namesOf(OPERATION_DEFAULTS, ["description"]),
+};
+
 /** The configuration and a line for each thing, or the problems to fix first. */
 export interface ImportPlan {
   readonly cib: Cib;
@@ -64,16 +71,10 @@ export function planImport(
 
 /** Leaves out names that this release does not know and values that say nothing. */
 function knownValues(tell: (line: ImportLine) => void): ValueMapper {
-  const tables: Readonly<Record<string, ReadonlySet<string>>> = {
-    property: namesOf(PROPERTIES),
-    "meta attribute": namesOf(META_ATTRIBUTES),
-    "operation option": namesOf(OPERATION_DEFAULTS, ["description"]),
-  };
   return (values, { noun, owner }) => {
-    const known = tables[noun];
     const kept = Object.entries(values).filter(([name, value]) => {
       const subject = `${noun} ${name}${owner === "" ? "" : ` of ${owner}`}`;
-      const reason = reasonToDrop({ name, value, isKnown: known?.has(name) ?? true });
+      const reason = reasonToDrop(noun, { name, value });
       if (reason !== null) tell({ kind: "dropped", subject, text: reason });
       return reason === null;
     });
@@ -81,14 +82,13 @@ function knownValues(tell: (line: ImportLine) => void): ValueMapper {
   };
 }
 
-function reasonToDrop(pair: {
-  readonly name: string;
-  readonly value: string;
-  readonly isKnown: boolean;
-}): string | null {
-  if (OWN_PROPERTIES.includes(pair.name)) return "is set by the cluster itself";
-  if (!pair.isKnown) return `is not known (its value: "${pair.value}")`;
-  return pair.value === "" ? "has no value" : null;
+function reasonToDrop(
+  noun: string,
+  { name, value }: { readonly name: string; readonly value: string },
+): string | null {
+  if (noun === "property" && OWN_PROPERTIES.includes(name)) return "is set by the cluster itself";
+  if (KNOWN_NAMES[noun]?.has(name) === false) return `is not known (its value: "${value}")`;
+  return value === "" ? "has no value" : null;
 }
 
 function namesOf(
