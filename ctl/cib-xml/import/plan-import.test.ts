@@ -385,3 +385,13 @@ test("a parameter may have the name of a property that the cluster sets itself",
     "property cluster-name: is set by the cluster itself",
   ]);
 });
+
+test("a reference from a rule to a rule around it is dropped with a line", () => {
+  const constraints = `<rsc_location id="l" rsc="d"><rule id="a" score="5">
+    <expression id="e" attribute="site" operation="defined"/>
+    <rule id="b"><expression id="f" attribute="room" operation="defined"/><rule id-ref="a"/></rule>
+    </rule></rsc_location>`;
+  const planned = plan({ resources: dummy("d"), constraints });
+  assert.deepEqual(planned.problems, []);
+  assert.match(linesOf(planned, "dropped").join("\n"), /^rule: refers to "a", which contains it/);
+});

@@ -39,10 +39,21 @@ const CONDITIONS = new Set([
 ]);
 
 /**
- * Reads a rule with all below it, a reference followed; null, with a note, where it leads nowhere.
- * The score and role of a rule belong to the location constraint that holds it and are read there.
+ * Reads a rule and its conditions, following references. Returns null, with a note, for a broken or
+ * circular reference. `outerIds` are the ids of the enclosing rules. The score and role of a rule
+ * are read with its location constraint.
  */
-export function readRule(reading: Reading, given: XmlElement): Rule | null {
+export function readRule(
+  reading: Reading,
+  given: XmlElement,
+  outerIds: readonly (string | null)[] = [],
+): Rule | null {
+  const reference = attributeOf(given, "id-ref");
+  if (reference !== null && outerIds.includes(reference)) {
+    note(reading, given, { kind: "dropped", text: `refers to "${reference}", which contains it` });
+    return null;
+  }
+  const ids = [...outerIds, reference ?? attributeOf(given, "id")];
   const element = resolve(reading, given);
   if (element === null) return null;
   noteUnread(reading, element, { attributes: RULE_ATTRIBUTES, children: CONDITIONS });
@@ -51,7 +62,9 @@ export function readRule(reading: Reading, given: XmlElement): Rule | null {
     kind: "rule",
     id: attributeOf(element, "id") ?? "",
     combine: combine ?? "and",
-    conditions: element.children.flatMap((child) => readCondition(reading, child)),
+    conditions: element.children.flatMap((child) =>
+      child.name === "rule" ? (readRule(reading, child, ids) ?? []) : readCondition(reading, child),
+    ),
   };
 }
 
@@ -60,10 +73,6 @@ function readCondition(reading: Reading, given: XmlElement): readonly Condition[
   const element = resolve(reading, given);
   if (element === null) return [];
   switch (element.name) {
-    case "rule": {
-      const rule = readRule(reading, element);
-      return rule === null ? [] : [rule];
-    }
     case "expression":
       return [readExpression(reading, element)];
     case "date_expression":
