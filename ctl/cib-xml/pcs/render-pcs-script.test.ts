@@ -249,4 +249,6 @@ test("a name that pcs would take for an option goes into the file as XML", () =>
   );
   const lines = linesFor({ nodes, resources });
   assert.ok(!lines.some((line) => line.includes("--force=") || line.includes(" --group=")));
+  assert.ok(lines.some((line) => line.includes('name="--force" value="1"')));
+  assert.ok(lines.some((line) => line.includes('name="--group" value="g"')));
 });

@@ -147,7 +147,8 @@ class Script {
     const { name, attributes, attributeSets = [], utilization = {}, utilizationSets = [] } = node;
     const isMore = attributeSets.length > 0 || utilizationSets.length > 0;
     const capacities = assignments(utilization);
-    if (isMore || node.score !== undefined || capacities === null) {
+    const isPlain = capacities !== null && assignments(attributes) !== null;
+    if (isMore || node.score !== undefined || !isPlain) {
       const entry = this.#children("nodes").find(({ attributes: own }) => own["uname"] === name);
       this.#title(`Node ${name}`);
       if (entry !== undefined) this.#pushToNode(name, entry);
