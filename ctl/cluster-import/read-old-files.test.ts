@@ -424,6 +424,15 @@ suite("services of rgmanager", () => {
     assert.match(plan.problems[0]?.expected ?? "", /at most 5000 elements/);
   });
 
+  test("the interval of a status check may have a unit", () => {
+    const text =
+      '<cluster name="c"><rm><service name="x"><ip address="192.0.2.1">' +
+      '<action name="status" interval="2m"/></ip></service></rm></cluster>';
+    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const [address] = (plan.cib?.resources ?? []).flatMap(primitivesOf);
+    assert.equal(address?.operations[0]?.intervalMs, 120_000);
+  });
+
   test("ids stay unique, whatever the names are", () => {
     const text =
       '<cluster name="c"><rm><service name="x"><script name="x" file="/etc/init.d/x"/>' +

@@ -9,7 +9,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, idPool, type XmlElement } from "../cib-xml/index.ts";
 import { NO_EQUIVALENT, showPair } from "./old-cluster.ts";
-import { readDomain, readPolicy } from "./rgmanager-policy.ts";
+import { readDomain, readPolicy, readSeconds } from "./rgmanager-policy.ts";
 import { type OldResource, translateResource } from "./rgmanager-resources.ts";
 import type { ServiceReading } from "./service-reading.ts";
 
@@ -218,8 +218,8 @@ function readInterval(element: XmlElement): number | null {
       ["status", "monitor"].includes(attributeOf(each, "name") ?? "") &&
       ["0", "*", ""].includes(attributeOf(each, "depth") ?? ""),
   );
-  const seconds = Number(attributeOf(action ?? element, "interval") ?? "");
-  return Number.isInteger(seconds) && seconds > 0 && seconds < 86_400 ? seconds * 1000 : null;
+  const seconds = readSeconds(attributeOf(action ?? element, "interval"));
+  return seconds !== null && seconds < 86_400 ? seconds * 1000 : null;
 }
 
 function nameOf(element: XmlElement): string {

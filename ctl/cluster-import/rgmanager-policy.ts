@@ -94,7 +94,7 @@ function readRestarts(service: XmlElement, lines: ImportLines): NameValues {
 }
 
 /** Seconds, or a number with s, m, h or d behind it; null: none, or for ever. */
-function readSeconds(text: string | null): number | null {
+export function readSeconds(text: string | null): number | null {
   const [, digits, unit = "s"] = /^(\d{1,7})([smhd]?)$/.exec(text ?? "") ?? [];
   const factors: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
   const seconds = Number(digits ?? "0") * (factors[unit] ?? 1);
