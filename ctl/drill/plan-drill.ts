@@ -53,10 +53,9 @@ export function planDrill(
 /** The page at the first address of the cluster; null: it has none. */
 export function firstPage({ resources }: ClusterStatus, cib: Cib): URL | null {
   const active = new Set(resources.filter(({ nodes }) => nodes.length > 0).map(({ id }) => id));
-  const ips = listPrimitives(cib)
+  const [ip] = listPrimitives(cib)
     .filter(({ id, agent }) => active.has(id) && agent.type === "IPaddr2")
-    .map(({ parameters }) => parameters["ip"] ?? "");
-  const [ip] = ips;
+    .flatMap(({ parameters }) => parameters["ip"] ?? []);
   if (ip === undefined) return null;
   return new URL(`http://${ip.includes(":") ? `[${ip}]` : ip}/`);
 }
