@@ -1,4 +1,4 @@
-import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, RELEASE } from "../../agent/core/model/index.ts";
 import { renderQuorum } from "../render/status/render-quorum.ts";
 import type { Session } from "../session.ts";
 import { inLines } from "../shown-facts.ts";
@@ -33,6 +33,10 @@ export const QUORUMTOOL: Tool = {
 };
 
 async function showQuorum({ terminal, withAgent }: Session, given: Given): Promise<number> {
+  if (given.has("V")) {
+    terminal.out(`Answered by lb-cluster ${RELEASE}`);
+    return 0;
+  }
   const status = inLines(await withAgent((agent) => agent.getStatus()));
   const text = renderQuorum(status);
   const shown = given.has("l") ? text.slice(text.indexOf(MEMBERS)) : text;

@@ -125,7 +125,7 @@ async function attribute(
     const scope = isTransient ? "status" : "nodes";
     return showValue(session, given, { scope, name, value: await valueOn(session, on, name) });
   }
-  const place = OPTIONS[section];
+  const place = Object.hasOwn(OPTIONS, section) ? OPTIONS[section] : undefined;
   if (place === undefined) {
     throw badUsage(`--type ${section}: must be one of ${Object.keys(OPTIONS).join(", ")}, nodes`);
   }

@@ -1,7 +1,6 @@
-import { readText } from "../../agent/core/configuration/index.ts";
+import { findResource, readText } from "../../agent/core/configuration/index.ts";
 import {
   type ClusterStatus,
-  listPrimitives,
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
@@ -132,7 +131,8 @@ async function locate(session: Session, given: Given): Promise<undefined> {
   const id = idOf(given);
   const places = findResources(await readStatus(session), given).flatMap((each) => each.places);
   const shown = new Map(places.map(({ node, role }) => [node, role]));
-  if (shown.size === 0) session.terminal.out(`resource ${id} is NOT running`);
+  if (shown.size === 0 && !given.has("quiet"))
+    session.terminal.out(`resource ${id} is NOT running`);
   for (const [node, role] of shown) {
     const promoted = role === "Promoted" ? " Promoted" : "";
     const line = `resource ${id} is running on: ${node}${promoted}`;
@@ -186,9 +186,9 @@ async function showParameter(session: Session, given: Given): Promise<undefined>
   const { hideParameterSecrets } = await import("../parameter-secrets.ts");
   const { isRoot } = await import("../commands/command-kit.ts");
   const shown = isRoot() ? cib : await hideParameterSecrets(cib);
-  const found = listPrimitives(shown).find((each) => each.id === id);
-  if (found === undefined) throw notFound(`Resource '${id}' not found`);
-  const value = readText(given.has("meta") ? found.meta : found.parameters, name);
+  const found = findResource(shown, id);
+  if (found === null) throw notFound(`Resource '${id}' not found`);
+  const value = readText(given.has("meta") ? found.meta : (found.parameters ?? {}), name);
   if (value === null) throw notFound(`Attribute '${name}' not found for '${id}'`);
   session.terminal.data(value);
 }

@@ -1,3 +1,4 @@
+import { parseBoolean } from "../../agent/core/base/index.ts";
 import type { Session } from "../session.ts";
 import { badUsage, COMMON_OPTIONS, type Given, notFound, runAsWords, type Tool } from "./tool.ts";
 
@@ -30,14 +31,7 @@ async function standby(session: Session, given: Given): Promise<number | undefin
     session.terminal.out(given.has("quiet") ? found : `scope=nodes  name=standby value=${found}`);
     return;
   }
-  const command = COMMANDS[value];
-  if (command === undefined) throw badUsage(`--update ${value}: must be on or off`);
-  return runAsWords(["node", command, name], session);
+  const isOn = parseBoolean(value);
+  if (isOn === null) throw badUsage(`--update ${value}: must be on or off`);
+  return runAsWords(["node", isOn ? "standby" : "unstandby", name], session);
 }
-
-const COMMANDS: Readonly<Record<string, string>> = {
-  on: "standby",
-  true: "standby",
-  off: "unstandby",
-  false: "unstandby",
-};

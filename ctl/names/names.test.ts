@@ -236,6 +236,36 @@ suite("names of other tools", () => {
     assert.equal((await answer("crm_node -l")).exitCode, 102);
   });
 
+  test("crm_resource -W -Q prints no node for a resource that is stopped", async () => {
+    const resources = STATUS.resources.map((each) => ({ ...each, nodes: [], places: [] }));
+    const agent = { getStatus: async () => ({ ...STATUS, resources }) };
+    const { out, exitCode } = await answerWithAgent("crm_resource -W -Q -r webserver", agent);
+    assert.deepEqual([out, exitCode], ["", 0]);
+  });
+
+  test("crm_resource shows a meta attribute of a group", async () => {
+    const meta = { "target-role": "Stopped" };
+    const group = { kind: "group", id: "web", meta, members: [WEBSERVER] } as const;
+    const agent = { getCib: async () => ({ ...CIB, resources: [group] }) };
+    const { out, err } = await answerWithAgent("crm_resource -r web -m -g target-role", agent);
+    assert.equal(out + err, "Stopped");
+  });
+
+  test("pcs cluster cib takes --config for the section, not for a file", async () => {
+    const { out } = await answerWithAgent("pcs cluster cib --config", AGENT);
+    assert.match(out, /^<configuration>/);
+  });
+
+  test("corosync-quorumtool -V shows the release", async () => {
+    assert.match((await answerWithAgent("corosync-quorumtool -V", AGENT)).out, /lb-cluster \d/);
+  });
+
+  for (const line of ["crm_standby -v", "crm_attribute -n a -t", "crm_mon -1 --include"]) {
+    test(`${line} refuses the name of a member that every object has`, async () => {
+      assert.equal((await answerWithAgent(`${line} constructor`, AGENT)).exitCode, 64);
+    });
+  }
+
   test("without quorum corosync-quorumtool exits with 2", async () => {
     const quorum = { ...STATUS.quorum, isQuorate: false };
     const agent = { getStatus: async () => ({ ...STATUS, quorum }) };

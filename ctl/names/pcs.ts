@@ -55,11 +55,13 @@ function takeScopes(words: readonly string[]) {
   };
 }
 
-/** `cluster cib [FILE] [scope=SECTION]`. */
+/** `cluster cib [FILE] [scope=SECTION | --config]`. */
 function printCib(words: readonly string[], session: Session): Promise<number> {
-  const { scopes, others } = takeScopes(words);
-  const [file, ...more] = others;
-  const query = ["--query", ...scopes, ...more];
+  const { scopes, others } = takeScopes(
+    words.map((word) => (word === "--config" ? "scope=configuration" : word)),
+  );
+  const file = others.find((word) => !word.startsWith("-"));
+  const query = ["--query", ...scopes, ...others.filter((word) => word !== file)];
   if (file === undefined) return runTool(CIBADMIN, query, session);
   // It may hold passwords.
   const data = (text: string): void => writeFileSync(file, `${text}\n`, { mode: 0o600 });

@@ -30,10 +30,10 @@ const TEXT_SECTIONS: readonly Section[] = [
 ];
 
 /** Names of several parts. */
-const GROUPS: Readonly<Record<string, readonly Section[]>> = {
-  summary: SUMMARY,
-  fencing: FENCINGS,
-};
+const GROUPS = new Map<string, readonly Section[]>([
+  ["summary", SUMMARY],
+  ["fencing", FENCINGS],
+]);
 
 /** Options that say the same as `--include` or `--exclude` with these parts. */
 const AS_SECTIONS: Readonly<Record<string, readonly ["include" | "exclude", string]>> = {
@@ -103,9 +103,9 @@ function changeSections(
     return new Set((word === "all") === (verb === "include") ? SECTIONS : []);
   }
   const name = word.replace(/^bans:.*/, "bans");
-  const named = GROUPS[name] ?? SECTIONS.filter((each) => each === name);
+  const named = GROUPS.get(name) ?? SECTIONS.filter((each) => each === name);
   if (named.length === 0) {
-    const known = ["all", "default", "none", ...Object.keys(GROUPS), ...SECTIONS].sort();
+    const known = ["all", "default", "none", ...GROUPS.keys(), ...SECTIONS].sort();
     throw badUsage(`--${verb} options: ${known.join(", ").replace("bans", "bans[:PREFIX]")}`);
   }
   if (verb === "include") return new Set([...sections, ...named]);
