@@ -6,6 +6,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { DeepLooks } from "../../ports/index.ts";
+import { untilAborted } from "../clock/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 
 /** Names of one kind in a finding, and the length of each: it goes to the peer in one message. */
@@ -31,7 +32,7 @@ export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
     const found = askResourceAgent(order, ports, signal).finally(() => {
       isLooking = false;
     });
-    return Promise.race([found, untilAborted(signal)]);
+    return untilAborted(found, signal);
   };
   return {
     look: (lookId, order) => {
@@ -63,10 +64,4 @@ async function askResourceAgent(
 /** More names than that could not be compared whole: then nothing is known. */
 function withinLimit(names: readonly string[] | null): readonly string[] | null {
   return names !== null && names.length > NAMES_MAX ? null : (names?.map(reasonLine) ?? null);
-}
-
-function untilAborted(signal: AbortSignal): Promise<null> {
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(null), { once: true });
-  });
 }

@@ -10,6 +10,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
+import { untilAborted, withTimeLimit } from "../clock/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { Announcements } from "./announcements.ts";
 import { type Job, type Recurring, ResourceLane } from "./resource-lane.ts";
@@ -282,15 +283,17 @@ class Runner {
 
   async #renewWatches(job: Job, agent: ResourceAgent): Promise<void> {
     if (agent.watches === undefined) return;
-    const signal = AbortSignal.any([job.cancel.signal, AbortSignal.timeout(WATCHES_MAX_MS)]);
+    const signal = withTimeLimit(job.cancel.signal, WATCHES_MAX_MS);
     const context = questionContext(job.order, this.#action(job.order), signal);
-    const watches = await askWatches(agent.watches, context).catch((error: unknown) => {
+    let watches: readonly Watch[] | null = null;
+    try {
+      watches = await untilAborted(agent.watches(context), signal);
+    } catch (error) {
       if (error instanceof InvariantError) throw error;
       const reason = `what to watch: ${messageOf(error)}`;
       const fields = { resource: job.order.resource, reason: reasonLine(reason) };
       this.#ports.log({ level: "warning", event: "watchRefused", fields });
-      return null;
-    });
+    }
     const isWanted = !job.cancel.signal.aborted && !this.#isClosed;
     if (watches === null || !isWanted || this.#isStopping(job)) return;
     this.#announcements.setWatches(job.order.resource, watches);
@@ -310,16 +313,6 @@ class Runner {
     const output = { resource, operation, intervalMs, text: end.output };
     this.#outputs.set(resource, kept.set(`${operation} ${intervalMs}`, output));
   }
-}
-
-async function askWatches(
-  watches: NonNullable<ResourceAgent["watches"]>,
-  context: Parameters<NonNullable<ResourceAgent["watches"]>>[0],
-): Promise<readonly Watch[] | null> {
-  const tooLate = new Promise<null>((resolve) => {
-    context.signal.addEventListener("abort", () => resolve(null), { once: true });
-  });
-  return await Promise.race([watches(context), tooLate]);
 }
 
 /** Operations after whose success the resource is active. */

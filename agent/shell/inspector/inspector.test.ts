@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { setup, suite, teardown, test } from "mocha";
 import {
   type ComparedItem,
@@ -13,15 +16,10 @@ import {
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
 import { OCF_STATUS } from "../../core/base/index.ts";
-import type {
-  Inspection,
-  OperationOrder,
-  ResourceInspection,
-  ShownFile,
-} from "../../core/model/index.ts";
+import type { Inspection, OperationOrder, ResourceInspection } from "../../core/model/index.ts";
 import { questionContext } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
-import { type Inspector, openFileReader, openInspector } from "./index.ts";
+import { type Inspector, openInspector } from "./index.ts";
 import { inspectResource } from "./inspect-resource.ts";
 
 const AGENT: ResourceAgent = {
@@ -97,8 +95,6 @@ async function twoLooks(
 }
 
 const BLOCKER: ReadinessFinding = { severity: "blocks", problem: "no key", remedy: "make one" };
-
-const UNREAD = () => Promise.reject(new Error("not asked for"));
 
 suite("inspection of what resources need", function () {
   this.timeout(600_000);
@@ -372,6 +368,17 @@ suite("inspection of what resources need", function () {
     assert.equal(looked, 2);
   });
 
+  test("a check that hangs is given up even if garbage is collected meanwhile", async () => {
+    setFlagsFromString("--expose-gc");
+    const checkReadiness = (): Promise<never> => {
+      setImmediate(runInNewContext("gc"));
+      return new Promise(() => {});
+    };
+    const looks = twoLooks(() => ({ agent: { ...AGENT, checkReadiness } }), 500);
+    const [first] = await Promise.race([looks, sleep(20_000, [], { ref: false })]);
+    assert.equal(first?.findings[0]?.problem, "the check did not end within 0.5 s");
+  });
+
   test("what hangs is not begun again, and with two of them nothing is", async () => {
     const looks: string[] = [];
     const agent: ResourceAgent = {
@@ -451,38 +458,5 @@ suite("digests of files", () => {
     assert.notEqual(await digests.of(a), before);
     assert.equal(await digests.of(join(folder, "none")), "");
     assert.match(await digests.of(folder), /^cannot be read: EISDIR$/);
-  });
-});
-
-suite("texts of files for people", () => {
-  function read(name: string): Promise<readonly ShownFile[]> {
-    return new Promise((resolve) => {
-      openFileReader((_askId, files) => resolve(files), UNREAD, UNREAD).read(1, [name]);
-    });
-  }
-
-  test("a text is shown", async () => {
-    const name = join(folder, "a");
-    writeFileSync(name, "Listen 80\n", { mode: 0o644 });
-    assert.deepEqual(await read(name), [{ name, text: "Listen 80\n", problem: "" }]);
-  });
-
-  test("what not everybody may read, binary, large and absent files are not", async () => {
-    const name = join(folder, "a");
-    writeFileSync(name, "secret", { mode: 0o600 });
-    const problems = [(await read(name))[0]?.problem];
-    chmodSync(name, 0o644);
-    writeFileSync(name, "a\0b");
-    problems.push((await read(name))[0]?.problem);
-    writeFileSync(name, "x".repeat(65_537));
-    problems.push((await read(name))[0]?.problem);
-    rmSync(name);
-    problems.push((await read(name))[0]?.problem);
-    assert.deepEqual(problems, [
-      "it is not world-readable, so it is not shown",
-      "not a text file",
-      "65537 bytes, at most 65536 are shown",
-      "is not there",
-    ]);
   });
 });

@@ -17,7 +17,7 @@ import type {
   ResourceInspection,
 } from "../../core/model/index.ts";
 import { renderResourceAgentName } from "../../core/model/index.ts";
-import { untilBeatMs } from "../clock/index.ts";
+import { untilAborted, untilBeatMs, withTimeLimit } from "../clock/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
@@ -259,8 +259,7 @@ class RunningInspector {
       const others = [...this.#hanging].join(" and ");
       return without(warning(`not checked: the checks of ${others} do not end`));
     }
-    const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(maxMs)]);
-    const ended = endedLate(signal, late);
+    const signal = withTimeLimit(this.#abort.signal, maxMs);
     try {
       const agent = await this.#findResourceAgent(renderResourceAgentName(order.agent));
       if (typeof agent === "string") {
@@ -272,13 +271,11 @@ class RunningInspector {
         comingAddresses,
         noteClientPort: (port: number) => this.#clientPorts.add(port),
       };
-      return await Promise.race([this.#look(agent, { context, before, key }), ended.promise]);
+      return (await untilAborted(this.#look(agent, { context, before, key }), signal)) ?? late;
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.
       const reason = reasonLine(messageOf(error));
       return without(warning(`the check failed unexpectedly: ${reason}`));
-    } finally {
-      ended.end();
     }
   }
 
@@ -340,20 +337,6 @@ function withinLimit(resources: readonly ResourceInspection[]): readonly Resourc
     );
     return { ...one, facts, findings: [...one.findings, finding] };
   });
-}
-
-/** Says that a check did not end, some time after it was told to. */
-function endedLate(
-  signal: AbortSignal,
-  late: ResourceInspection,
-): { readonly promise: Promise<ResourceInspection>; readonly end: () => void } {
-  let end = (): void => {};
-  const promise = new Promise<ResourceInspection>((resolve) => {
-    const onAbort = (): void => resolve(late);
-    signal.addEventListener("abort", onAbort, { once: true });
-    end = () => signal.removeEventListener("abort", onAbort);
-  });
-  return { promise, end };
 }
 
 function blocker(problem: string): ReadinessFinding {
