@@ -8,3 +8,8 @@ test("user and password of a webhook's address are sent in a header", () => {
   assert.deepEqual(login, { Authorization: `Basic ${btoa("me:p@ss")}` });
   assert.deepEqual(withoutLogin("https://example.com/").login, {});
 });
+
+test("a percent sign that begins no escape is part of the password", () => {
+  const { login } = withoutLogin("https://me:100%sure@example.com/");
+  assert.deepEqual(login, { Authorization: `Basic ${btoa("me:100%sure")}` });
+});

@@ -1,3 +1,4 @@
+import querystring from "node:querystring";
 import type { NewsLetter } from "../../core/model/index.ts";
 import { composeText } from "./compose-text.ts";
 
@@ -41,7 +42,8 @@ export function withoutLogin(to: string): {
   if (username === "" && password === "") return { address, login: {} };
   address.username = "";
   address.password = "";
-  const words = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+  // Unlike `decodeURIComponent`, this keeps a percent sign that begins no escape.
+  const words = querystring.unescape(`${username}:${password}`);
   const basic = Buffer.from(words).toString("base64");
   return { address, login: { Authorization: `Basic ${basic}` } };
 }
