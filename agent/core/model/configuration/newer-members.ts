@@ -34,7 +34,9 @@ export function splitNewer(cib: Cib): {
 
 /** Reverses `splitNewer`; descriptions of resources that no longer exist are left out. */
 export function joinNewer(known: Cib, { alerts, descriptions = {} }: NewerMembers): Cib {
-  const cib = describeAll(known, ({ id }) => descriptions[id]);
+  // A map, because an id such as `constructor` is also a member of every object.
+  const texts = new Map(Object.entries(descriptions));
+  const cib = describeAll(known, ({ id }) => texts.get(id));
   return alerts === undefined ? cib : { ...cib, alerts };
 }
 
