@@ -251,8 +251,9 @@ function isSameLocation(
   const { resource, node, isPattern } = wanted;
   if (constraint.kind === "locationRules") {
     const { target, nodes } = constraint;
-    const isPatternOfWish = target.kind === "pattern" && target.pattern === resource;
-    return isPattern && isPatternOfWish && nodes.kind === "node" && nodes.node === node;
+    const isSamePattern =
+      target.kind === "pattern" && target.pattern === resource && !target.isInverted;
+    return isPattern && isSamePattern && nodes.kind === "node" && nodes.node === node;
   }
   return (
     !isPattern &&

@@ -86,6 +86,25 @@ suite("locations by patterns and rules", () => {
     assert.deepEqual([first.score, first.role], [1_000_000, "Promoted"]);
   });
 
+  test("a role named like a member of every object is refused as any unknown role is", () => {
+    assert.deepEqual(refusals({ ...rule, rule: { ...rule.rule, role: "constructor" } }), [
+      'location of "web" role: "constructor": must be one of ' +
+        "Started, Stopped, Promoted, Unpromoted",
+    ]);
+  });
+
+  test("a pattern does not replace its own inverse", () => {
+    const inverse: Constraint = {
+      kind: "locationRules",
+      id: "all-but-web",
+      target: { kind: "pattern", pattern: "^web", isInverted: true },
+      nodes: { kind: "node", node: "ip1", score: -1_000_000 },
+    };
+    const result = applyChanges({ ...FULL_CIB, constraints: [inverse] }, [pattern], CONTEXT);
+    const ids = result.kind === "changed" ? result.cib.constraints.map(({ id }) => id) : [];
+    assert.deepEqual(ids, ["all-but-web", "location--web-ip1-5"]);
+  });
+
   test("a role that the resource never takes is a warning", () => {
     const { notes } = applied({ ...rule, rule: { ...rule.rule, role: "Promoted" } });
     assert.deepEqual(notes, ["Warning: web is never promoted: it is not a promotable clone"]);

@@ -27,10 +27,10 @@ export interface Word<Value> {
   readonly problems: readonly Problem[];
 }
 
-const OLD_ROLES: Readonly<Record<string, ConstraintRole>> = {
-  master: "Promoted",
-  slave: "Unpromoted",
-};
+const OLD_ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
+  ["master", "Promoted"],
+  ["slave", "Unpromoted"],
+]);
 
 /** A score; 0 stands in for an invalid one. */
 export function readScoreWord(path: string, text: string): Word<number> {
@@ -48,7 +48,7 @@ export function readStrength(path: string, text: string): Word<OrderConstraint["
 
 /** A role, by its name of today or of releases before 2.1. */
 export function readRoleWord(path: string, text: string): Word<ConstraintRole> {
-  const old = OLD_ROLES[text.toLowerCase()];
+  const old = OLD_ROLES.get(text.toLowerCase());
   return old === undefined
     ? readWord(`${path} role`, text, CONSTRAINT_ROLES)
     : { value: old, problems: [] };
