@@ -127,7 +127,11 @@ function keepOpen(kept: KeptSocket): void {
       options.onWarning(describe(kept, `${why}; trying again every second`));
     }
     kept.problem = why;
-    timers.add(setTimeout(() => keepOpen(kept), RETRY_MS));
+    const timer = setTimeout(() => {
+      timers.delete(timer);
+      keepOpen(kept);
+    }, RETRY_MS);
+    timers.add(timer);
     kept.isSettled = true;
     kept.onSettled(name);
   });
