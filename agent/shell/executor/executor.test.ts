@@ -212,7 +212,7 @@ suite("executor", () => {
 
   test("a timeout ends the whole process group and is told as unknown", async () => {
     const pidFile = join(folder, "pids");
-    const script = `echo begun; sleep 50 & echo $! $$ > ${pidFile}; wait`;
+    const script = `sleep 50 & echo $! $$ > ${pidFile}; wait`;
     const slow = { timeoutMs: 1500, parameters: { start: `run ${script}` } };
     executor.run(1, order("a", "start", slow));
     executor.run(2, order("a", "monitor"));
@@ -223,10 +223,6 @@ suite("executor", () => {
     const pids = readFileSync(pidFile, "utf8").trim().split(" ");
     const left = execFileSync("/bin/sh", ["-c", `ps -o stat= -p ${pids.join(",")} || true`]);
     assert.doesNotMatch(left.toString("utf8"), /[RSD]/, "nothing of it is left");
-    assert.equal(
-      executor.outputs().find(({ operation }) => operation === "start")?.text,
-      "begun\n",
-    );
   });
 
   test("an agent that does not listen to its timeout is left behind", async () => {
@@ -399,15 +395,6 @@ suite("executor", () => {
     for (let id = 1; id <= 70; id++) executor.run(id, order("a", "monitor"));
     await until(() => reports.length === 70);
     assert.equal(reports.filter(({ outcome }) => outcome.kind === "notSpawned").length, 6);
-  });
-
-  test("output is bounded to its end", async () => {
-    const script = "run seq 1 5000";
-    executor.run(1, order("a", "start", { parameters: { start: script } }));
-    await until(() => reports.length === 1);
-    const [output] = executor.outputs();
-    assert.equal(output?.text.length, 4096);
-    assert.ok(output?.text.endsWith("4999\n5000\n"));
   });
 
   test("nothing is reported after close", async () => {

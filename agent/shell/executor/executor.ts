@@ -1,4 +1,4 @@
-import type { AddressTable, ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
+import type { ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
 import { InvariantError, messageOf, OCF_STATUS } from "../../core/base/index.ts";
 import {
   countRepair,
@@ -11,7 +11,6 @@ import {
 } from "../../core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
 import { untilAborted, withTimeLimit } from "../clock/index.ts";
-import type { WriteLog } from "../log/index.ts";
 import { Announcements } from "./announcements.ts";
 import { type Job, type Recurring, ResourceLane } from "./resource-lane.ts";
 import {
@@ -19,7 +18,6 @@ import {
   type ActionPorts,
   findAction,
   questionContext,
-  type RunCommand,
   reasonLine,
   restartParameters,
   runAction,
@@ -32,60 +30,30 @@ const WATCHES_MAX_MS = 1000;
 const LANES_MAX = 512;
 
 /** Ports that the executor needs. */
-export interface ExecutorPorts {
+export interface ExecutorPorts extends ActionPorts {
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; null when there is none. */
   readonly findResourceAgent: (
     name: string,
   ) => ResourceAgent | null | Promise<ResourceAgent | null>;
-  readonly addresses: AddressTable;
-  readonly runCommand: RunCommand;
   /** Called for every report, never from inside `run`. */
   readonly report: (report: OperationReport) => void;
   /** False while the other node may have what a repair would put back. Absent: it never has. */
   readonly mayRepair?: () => boolean;
   /** Replaces what is watched for a resource; a hint comes back through `monitorNow`. */
   readonly watch: (resource: ResourceId, watches: readonly Watch[]) => void;
-  readonly log: WriteLog;
-  /** A folder for the agents' own state files that does not survive a boot. */
-  readonly runFolder: string;
-  /** The name of this node. */
-  readonly node?: string;
-  /** Programs by which agents of Pacemaker speak to the cluster. */
-  readonly toolsFolder?: string;
-  /** Sets attributes of this node without a program; null: done, else why not. */
-  readonly writeAttributes?: ActionPorts["writeAttributes"];
 }
 
-/** The last output of one operation. */
-export interface OperationOutput {
-  readonly resource: ResourceId;
-  readonly operation: string;
-  readonly intervalMs: number;
-  /** The end of it, at most 4096 characters. */
-  readonly text: string;
-}
-
-/** The operation runner, what operations wrote, and the end. */
+/** The operation runner of this node. */
 export interface Executor extends OperationRunner {
   /** Something that is watched for a resource has ended: runs its quickest monitor at once. */
   readonly noteEnd: (resource: ResourceId) => void;
-  readonly outputs: () => readonly OperationOutput[];
   /** Aborts everything and resolves when it has ended; no report follows. */
   readonly close: () => Promise<void>;
 }
 
 /** Makes the executor of this node; it does nothing until it gets orders. */
 export function openExecutor(ports: ExecutorPorts): Executor {
-  const runner = new Runner(ports);
-  return {
-    run: (orderId, order) => runner.run(orderId, order),
-    cancel: (resource, operation, intervalMs) => runner.cancel(resource, operation, intervalMs),
-    announceAgain: (resources) => runner.announceAgain(resources),
-    monitorNow: (resource) => runner.monitorNow(resource),
-    noteEnd: (resource) => runner.noteEnd(resource),
-    outputs: () => runner.outputs(),
-    close: () => runner.close(),
-  };
+  return new Runner(ports);
 }
 
 const NOT_DONE = "skipped: an earlier start did not succeed";
@@ -106,12 +74,11 @@ interface JobEnd extends ActionEnd {
   readonly agent: ResourceAgent | null;
 }
 
-class Runner {
+class Runner implements Executor {
   readonly #ports: ExecutorPorts;
   readonly #announcements: Announcements;
   readonly #starts = new StartsInOrder();
   readonly #lanes = new Map<ResourceId, ResourceLane>();
-  readonly #outputs = new Map<ResourceId, Map<string, OperationOutput>>();
   readonly #repairedAtMs = new Map<ResourceId, readonly number[]>();
   #isClosed = false;
 
@@ -154,10 +121,6 @@ class Runner {
     });
   }
 
-  outputs(): readonly OperationOutput[] {
-    return [...this.#outputs.values()].flatMap((byOperation) => [...byOperation.values()]);
-  }
-
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#lanes.values()].map((lane) => lane.close()));
@@ -177,7 +140,6 @@ class Runner {
     for (const [resource, lane] of this.#lanes) {
       if (!lane.isIdle) continue;
       this.#lanes.delete(resource);
-      this.#outputs.delete(resource);
       this.#repairedAtMs.delete(resource);
       return;
     }
@@ -205,7 +167,6 @@ class Runner {
     if (hasFollowers) await new Promise((resolve) => setImmediate(resolve));
     if (job.cancel.signal.aborted || this.#isClosed) return;
     const ranForMs = Math.round(performance.now() - startedAtMs);
-    this.#keepOutput(order, end);
     const { outcome, reason, wasRepaired, deep } = end;
     const told = deep === undefined ? textOf(outcome) : "";
     // The other node may describe the result of a deep check differently each time.
@@ -230,7 +191,7 @@ class Runner {
   async #runJob(job: Job): Promise<JobEnd> {
     const { order } = job;
     const name = renderResourceAgentName(order.agent);
-    const nothing = { output: "", wasRepaired: false, agent: null };
+    const nothing = { wasRepaired: false, agent: null };
     let agent: ResourceAgent | null;
     try {
       agent = await this.#ports.findResourceAgent(name);
@@ -277,8 +238,7 @@ class Runner {
     const described = agent.metadata.parameters;
     const call = { order, described, act: agent.repair, cancel: cancel.signal };
     const end = await runAction(call, this.#action(order));
-    const said = [failed.output, end.output].filter((text) => text !== "").join("\n");
-    return isSuccess(end.outcome) ? { ...end, reason: failed.reason, output: said } : null;
+    return isSuccess(end.outcome) ? { ...end, reason: failed.reason } : null;
   }
 
   async #renewWatches(job: Job, agent: ResourceAgent): Promise<void> {
@@ -306,12 +266,6 @@ class Runner {
 
   #action(order: OperationOrder): ActionPorts {
     return { ...this.#ports, addresses: this.#announcements.tableOf(order.resource) };
-  }
-
-  #keepOutput({ resource, operation, intervalMs }: OperationOrder, end: ActionEnd): void {
-    const kept = this.#outputs.get(resource) ?? new Map<string, OperationOutput>();
-    const output = { resource, operation, intervalMs, text: end.output };
-    this.#outputs.set(resource, kept.set(`${operation} ${intervalMs}`, output));
   }
 }
 

@@ -1,7 +1,6 @@
 export {
   type Executor,
   type ExecutorPorts,
-  type OperationOutput,
   openExecutor,
 } from "./executor.ts";
 export {

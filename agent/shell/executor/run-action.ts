@@ -8,6 +8,7 @@ import type {
   RunOptions,
 } from "../../../resource-agents/contract.ts";
 import { SUCCEEDED } from "../../../resource-agents/contract.ts";
+import { waitMs } from "../../../resource-agents/index.ts";
 import {
   InvariantError,
   messageOf,
@@ -18,7 +19,6 @@ import {
 } from "../../core/base/index.ts";
 import type { DeepFinding, OperationOrder, OperationOutcome } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import { KeptOutput } from "./kept-output.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
 const ABANDON_AFTER_MS = 1500;
@@ -28,7 +28,7 @@ const TIMEOUT_MAX_MS = 2_147_000_000;
 const REASON_MAX_CHARACTERS = 512;
 
 /** Runs a command in its own process group, killed as a whole when `signal` is aborted. */
-export type RunCommand = (
+type RunCommand = (
   command: string,
   args: readonly string[],
   options: RunOptions & { readonly signal: AbortSignal },
@@ -39,6 +39,7 @@ export interface ActionPorts {
   readonly addresses: AddressTable;
   readonly runCommand: RunCommand;
   readonly log: WriteLog;
+  /** A folder for the agents' own state files that does not survive a boot. */
   readonly runFolder: string;
   /** The name of this node. */
   readonly node?: string;
@@ -62,11 +63,12 @@ export interface ActionCall {
   readonly cancel: AbortSignal;
 }
 
-/** The end of a call. `output` is the end of what it wrote. */
+type DescribedOrder = Pick<ActionCall, "order" | "described">;
+
+/** The result of a call. */
 export interface ActionEnd {
   readonly outcome: OperationOutcome;
   readonly reason: string;
-  readonly output: string;
   readonly deep?: DeepFinding;
 }
 
@@ -116,8 +118,6 @@ async function validate(
 export async function runAction(call: ActionCall, ports: ActionPorts): Promise<ActionEnd> {
   const { order, cancel } = call;
   const abort = new AbortController();
-  const hide = hiderOf(call);
-  const output = new KeptOutput(hide);
   const timeoutMs = clampTimeout(order.timeoutMs);
   let hasTimedOut = false;
   const timer = setTimeout(() => {
@@ -129,14 +129,15 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
   if (cancel.aborted) abort.abort();
   const abandoned = waitForAbandon(abort.signal);
   try {
-    const context = buildContext(call, ports, { output, timeoutMs, signal: abort.signal });
+    const context = buildContext(call, ports, abort.signal);
     const result = await Promise.race([callResourceAgent(call, context), abandoned.promise]);
     if (result === null) logAbandoned(order, ports);
-    if (result === null || hasTimedOut) return timedOut(timeoutMs, output);
+    if (result === null || hasTimedOut) {
+      return { outcome: { kind: "timedOut" }, reason: `no result within ${timeoutMs} ms` };
+    }
     return {
       outcome: { kind: "exited", status: result.status },
-      reason: reasonLine(hide(result.reason)),
-      output: output.text,
+      reason: shownLine(result.reason, call),
       ...(result.deep === undefined ? {} : { deep: result.deep }),
     };
   } finally {
@@ -156,10 +157,8 @@ export function questionContext(
   signal: AbortSignal,
 ): ResourceAgentContext {
   // Only built-in agents write to the log here, and their secrets have names that tell so.
-  const call: ActionCall = { order, described: [], act: neverCalled, cancel: signal };
-  const output = new KeptOutput(hiderOf(call));
-  const parts = { output, timeoutMs: clampTimeout(order.timeoutMs), signal };
-  return buildContext(call, { ...ports, addresses: withoutChanges(ports.addresses) }, parts);
+  const addresses = withoutChanges(ports.addresses);
+  return buildContext({ order, described: [] }, { ...ports, addresses }, signal);
 }
 
 function withoutChanges(table: AddressTable): AddressTable {
@@ -168,22 +167,12 @@ function withoutChanges(table: AddressTable): AddressTable {
 }
 
 /** Agents repeat what they were given: a password in it must reach no log, status or other node. */
-function hiderOf({ order, described }: ActionCall): (text: string) => string {
-  const secrets = secretValues(order.parameters, described);
-  return secrets.length === 0 ? (text) => text : (text) => withoutSecrets(text, secrets);
-}
-
-function neverCalled(): Promise<ResourceAgentResult> {
-  return Promise.resolve({ status: OCF_STATUS.unimplemented, reason: "not an action" });
+function shownLine(text: string, { order, described }: DescribedOrder): string {
+  return reasonLine(withoutSecrets(text, secretValues(order.parameters, described)));
 }
 
 function clampTimeout(timeoutMs: number): number {
   return timeoutMs > 0 ? Math.min(timeoutMs, TIMEOUT_MAX_MS) : TIMEOUT_DEFAULT_MS;
-}
-
-function timedOut(timeoutMs: number, output: KeptOutput): ActionEnd {
-  const reason = `no result within ${timeoutMs} ms`;
-  return { outcome: { kind: "timedOut" }, reason, output: output.text };
 }
 
 async function callResourceAgent(
@@ -195,8 +184,7 @@ async function callResourceAgent(
   } catch (error) {
     if (error instanceof InvariantError) throw error;
     // One agent's mistake is the failure of its resource, not of the cluster.
-    const reason = messageOf(error);
-    return { status: OCF_STATUS.error, reason };
+    return { status: OCF_STATUS.error, reason: messageOf(error) };
   }
 }
 
@@ -227,19 +215,12 @@ function logAbandoned(order: OperationOrder, ports: ActionPorts): void {
   ports.log({ level: "error", event: "operationAbandoned", fields });
 }
 
-interface ContextParts {
-  readonly output: KeptOutput;
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-}
-
 function buildContext(
-  call: ActionCall,
+  call: DescribedOrder,
   ports: ActionPorts,
-  parts: ContextParts,
+  signal: AbortSignal,
 ): ResourceAgentContext {
   const { order } = call;
-  const { output, timeoutMs, signal } = parts;
   const peerMacs = ports.peerMacs?.() ?? [];
   return {
     resource: order.resource,
@@ -257,41 +238,19 @@ function buildContext(
     ...(ports.toolsFolder === undefined ? {} : { toolsFolder: ports.toolsFolder }),
     ...(ports.writeAttributes === undefined ? {} : { writeAttributes: ports.writeAttributes }),
     checkLevel: order.checkLevel,
-    timeoutMs,
+    timeoutMs: clampTimeout(order.timeoutMs),
     isSupervised: true,
     signal,
     addresses: ports.addresses,
     runFolder: ports.runFolder,
-    run: async (command, args, options = {}) => {
-      const result = await ports.runCommand(command, args, { ...options, signal });
-      if (result.kind === "notSpawned") output.add(result.reason);
-      else {
-        output.add(result.stdout);
-        output.add(result.stderr);
-      }
-      return result;
-    },
-    wait: (ms) => waitOrAbort(ms, signal),
+    run: (command, args, options = {}) => ports.runCommand(command, args, { ...options, signal }),
+    wait: (ms) => waitMs(Math.min(ms, TIMEOUT_MAX_MS), signal),
     log: (text) => {
-      output.add(text);
-      const line = reasonLine(hiderOf(call)(text));
+      const line = shownLine(text, call);
       const fields = { resource: order.resource, operation: order.operation, line };
       ports.log({ level: "info", event: "agentSaid", fields });
     },
   };
-}
-
-function waitOrAbort(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = setTimeout(done, Math.min(ms, TIMEOUT_MAX_MS));
-    signal.addEventListener("abort", done, { once: true });
-  });
 }
 
 /**
