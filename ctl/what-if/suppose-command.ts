@@ -1,6 +1,6 @@
 /** The scheduler's input after a command that does not change the configuration. */
 import { findResource } from "../../agent/core/configuration/index.ts";
-import { clearFailures, forgetResource } from "../../agent/core/history/index.ts";
+import { clearFailures, forgetResource, isFailure } from "../../agent/core/history/index.ts";
 import {
   type Cib,
   type Command,
@@ -97,14 +97,7 @@ function meantIds(
 function hasFailed(history: NodeHistory, resource: ResourceId): boolean {
   if (history.failcounts.some((entry) => entry.resource === resource)) return true;
   const entry = history.resources.find((found) => found.resource === resource);
-  return (
-    entry?.records.some(({ outcome, expectedStatus }) => {
-      if (outcome.kind === "pending") return false;
-      if (outcome.kind !== "exited") return true;
-      const expected = expectedStatus === null ? [0, 7] : [expectedStatus];
-      return !expected.includes(outcome.status);
-    }) === true
-  );
+  return entry?.records.some(isFailure) === true;
 }
 
 /**
