@@ -7,6 +7,7 @@ import type {
   ResourceAgentParameter,
   ResourceAgentSummary,
 } from "../local-agents/index.ts";
+import { joinSections, titled } from "./listing.ts";
 
 /** Actions that are not operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
@@ -25,16 +26,12 @@ export function renderResourceAgentDescription(
   const { shortDescription, longDescription, parameters, standard } = metadata;
   const shown = parameters.filter((each) => isFull || !isHidden(each));
   const title = standard === "stonith" ? "Stonith options:" : "Resource options:";
-  const sections = [
+  return joinSections([
     [renderResourceAgentLine({ name, shortDescription })],
     longDescription === "" ? [] : [oneLine(longDescription)],
-    shown.length === 0 ? [] : [title, ...shown.map(renderParameter)],
+    titled(title, shown.map(renderParameter)),
     ["Default operations:", ...metadata.actions.flatMap(renderOperation)],
-  ];
-  return sections
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join("\n"))
-    .join("\n\n");
+  ]);
 }
 
 function isHidden({ isAdvanced, isDeprecated }: ResourceAgentParameter): boolean {

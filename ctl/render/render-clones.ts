@@ -1,9 +1,11 @@
 /** Clones as `pcs status` and `crm_mon` list them: nodes by role, and whatever is wrong. */
+
 import {
   type ClusterStatus,
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { inParentheses } from "./listing.ts";
 import {
   isFailedOn,
   isSlowOn,
@@ -19,7 +21,7 @@ export type CloneContext = Pick<ClusterStatus, "failures" | "nodes">;
 /** Roles in the order of crm_mon. */
 const ROLES = ["Promoted", "Started", "Unpromoted"] as const;
 
-/** The lines of one clone. `members`: all resources of the clone; `indent` stands before each. */
+/** The lines of one clone, each prefixed with `indent`. `members`: all resources of the clone. */
 export function renderClone(
   status: CloneContext,
   members: readonly ResourceStatus[],
@@ -35,16 +37,15 @@ export function renderClone(
 }
 
 function headerFlags(members: readonly ResourceStatus[]): string {
-  const flags = [
+  return inParentheses([
     ...(members.some(({ isPromotable }) => isPromotable) ? ["promotable"] : []),
     ...(members.some(({ isUnique }) => isUnique) ? ["unique"] : []),
     ...unmanagedFlag(members.find(({ isManaged }) => !isManaged)),
     ...(members.every(({ isDisabled }) => isDisabled) ? ["disabled"] : []),
-  ];
-  return flags.length === 0 ? "" : ` (${flags.join(", ")})`;
+  ]);
 }
 
-/** Instances with numbers are listed one by one, those of a group by the number. */
+/** Lists the instances of a unique clone one by one; a cloned group once for each number. */
 function renderUnique(status: CloneContext, members: readonly ResourceStatus[]): readonly string[] {
   const line = (one: ResourceStatus): string =>
     `* ${renderResource(status, one, { withNode: true })}`;
@@ -57,7 +58,7 @@ function renderUnique(status: CloneContext, members: readonly ResourceStatus[]):
   ]);
 }
 
-/** Nodes by role; a node where all is not well gets lines of its own before. */
+/** Lists nodes by role. A node with a problem comes first, on lines of its own. */
 function renderAnonymous(
   status: CloneContext,
   members: readonly ResourceStatus[],
@@ -68,7 +69,7 @@ function renderAnonymous(
   const listed = (role: string): readonly string[] =>
     names.filter((name) => roles.get(name) === role);
   const isDisabled = members.every((member) => member.isDisabled);
-  // Nodes beyond the number of instances are not meant to have one.
+  // Once all instances run, the remaining nodes are not meant to have one.
   const isWanted = names.length - listed("Stopped").length < (members[0]?.instancesMax ?? 0);
   return [
     ...special.flatMap((name) => renderSpecial(status, members, name)),
@@ -83,7 +84,7 @@ function bracketed(title: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`* ${title}: [ ${names.join(" ")} ]`];
 }
 
-/** The role that all members have on a node; null: they differ, or there is more to say. */
+/** The role that all members have on a node; null when they differ or one has a problem. */
 function plainRole(
   status: CloneContext,
   members: readonly ResourceStatus[],

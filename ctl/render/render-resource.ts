@@ -1,10 +1,12 @@
 /** One resource as `pcs status` and `crm_mon` show it. */
-import type { ClusterStatus, ResourcePlace, ResourceStatus } from "../../agent/core/model/index.ts";
 
-/** The places to show, with or without their names. */
+import type { ClusterStatus, ResourcePlace, ResourceStatus } from "../../agent/core/model/index.ts";
+import { inParentheses } from "./listing.ts";
+
+/** Which nodes to show, and whether to name them. */
 export interface PlaceOptions {
   readonly withNode: boolean;
-  /** Only this one; absent: all. */
+  /** Only this node; absent: all nodes. */
   readonly onNode?: string;
 }
 
@@ -30,13 +32,13 @@ export function roleOn(resource: ResourceStatus, node: string): string {
   return found?.role ?? (resource.nodes.includes(node) ? resource.role : "Stopped");
 }
 
-/** True when its last result on a node is a failure, and it is there. */
+/** True when the resource is active on the node, and its last result there is a failure. */
 export function isFailedOn(
   { failures }: Pick<ClusterStatus, "failures">,
   { id, isFailed, nodes }: ResourceStatus,
   node: string,
 ): boolean {
-  // A failure on a node that it has left is history: what counts is where it is.
+  // A failure on a node that the resource has left no longer counts.
   if (!isFailed || !nodes.includes(node)) return false;
   return failures.some((each) => each.resource === id && each.node === node);
 }
@@ -59,7 +61,7 @@ function renderNodes(nodes: readonly string[]): string {
   return nodes.length === 1 ? ` ${nodes[0]}` : ` [ ${nodes.join(" ")} ]`;
 }
 
-/** The flag of pcs for something that is not managed: it differs for maintenance. */
+/** The flag that pcs shows for an unmanaged resource: `maintenance` or `unmanaged`. */
 export function unmanagedFlag(
   what: Pick<ResourcePlace, "isManaged" | "isInMaintenance"> | undefined,
 ): readonly string[] {
@@ -67,7 +69,7 @@ export function unmanagedFlag(
   return [what.isInMaintenance ? "maintenance" : "unmanaged"];
 }
 
-/** Tells whether it is managed on a node: this may differ between the copies of a clone. */
+/** Whether the resource is managed on a node; the instances of a clone may differ in this. */
 export function placeOn(
   resource: ResourceStatus,
   node: string | undefined,
@@ -75,18 +77,17 @@ export function placeOn(
   return resource.places.find((place) => place.node === node) ?? resource;
 }
 
-/** True where connections wait for it, so that `Started` alone would hide a problem. */
+/** True when connections are waiting for the resource, so that `Started` alone would mislead. */
 export function isSlowOn({ nodes, slowOn = [] }: ResourceStatus, node?: string): boolean {
   return slowOn.some((name) => nodes.includes(name) && (node === undefined || name === node));
 }
 
 function renderFlags(resource: ResourceStatus, onNode: string | undefined): string {
-  const flags = [
+  return inParentheses([
     ...(resource.isDisabled ? ["disabled"] : []),
     ...(resource.isBlocked ? ["blocked"] : unmanagedFlag(placeOn(resource, onNode))),
     ...(resource.isFailureIgnored ? ["failure ignored"] : []),
     ...(isSlowOn(resource, onNode) ? ["slow to answer"] : []),
     ...(resource.lockedTo === "" ? [] : ["LOCKED"]),
-  ];
-  return flags.length === 0 ? "" : ` (${flags.join(", ")})`;
+  ]);
 }

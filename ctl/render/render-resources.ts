@@ -6,8 +6,8 @@ import { renderResource } from "./render-resource.ts";
 export { renderResource } from "./render-resource.ts";
 
 /**
- * A list of resources, members indented below their group, nodes below their clone. `indent` stands
- * before each line.
+ * A list of resources, with members below their group and nodes below their clone. Each line is
+ * prefixed with `indent`.
  */
 export function renderResourceList(
   status: CloneContext,

@@ -1,21 +1,19 @@
 /** Lines of a page for people: whole in a pipe, wrapped and in colour on a screen. */
 
-/**
- * The emphasis of a line on a screen. Its words say the same: colour never carries meaning alone.
- */
+/** The colour of a line on a screen. The words must say the same without it. */
 export type Tone = "bad" | "warning" | "good";
 
 /** One line of a page. */
 export interface ShownLine {
   readonly text: string;
   readonly tone?: Tone;
-  /** A command that belongs to it, with the words before it: `to fix: lbctl ...`. */
+  /** A command that belongs to the line, with its label: `to fix: lbctl ...`. */
   readonly command?: string;
-  /** It has a command inside: never wrapped. */
+  /** The text contains a command, so it is never wrapped. */
   readonly isWhole?: boolean;
 }
 
-/** An explanation, with the command that belongs to it at its end. */
+/** An explanation that ends with a command. */
 const WITH_COMMAND = /^(.*?); ((?:to fix|look at): .*)$/;
 /** Indent of commands below the line that they belong to. */
 const OF_COMMAND = /^ {4}/;
@@ -24,7 +22,7 @@ const OF_COMMAND = /^ {4}/;
 const INDENT = 4;
 const BULLET = "  * ";
 
-/** The line as a pipe gets it: one line, so that a program finds all of it. */
+/** The line for a pipe: unwrapped, so that a program such as grep finds all of it. */
 export function wholeLine({ text, command }: ShownLine): string {
   return command === undefined ? text : `${text}; ${command}`;
 }
@@ -41,8 +39,8 @@ export function pageOf(text: string): readonly ShownLine[] {
 }
 
 /**
- * The line as a screen of that many columns shows it. A command stands alone and is never broken,
- * so that it can be copied; nor is a word that is longer than the screen.
+ * The line wrapped for a screen. A command gets a line of its own and is never broken, so that it
+ * can be copied. A word longer than the screen is not broken either.
  */
 export function wrapLine(line: ShownLine, columns: number): readonly string[] {
   const { text, command, isWhole = false } = line;

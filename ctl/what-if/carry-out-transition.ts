@@ -1,6 +1,6 @@
 /**
- * Carries a transition out on a copy of the facts, as the nodes would: every operation succeeds
- * unless it is supposed to fail, and its result goes into the history of its node.
+ * Carries out a transition on a copy of the scheduler's input, as the nodes would. Every operation
+ * succeeds unless a fault is given for it, and its result goes into the history of its node.
  */
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import { readBoolean } from "../../agent/core/configuration/index.ts";
@@ -11,6 +11,7 @@ import {
   keepLocks,
   recordResult,
   releaseLocks,
+  usualTimeMs,
 } from "../../agent/core/history/index.ts";
 import {
   type Action,
@@ -28,29 +29,28 @@ import {
 import { takeNodeDown } from "./change-input.ts";
 import { type Fault, isMeant } from "./fault.ts";
 import { HistoryBooks } from "./history-books.ts";
-import { usualTimeMs } from "./usual-time.ts";
 
 /** The outcome of one action. `skipped`: its turn never came. */
 export interface Happening {
   readonly action: Action;
   readonly outcome: "done" | "failed" | "skipped";
   /**
-   * Reason why it was skipped. `waits`: an action that it waits for failed or was skipped itself.
-   * `planEnded`: a failure, or what a probe found, ended the plan before its turn.
+   * Reason why the action was skipped. `waits`: an action that it waits for failed or was skipped.
+   * `planEnded`: a failure, or an unexpected probe result, ended the plan before its turn.
    */
   readonly skippedFor?: "waits" | "planEnded";
   /** Exit status of an operation. */
   readonly status?: number;
 }
 
-/** Events that are supposed to happen meanwhile. */
+/** Assumptions about the results of operations. */
 export interface Course {
   readonly faults?: readonly Fault[];
-  /** Exit status of a probe where a resource is known to run although no history has it. */
+  /** Exit status of a probe for a resource that is known to run but has no history; else null. */
   readonly found?: (resource: ResourceId, node: NodeName) => number | null;
 }
 
-/** The facts afterwards, and the events on the way in sequence. */
+/** The input after the transition, and the outcomes of its actions in order. */
 export interface CarriedOut {
   readonly input: SchedulerInput;
   readonly happenings: readonly Happening[];
@@ -58,17 +58,8 @@ export interface CarriedOut {
   readonly faults: ReadonlySet<Fault>;
 }
 
-/** The facts after the transition. A failure ends it: actions that are still to begin never do. */
+/** Carries out the transition. A failure ends it: actions that have not begun are skipped. */
 export function carryOutTransition(
-  input: SchedulerInput,
-  transition: Transition,
-  faults: readonly Fault[] = [],
-): SchedulerInput {
-  return followTransition(input, transition, { faults }).input;
-}
-
-/** As `carryOutTransition`, with an account of what happened. */
-export function followTransition(
   input: SchedulerInput,
   transition: Transition,
   course: Course = {},
@@ -95,7 +86,7 @@ export function followTransition(
   }
   const failed = happenings.filter(({ outcome }) => outcome === "failed");
   const hindered = new Set(failed.map(({ action }) => action.id));
-  // An action comes after those that it waits for, so those are known here.
+  // Every action is listed after those that it waits for, so one pass is enough.
   const skipped = waiting.map((action): Happening => {
     const waits = action.after.some((id) => hindered.has(id));
     if (waits) hindered.add(action.id);
@@ -113,11 +104,11 @@ interface Performed {
   readonly world: SchedulerInput;
   readonly happening: Happening;
   readonly fault?: Fault;
-  /** False: a failure, or news that the plan did not count on. */
+  /** False after a failure, or a probe result that the plan did not expect. */
   readonly isAsPlanned: boolean;
 }
 
-/** The course, and the number that an operation gets. */
+/** The assumptions, and the call id of the next operation. */
 interface Turn extends Course {
   readonly callId: number;
 }
@@ -175,7 +166,7 @@ function letNodeLeave(world: SchedulerInput, node: NodeName): SchedulerInput {
   return changeHistory(takeNodeDown(world, node), node, () => keepLocks(before));
 }
 
-/** Notes the time at which a node was let in again, in seconds, as Pacemaker does. */
+/** Records the time at which a node was unfenced, in seconds, as Pacemaker does. */
 function noteUnfenced(world: SchedulerInput, node: NodeName): SchedulerInput {
   const sinceS = String(Math.floor((world.wallNowMs ?? world.now) / 1000));
   return changeHistory(world, node, (history) => ({
@@ -196,7 +187,7 @@ function performOperation(
   const expected = order.expectedStatus ?? OCF_STATUS.notRunning;
   const status = fault?.status ?? known ?? expected;
   const isAsPlanned = status === expected;
-  // A state that a probe finds is news for the plan, but not a failure of the action.
+  // An unexpected state that a probe finds ends the plan, but the probe itself has not failed.
   const isNews = isProbe && (status === 0 || status === OCF_STATUS.notRunning);
   return {
     world: record(world, { node, order, status, callId }),
@@ -250,8 +241,8 @@ function record(input: SchedulerInput, { node, order, status, callId }: Result):
 }
 
 /**
- * The id under which a node keeps what it did with a resource. Pacemaker's histories number the
- * instances of all clones, also where orders give all of them the same name.
+ * The id of a resource in a node's history. Pacemaker's histories number the instances of every
+ * clone, even where the operations use one name for all instances.
  */
 function idInHistory(input: SchedulerInput, node: NodeName, resource: ResourceId): ResourceId {
   const entries = input.histories.find((history) => history.node === node)?.resources ?? [];
@@ -260,7 +251,7 @@ function idInHistory(input: SchedulerInput, node: NodeName, resource: ResourceId
   return (numbered.find(isActive) ?? numbered[0])?.resource ?? resource;
 }
 
-/** True when the last operation that did not repeat has left the resource running. */
+/** True when the last one-time operation left the resource running. */
 function isActive({ records }: ResourceHistory): boolean {
   const single = records.filter(({ intervalMs }) => intervalMs === 0);
   const last = single.reduce<OperationRecord | null>(
@@ -272,9 +263,9 @@ function isActive({ records }: ResourceHistory): boolean {
 }
 
 /**
- * Drops operations that were under way: they have ended once the next operation of the resource
- * has, unless that one recurs. Drops notifications too: they tell nothing of the state, and
- * Pacemaker gives them no number of their own that would sort them.
+ * Drops pending one-time operations when the resource's next one-time operation ends, because they
+ * must have ended by then. Drops notifications too: they say nothing about the state, and Pacemaker
+ * gives them no call id to sort them by.
  */
 function withoutUnordered(
   history: NodeHistory,

@@ -1,4 +1,5 @@
-/** Suppositions about the cluster: changes of the scheduler's input, none of them real. */
+/** Hypothetical changes of the cluster, applied to the scheduler's input only. */
+import { readBoolean } from "../../agent/core/configuration/index.ts";
 import {
   type CibNode,
   emptyHistory,
@@ -7,13 +8,13 @@ import {
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
 
-/** One supposition about a node. `lost`: gone without a goodbye. */
+/** One assumption about a node. `lost`: gone without a leave message. */
 export interface NodeSupposition {
   readonly kind: "down" | "lost" | "up" | "standby";
   readonly node: NodeName;
 }
 
-/** The suppositions, one after the other. Nodes that do not exist change nothing. */
+/** Applies the assumptions in order. Those about unknown nodes change nothing. */
 export function supposeNodes(
   input: SchedulerInput,
   suppositions: readonly NodeSupposition[],
@@ -41,15 +42,15 @@ export function takeNodeDown(input: SchedulerInput, node: NodeName): SchedulerIn
 }
 
 /**
- * The node's tokens have ended. With fencing it has to be fenced; without, it is taken for down, as
- * when its addresses no longer give an answer.
+ * The node's tokens have stopped. With fencing on, it has to be fenced. With fencing off, it counts
+ * as down, as it does when its addresses no longer answer.
  */
 export function loseNode(input: SchedulerInput, node: NodeName): SchedulerInput {
-  if (input.cib.properties["stonith-enabled"] === "false") return takeNodeDown(input, node);
+  if (!readBoolean(input.cib.properties, "stonith-enabled", true)) return takeNodeDown(input, node);
   return changeNode(input, node, ({ name }) => ({ name, presence: "unclean" }));
 }
 
-/** The node has joined. Nothing is known of it when it was away: it will be probed. */
+/** The node has joined. If it was away, its history is empty, so it will be probed. */
 export function bringNodeUp(input: SchedulerInput, node: NodeName): SchedulerInput {
   const wasOnline = input.nodes.some(
     ({ name, presence }) => name === node && presence === "online",
@@ -68,7 +69,7 @@ export function putInStandby(input: SchedulerInput, node: NodeName): SchedulerIn
   return { ...input, cib: { ...input.cib, nodes } };
 }
 
-/** The present is another time; past events keep their times. */
+/** Moves the current time; past events keep their times. */
 export function moveTimeTo(input: SchedulerInput, wallMs: number): SchedulerInput {
   const { now, wallNowMs = now } = input;
   return { ...input, now: now + (wallMs - wallNowMs), wallNowMs: wallMs };
@@ -80,17 +81,17 @@ function changeNode(
   change: (state: NodeState) => NodeState,
 ): SchedulerInput {
   // Only states from a CIB file say whether a node is a member.
-  const isSaid = input.nodes.some(({ isMember }) => isMember !== undefined);
+  const hasMembership = input.nodes.some(({ isMember }) => isMember !== undefined);
   const nodes = input.nodes.map((state) => {
     if (state.name !== node) return state;
     const changed = change(state);
-    return isSaid ? { ...changed, isMember: changed.presence === "online" } : changed;
+    return hasMembership ? { ...changed, isMember: changed.presence === "online" } : changed;
   });
   return { ...input, nodes };
 }
 
 /** The history of a node ends with its membership: it comes back with an empty one. */
-export function forgetNode(input: SchedulerInput, node: NodeName): SchedulerInput {
+function forgetNode(input: SchedulerInput, node: NodeName): SchedulerInput {
   const histories = input.histories.map((history) =>
     history.node === node ? emptyHistory(node) : history,
   );

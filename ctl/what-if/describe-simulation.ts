@@ -2,11 +2,11 @@
 import type { Action, Decision, Transition } from "../../agent/core/model/index.ts";
 import type { Happening } from "./carry-out-transition.ts";
 import type { NodeSupposition } from "./change-input.ts";
-import { type Fault, renderFault } from "./fault.ts";
+import { renderFault } from "./fault.ts";
 import { type Picture, pictureBefore } from "./picture.ts";
 import { hasWork, type SimulatedStep, type Simulation } from "./run-steps.ts";
 
-/** The question, for the reader of the answer. */
+/** The parameters of the simulation, which the answer repeats. */
 export interface SimulationQuestion {
   readonly file: string | null;
   readonly suppositions: readonly NodeSupposition[];
@@ -44,41 +44,37 @@ export interface DescribedSimulation {
   readonly failuresUnused: readonly string[];
   readonly steps: readonly DescribedStep[];
   readonly after: Picture;
-  /** False: more would be planned from there. */
+  /** False when more actions would be planned from the end state. */
   readonly isAtRest: boolean;
 }
 
-/** Everything there is to say, as plain values. */
+/** The simulation as plain values. */
 export function describeSimulation(
   simulation: Simulation,
   { file, suppositions, notes, withScores }: SimulationQuestion,
 ): DescribedSimulation {
-  const { steps, end, next, injected, unused } = simulation;
+  const { steps, next, injected, unused } = simulation;
   const wallMs = steps[0]?.input.wallNowMs;
   return {
     file,
     suppositions,
     notes,
     at: wallMs === undefined ? null : new Date(wallMs).toISOString(),
-    failuresFirst: listFaults(injected),
-    failuresUnused: listFaults(unused),
+    failuresFirst: injected.map(renderFault),
+    failuresUnused: unused.map(renderFault),
     steps: steps.map((step) => describeStep(step, withScores)),
-    after: pictureBefore(end, next),
+    after: pictureBefore(next),
     isAtRest: !hasWork(next),
   };
 }
 
-function listFaults(faults: readonly Fault[]): readonly string[] {
-  return faults.map(renderFault);
-}
-
 function describeStep(
-  { input, transition, happenings }: SimulatedStep,
+  { transition, happenings }: SimulatedStep,
   withScores: boolean,
 ): DescribedStep {
   const { decisions, actions, placements, scores, promotions = {} } = transition;
   return {
-    before: pictureBefore(input, transition),
+    before: pictureBefore(transition),
     decisions,
     actions,
     happenings: happenings.map(({ action, outcome, status, skippedFor }) => ({

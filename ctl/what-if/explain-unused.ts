@@ -1,4 +1,4 @@
-/** Reasons why a supposed failure did not happen. */
+/** Reasons why a simulated failure did not happen. */
 import { withoutNumber } from "../../agent/core/model/index.ts";
 import { type Fault, renderFault } from "./fault.ts";
 import type { Simulation } from "./run-steps.ts";

@@ -41,16 +41,8 @@ export function renderFault({ resource, operation, intervalMs, node, status }: F
   return `${resource}_${operation}_${intervalMs}@${node}=${status}`;
 }
 
-/** True when an operation is the one that is to fail. An instance answers to its number too. */
-export function isMeant(
-  fault: Fault,
-  operation: {
-    readonly resource: ResourceId;
-    readonly operation: string;
-    readonly intervalMs: number;
-    readonly node: NodeName;
-  },
-): boolean {
+/** True when the fault applies to this operation. Instances match with or without their number. */
+export function isMeant(fault: Fault, operation: Omit<Fault, "status">): boolean {
   return (
     (fault.resource === operation.resource ||
       withoutNumber(fault.resource) === operation.resource ||

@@ -1,6 +1,6 @@
 /**
- * The facts while many actions change them. An action of a resource gets the histories of that
- * resource alone, so that its cost does not grow with the number of the others.
+ * The scheduler's input, indexed for many changes in a row. An action sees only the history entries
+ * of its own resource, so that its cost does not grow with the number of resources.
  */
 import {
   type NodeName,
@@ -14,14 +14,14 @@ import {
 interface Book {
   /** In the order of the history. */
   readonly entries: Map<ResourceId, ResourceHistory>;
-  /** The same by the id of the configuration: a clone may have several. */
+  /** The same entries by the resource's configured id: a clone may have several. */
   readonly byResource: Map<ResourceId, readonly ResourceHistory[]>;
   lastCallId: number;
 }
 
-/** Facts that are changed resource by resource. */
+/** A scheduler's input that is changed one resource at a time. */
 export class HistoryBooks {
-  /** All but the entries of the histories, which are in the books. */
+  /** The input without the history entries, which are in the books. */
   #rest: SchedulerInput;
   readonly #books = new Map<NodeName, Book>();
 
@@ -37,12 +37,12 @@ export class HistoryBooks {
     }
   }
 
-  /** The facts with the entries of this resource and its instances, and of no other. */
+  /** The input with only the entries of this resource and its instances. */
   about(resource: ResourceId): SchedulerInput {
     return this.#with(({ byResource }) => byResource.get(withoutNumber(resource)) ?? []);
   }
 
-  /** Takes back what `about` has given, after its change. */
+  /** Stores a changed result of `about`. */
   keep(resource: ResourceId, changed: SchedulerInput): void {
     const id = withoutNumber(resource);
     this.#rest = changed;
@@ -56,12 +56,12 @@ export class HistoryBooks {
     }
   }
 
-  /** The number of the next operation on a node. */
+  /** The call id of the next operation on a node. */
   nextCallId(node: NodeName): number {
     return this.#bookOf(node).lastCallId + 1;
   }
 
-  /** The facts with all entries. */
+  /** The input with all entries. */
   whole(): SchedulerInput {
     return this.#with(({ entries }) => [...entries.values()]);
   }

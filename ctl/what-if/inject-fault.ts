@@ -11,13 +11,13 @@ import {
 import { changeHistory } from "./carry-out-transition.ts";
 import { type Fault, isMeant } from "./fault.ts";
 
-/** The facts once these failures were found, and which of the faults those were. */
+/** The input after the failures, and the faults that were applied. */
 export interface Injected {
   readonly input: SchedulerInput;
   readonly faults: ReadonlySet<Fault>;
 }
 
-/** Lets the recurring operations fail that run according to the histories; the others stay. */
+/** Applies each fault whose recurring operation is running according to the histories. */
 export function injectFaults(input: SchedulerInput, faults: readonly Fault[]): Injected {
   const injected = new Set<Fault>();
   let world = input;

@@ -3,7 +3,6 @@ import { readBoolean } from "../../agent/core/configuration/index.ts";
 import type {
   NodeName,
   NodeStanding,
-  NodeState,
   ResourceId,
   ResourceState,
   RoleNodes,
@@ -18,7 +17,7 @@ export interface PicturedResource {
   readonly roles: RoleNodes;
   /** In crm_simulate's words: `failed`, `blocked`, `disabled`, … */
   readonly flags: readonly string[];
-  /** The nodes of each flag that does not hold for all instances; absent: each holds for all. */
+  /** The nodes of each flag that applies to only some instances; absent: all flags apply to all. */
   readonly flaggedOn?: Readonly<Record<string, readonly NodeName[]>>;
 }
 
@@ -29,21 +28,17 @@ export interface Picture {
 }
 
 /** The picture that a transition starts from. */
-export function pictureBefore(input: SchedulerInput, transition: Transition): Picture {
-  return {
-    nodes: transition.nodeStates ?? input.nodes.map((node) => describeNode(input, node)),
-    resources: transition.states.map(pictureResource),
-  };
+export function pictureBefore({ nodeStates = [], states }: Transition): Picture {
+  return { nodes: nodeStates, resources: states.map(pictureResource) };
 }
 
 function pictureResource(state: ResourceState): PicturedResource {
-  const { resource, activeOn, role } = state;
-  const plain = activeOn.length === 0 || role === "Stopped" ? {} : { [role]: activeOn };
-  const flagged = Object.entries(state.flaggedOn ?? {});
+  const { resource, roles = {}, flags = [], flaggedOn = {} } = state;
+  const flagged = Object.entries(flaggedOn);
   return {
     id: resource,
-    roles: state.roles ?? plain,
-    flags: (state.flags ?? flagsOf(state)).map(asInStatus),
+    roles,
+    flags: flags.map(asInStatus),
     ...(flagged.length === 0
       ? {}
       : { flaggedOn: Object.fromEntries(flagged.map(([flag, on]) => [asInStatus(flag), on])) }),
@@ -55,30 +50,7 @@ function asInStatus(flag: string): string {
   return flag === "maintenance" ? "unmanaged" : flag;
 }
 
-function flagsOf(state: ResourceState): readonly string[] {
-  const words = {
-    blocked: state.isBlocked,
-    disabled: state.isDisabled,
-    failed: state.failedOn.length > 0,
-    "failure ignored": state.isFailureIgnored,
-    orphan: state.isOrphan,
-    unmanaged: !state.isManaged,
-  };
-  return Object.entries(words).flatMap(([word, holds]) => (holds ? [word] : []));
-}
-
-function describeNode(input: SchedulerInput, { name, presence }: NodeState): NodeStanding {
-  if (presence === "unclean") return { name, text: "UNCLEAN (offline)" };
-  if (presence !== "online") return { name, text: presence };
-  const text = isSwitchedOn(input, name, "standby")
-    ? "standby"
-    : isSwitchedOn(input, name, "maintenance")
-      ? "maintenance"
-      : "online";
-  return { name, text };
-}
-
-/** True when an attribute of the node is on, permanent or until its agent restarts. */
+/** True when an attribute of the node is on. A transient value overrides a configured one. */
 export function isSwitchedOn(
   { cib, histories }: Pick<SchedulerInput, "cib" | "histories">,
   node: NodeName,

@@ -1,4 +1,6 @@
 /** Effects of a change on what runs, found by comparing the ends of two simulations. */
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { usualTimeMs } from "../../agent/core/history/index.ts";
 import {
   type Action,
   type Decision,
@@ -8,10 +10,9 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import type { Happening } from "./carry-out-transition.ts";
+import type { Course, Happening } from "./carry-out-transition.ts";
+import { clonedIds, describeDecisions } from "./describe-decisions.ts";
 import { runSteps, type SimulatedStep, type Simulation, STEPS_MAX } from "./run-steps.ts";
-import { clonedIds, tellDecisions } from "./tell-decisions.ts";
-import { usualTimeMs } from "./usual-time.ts";
 
 /** An effect on one resource, or on a node where `resource` is null. */
 export interface Effect {
@@ -42,7 +43,7 @@ export interface PlannedEffects {
   readonly anyway: readonly Effect[];
   /** Effects that would come without the change, and do not come with it. */
   readonly averted: readonly Effect[];
-  /** Decisions that cannot be carried out at the end, but could be or were not needed before. */
+  /** Decisions that are blocked with the change, and would not be blocked without it. */
   readonly blocked: readonly Decision[];
   /** Usual time until the last operation ends; null: one has never run, or a node is fenced. */
   readonly usualTotalMs: number | null;
@@ -50,21 +51,18 @@ export interface PlannedEffects {
   readonly comesToRest: boolean;
 }
 
-/** Exit status of a probe where the present says that something runs. */
-type Found = (resource: ResourceId, node: NodeName) => number | null;
-
-/** Compares the present as it would go on with what would follow after the change. */
+/** Simulates the cluster with and without the change, and compares the results. */
 export function planEffects(present: SchedulerInput, changed: SchedulerInput): PlannedEffects {
   const without = runSteps(present, { stepsMax: STEPS_MAX });
   const found = whatRuns(without);
   const after = runSteps(changed, { stepsMax: STEPS_MAX, found });
-  // Clones that are deleted and clones that are new both count: either has a place on each node.
+  // Deleted clones count as well as new ones: both have an instance on each node.
   const cloned = new Set([...clonedIds(present.cib), ...clonedIds(changed.cib)]);
   const effects = listEffects(after, changed, cloned);
   const otherwise = listEffects(without, present, cloned);
   const isIn = (list: readonly Effect[], effect: Effect): boolean =>
     list.some((other) => keyOf(other) === keyOf(effect));
-  const decided = tellDecisions(after.end, after.next);
+  const decided = describeDecisions(after.end, after.next);
   const wasBlocked = new Set(
     without.next.decisions.filter(isBlocked).map(({ resource }) => resource),
   );
@@ -83,7 +81,9 @@ export function planEffects(present: SchedulerInput, changed: SchedulerInput): P
   };
 }
 
-/** True when the effects already say that it stops, and why: that it stays stopped is no news. */
+/**
+ * True when an effect already says that the resource stops, so that "stays stopped" adds nothing.
+ */
 function isStopped(effects: readonly Effect[], { resource, from }: Decision): boolean {
   return (
     from === null && effects.some((each) => each.what === "stop" && each.resource === resource)
@@ -91,23 +91,23 @@ function isStopped(effects: readonly Effect[], { resource, from }: Decision): bo
 }
 
 /** True for a decision that cannot be carried out, and for a resource that is kept stopped. */
-function isBlocked({ isBlocked: isSaid, isHeld, from }: Decision): boolean {
-  return isSaid || (isHeld === true && from === null);
+function isBlocked(decision: Decision): boolean {
+  return decision.isBlocked || (decision.isHeld === true && decision.from === null);
 }
 
 function keyOf({ what, resource, from, to }: Effect): string {
   return [what, resource, from, to].join(" ");
 }
 
-/** A resource whose history is forgotten runs on, and a probe would find it. */
-function whatRuns({ steps: [first] }: Simulation): Found {
+/** Probe results for resources that run now: they keep running when their history is forgotten. */
+function whatRuns({ steps: [first] }: Simulation): NonNullable<Course["found"]> {
   const states = first?.transition.states ?? [];
   return (resource, node) => {
     const state = states.find(
       (each) => each.resource === withoutNumber(resource) || each.resource === resource,
     );
     if (state === undefined || !state.activeOn.includes(node)) return null;
-    return state.roles?.Promoted?.includes(node) === true ? 8 : 0;
+    return state.roles?.Promoted?.includes(node) === true ? OCF_STATUS.promoted : OCF_STATUS.ok;
   };
 }
 
@@ -118,36 +118,36 @@ function listEffects(
   cloned: ReadonlySet<ResourceId>,
 ): readonly Effect[] {
   const done = steps.flatMap(({ input, transition, happenings }) => {
-    const decisions = tellDecisions(input, transition);
+    const decisions = describeDecisions(input, transition);
     return happenings
       .filter(({ outcome }) => outcome !== "skipped")
       .map((happening) => ({ happening, decisions }));
   });
-  const operations = new Map<string, Doing[]>();
+  const operations = new Map<string, Work[]>();
   const endsAt = new Map<string, number>();
   for (const [index, { happening, decisions }] of done.entries()) {
-    const doing = readDoing(happening, decisions);
-    if (doing === null) continue;
+    const work = readWork(happening, decisions);
+    if (work === null) continue;
     // Instances of a clone do not move: each node has its own.
-    const isCloned = doing.resource !== null && cloned.has(withoutNumber(doing.resource));
-    const key = isCloned ? `${doing.resource} ${doing.node}` : (doing.resource ?? doing.node);
-    operations.set(key, [...(operations.get(key) ?? []), doing]);
+    const isCloned = work.resource !== null && cloned.has(withoutNumber(work.resource));
+    const key = isCloned ? `${work.resource} ${work.node}` : (work.resource ?? work.node);
+    operations.set(key, [...(operations.get(key) ?? []), work]);
     endsAt.set(key, index);
   }
   return [...operations]
     .sort(([one], [other]) => (endsAt.get(one) ?? 0) - (endsAt.get(other) ?? 0))
-    .flatMap(([, list]) => joinDoings(list, histories));
+    .flatMap(([, list]) => joinWork(list, histories));
 }
 
 /** One operation that matters to the user. */
-interface Doing {
+interface Work {
   readonly operation: string;
   readonly resource: ResourceId | null;
   readonly node: NodeName;
   readonly reason: string;
 }
 
-const TOLD = [
+const SHOWN_OPERATIONS = [
   "start",
   "stop",
   "promote",
@@ -158,14 +158,14 @@ const TOLD = [
   "reload-agent",
 ];
 
-function readDoing({ action }: Happening, decisions: readonly Decision[]): Doing | null {
+function readWork({ action }: Happening, decisions: readonly Decision[]): Work | null {
   const { node, task } = action;
   if (task.kind === "fence" || task.kind === "shutdown") {
     if (task.kind === "fence" && task.method === "on") return null;
     const own = decisions.find((each) => each.resource === null && each.from === node);
     return { operation: task.kind, resource: null, node, reason: own?.reason ?? "" };
   }
-  if (task.kind !== "operation" || !TOLD.includes(task.order.operation)) return null;
+  if (task.kind !== "operation" || !SHOWN_OPERATIONS.includes(task.order.operation)) return null;
   const { operation, resource } = task.order;
   const about = decisions.filter((each) => each.resource === resource && each.what !== "leave");
   const own = about.find(({ from, to }) => from === node || to === node) ?? about[0];
@@ -173,15 +173,12 @@ function readDoing({ action }: Happening, decisions: readonly Decision[]): Doing
 }
 
 /** The effects that the operations of one resource add up to. */
-function joinDoings(
-  doings: readonly Doing[],
-  histories: readonly NodeHistory[],
-): readonly Effect[] {
-  const first = (operation: string): Doing | undefined =>
-    doings.find((each) => each.operation === operation);
-  const lastOf = (operation: string): Doing | undefined =>
-    doings.findLast((each) => each.operation === operation);
-  const effect = (what: Effect["what"], parts: readonly (Doing | undefined)[]): Effect => {
+function joinWork(works: readonly Work[], histories: readonly NodeHistory[]): readonly Effect[] {
+  const first = (operation: string): Work | undefined =>
+    works.find((each) => each.operation === operation);
+  const lastOf = (operation: string): Work | undefined =>
+    works.findLast((each) => each.operation === operation);
+  const effect = (what: Effect["what"], parts: readonly (Work | undefined)[]): Effect => {
     const used = parts.filter((part) => part !== undefined);
     const [begin] = used;
     const isArrival = what === "start" || what === "promote";
@@ -201,8 +198,8 @@ function joinDoings(
   };
   const effects: Effect[] = [];
   for (const what of ["fence", "shutdown"] as const) {
-    const doing = first(what);
-    if (doing !== undefined) effects.push(effect(what, [doing]));
+    const work = first(what);
+    if (work !== undefined) effects.push(effect(what, [work]));
   }
   const [migration, stop, start] = [first("migrate_to"), first("stop"), lastOf("start")];
   const arrival = lastOf("migrate_from");
@@ -223,7 +220,7 @@ function joinDoings(
   return effects;
 }
 
-/** The longest chain of operations that wait for each other, in each step, by their usual times. */
+/** The sum over all steps of the longest chain of dependent operations, by their usual times. */
 function sumTimes(steps: readonly SimulatedStep[]): number | null {
   let sumMs = 0;
   for (const { input, transition } of steps) {
@@ -243,11 +240,11 @@ function longestPathMs(
   // An action comes after those that it waits for, so their ends are known.
   for (const { id, node, task, after } of actions) {
     let ownMs: number | null = 0;
-    if (task.kind === "operation" && TOLD.includes(task.order.operation)) {
+    if (task.kind === "operation" && SHOWN_OPERATIONS.includes(task.order.operation)) {
       const { resource, operation } = task.order;
       ownMs = usualTimeMs(histories, { resource, operation, node });
     }
-    // The time that a fencing takes is not known.
+    // The duration of fencing is unknown.
     if (ownMs === null || task.kind === "fence") return null;
     const beganMs = Math.max(0, ...after.map((other) => endsAtMs.get(other) ?? 0));
     endsAtMs.set(id, beganMs + ownMs);

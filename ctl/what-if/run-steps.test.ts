@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
 import { EVERYTHING, exampleInput, nodeStatus } from "../../test/what-if/example.ts";
-import { followTransition } from "./carry-out-transition.ts";
+import { carryOutTransition } from "./carry-out-transition.ts";
 import { bringNodeUp, putInStandby, takeNodeDown } from "./change-input.ts";
 import { type Fault, parseFault } from "./fault.ts";
 import { hasWork, runSteps, type Simulation, STEPS_MAX } from "./run-steps.ts";
@@ -122,7 +122,7 @@ suite("carrying a transition out", () => {
       after: [],
     } as const;
     const plan = { decisions: [], states: [], placements: {}, scores: {}, recheckAt: null };
-    const { input: after } = followTransition(input, { ...plan, actions: [action] });
+    const { input: after } = carryOutTransition(input, { ...plan, actions: [action] });
     assert.equal(after.nodes[0]?.presence, "offline");
     assert.deepEqual(after.histories[0]?.resources, []);
   });

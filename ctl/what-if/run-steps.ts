@@ -1,19 +1,14 @@
-/** Plans, carries out, and plans again from where that leads. */
-import type {
-  NodeName,
-  ResourceId,
-  SchedulerInput,
-  Transition,
-} from "../../agent/core/model/index.ts";
+/** Plans, carries out the plan, and plans again from the resulting state. */
+import type { SchedulerInput, Transition } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
-import { type Course, followTransition, type Happening } from "./carry-out-transition.ts";
+import { type Course, carryOutTransition, type Happening } from "./carry-out-transition.ts";
 import type { Fault } from "./fault.ts";
 import { injectFaults } from "./inject-fault.ts";
 
 /** More steps than a cluster of two nodes needs to become stable, whatever happens to it. */
 export const STEPS_MAX = 20;
 
-/** One plan and what came of it. */
+/** One plan and the outcomes of its actions. */
 export interface SimulatedStep {
   readonly input: SchedulerInput;
   readonly transition: Transition;
@@ -23,7 +18,7 @@ export interface SimulatedStep {
 /** A whole simulation. */
 export interface Simulation {
   readonly steps: readonly SimulatedStep[];
-  /** The facts at the end, and what would be planned from there. */
+  /** The input at the end; `next` is the plan that would follow from it. */
   readonly end: SchedulerInput;
   readonly next: Transition;
   /** Failures that occurred before the first plan, in resources that were already running. */
@@ -33,20 +28,17 @@ export interface Simulation {
 }
 
 /** Faults of a simulation, results of its probes, and its limit. */
-export interface SimulationOptions {
-  readonly faults?: readonly Fault[];
-  readonly found?: (resource: ResourceId, node: NodeName) => number | null;
+export interface SimulationOptions extends Course {
   /** Most plans to make; there is always at least one. */
   readonly stepsMax: number;
 }
 
 /**
- * Simulates until nothing is left to do, or for so many steps. A fault of a recurring operation
- * happens once, because the resource may be well again after it was recovered; any other operation
- * fails whenever it runs.
+ * Simulates until nothing is left to do, or for `stepsMax` steps. A fault of a recurring operation
+ * happens once, because recovery may fix the resource. Any other faulty operation fails every time.
  */
 export function runSteps(given: SchedulerInput, options: SimulationOptions): Simulation {
-  const { faults = [], found, stepsMax } = options;
+  const { faults = [], stepsMax } = options;
   const first = injectFaults(given, faults);
   const used = new Set(first.faults);
   const steps: SimulatedStep[] = [];
@@ -54,8 +46,7 @@ export function runSteps(given: SchedulerInput, options: SimulationOptions): Sim
   let transition = scheduleTransition(input);
   do {
     const due = faults.filter((fault) => fault.intervalMs === 0 || !used.has(fault));
-    const course: Course = { faults: due, ...(found === undefined ? {} : { found }) };
-    const carried = followTransition(input, transition, course);
+    const carried = carryOutTransition(input, transition, { ...options, faults: due });
     for (const fault of carried.faults) used.add(fault);
     steps.push({ input, transition, happenings: carried.happenings });
     input = carried.input;

@@ -1,20 +1,20 @@
 /** The scheduler's input after a command that does not change the configuration. */
-import { findResource } from "../../agent/core/configuration/index.ts";
+
 import { clearFailures, forgetResource, isFailure } from "../../agent/core/history/index.ts";
 import {
   type Cib,
   type Command,
   type NodeHistory,
   type NodeName,
-  primitivesOf,
   type ResourceId,
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { changeHistory } from "./carry-out-transition.ts";
 import type { Effect } from "./plan-effects.ts";
+import { primitiveIdsOf } from "./primitive-ids.ts";
 
-/** The facts once the command was carried out. `local` is the node on which it is given. */
+/** The input after the command. `local` is the node on which the command is given. */
 export function supposeCommand(
   input: SchedulerInput,
   command: Command,
@@ -70,8 +70,7 @@ export function tellCommand(
   { cib }: SchedulerInput,
 ): readonly Effect[] {
   if (command.kind !== "restartResource") return effects;
-  const found = findResource(cib, command.resource);
-  const ids = found === null ? [command.resource] : primitivesOf(found).map(({ id }) => id);
+  const ids = primitiveIdsOf(cib, command.resource);
   return effects.map((effect) => {
     const { what, resource, from } = effect;
     const isMeant =
@@ -89,8 +88,7 @@ function meantIds(
 ): readonly ResourceId[] {
   const known = new Set([...resources, ...failcounts].map((entry) => entry.resource));
   if (resource === null) return [...known];
-  const found = findResource(cib, resource);
-  const ids = found === null ? [resource] : primitivesOf(found).map(({ id }) => id);
+  const ids = primitiveIdsOf(cib, resource);
   return [...known].filter((id) => ids.includes(id) || ids.includes(withoutNumber(id)));
 }
 
@@ -101,8 +99,8 @@ function hasFailed(history: NodeHistory, resource: ResourceId): boolean {
 }
 
 /**
- * Gives the records a digest that no longer fits, so that the scheduler restarts the resource. The
- * list of parameters that need a restart goes, because with it a reload might do.
+ * Gives the records a digest that no longer matches, so that the scheduler restarts the resource.
+ * Removes the list of parameters that need a restart, because with it a reload might be enough.
  */
 function markForRestart(history: NodeHistory, resource: ResourceId): NodeHistory {
   const resources = history.resources.map((entry) => {

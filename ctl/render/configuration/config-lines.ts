@@ -1,13 +1,13 @@
-/** Parts of which the listings of a configuration are made. */
+/** Building blocks of the listings of a configuration. */
 
 import type { NameValues, ValueSet } from "../../../agent/core/model/index.ts";
 import { renderScore } from "../../../agent/core/model/index.ts";
+import { titled } from "../listing.ts";
 import { renderRuleLines } from "./render-rule.ts";
 
 /** A title and the values under it, by name; nothing when there are none. */
 export function renderValues(title: string, values: NameValues): readonly string[] {
-  const pairs = sortedPairs(values).map(([name, value]) => `  ${name}=${value}`);
-  return pairs.length === 0 ? [] : [title, ...pairs];
+  return titled(title, indent(listPairs(values)));
 }
 
 /** Sets of values, each with its score and its rule. */
@@ -18,7 +18,7 @@ export function renderSets(
 ): readonly string[] {
   return (sets ?? []).flatMap(({ id, score, rule, values }) => [
     `${noun}: ${id}${score === 0 ? "" : ` score=${renderScore(score)}`}`,
-    ...sortedPairs(values).map(([name, value]) => `  ${name}=${value}`),
+    ...indent(listPairs(values)),
     ...(rule === null ? [] : indent(renderRuleLines(rule, withIds))),
   ]);
 }
@@ -28,19 +28,23 @@ export function sortedPairs(values: NameValues): readonly (readonly [string, str
   return Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Names and values on one line. */
-export function renderPairs(values: NameValues): string {
-  return sortedPairs(values)
-    .map(([name, value]) => `${name}=${value}`)
-    .join(" ");
+/** `name=value` for each value, sorted by name. */
+export function listPairs(values: NameValues): readonly string[] {
+  return sortedPairs(values).map(([name, value]) => `${name}=${value}`);
 }
 
-/** The lines, two columns further in. */
+/** The line ` owner: name=value name=value`; nothing when there are no values. */
+export function renderPairsOf(owner: string, values: NameValues = {}): readonly string[] {
+  const pairs = listPairs(values);
+  return pairs.length === 0 ? [] : [` ${owner}: ${pairs.join(" ")}`];
+}
+
+/** The lines, indented by two more columns. */
 export function indent(lines: readonly string[]): readonly string[] {
   return lines.map((line) => (line === "" ? "" : `  ${line}`));
 }
 
-/** The id of something, when ids are wanted. */
+/** ` (id:…)` when ids are wanted, otherwise "". */
 export function idMark(id: string, withIds: boolean): string {
   return withIds ? ` (id:${id})` : "";
 }

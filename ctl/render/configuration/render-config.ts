@@ -1,16 +1,19 @@
 /** The configuration as `pcs config` and its parts print it. */
-import { readText, renderLevelTarget } from "../../../agent/core/configuration/index.ts";
+
+import { readScore, renderLevelTarget } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type ClusterStatus,
   type FencingLevel,
+  INFINITY_SCORE,
   type NameValues,
   primitivesOf,
   type Resource,
   type Tag,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
-import { indent, renderPairs, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
+import { groupBy } from "../listing.ts";
+import { indent, renderPairsOf, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
 import { renderAlerts } from "./render-alerts.ts";
 import { renderConstraints } from "./render-constraints.ts";
 import { renderResourcesConfig, renderTemplates } from "./render-resource-config.ts";
@@ -48,7 +51,7 @@ export function renderNodeAttributes(cib: Cib): readonly string[] {
   return [
     "Node Attributes:",
     ...cib.nodes.flatMap(({ name, attributes, attributeSets }) => [
-      ...(Object.keys(attributes).length === 0 ? [] : [` ${name}: ${renderPairs(attributes)}`]),
+      ...renderPairsOf(name, attributes),
       ...indent(renderSets(`${name} Attributes`, attributeSets, true)),
     ]),
   ];
@@ -58,8 +61,8 @@ export function renderNodeAttributes(cib: Cib): readonly string[] {
 export function renderNodeUtilization(nodes: Cib["nodes"]): readonly string[] {
   return [
     "Node Utilization:",
-    ...nodes.flatMap(({ name, utilization = {}, utilizationSets }) => [
-      ...(Object.keys(utilization).length === 0 ? [] : [` ${name}: ${renderPairs(utilization)}`]),
+    ...nodes.flatMap(({ name, utilization, utilizationSets }) => [
+      ...renderPairsOf(name, utilization),
       ...indent(renderSets(`${name} Utilization`, utilizationSets, true)),
     ]),
   ];
@@ -71,14 +74,12 @@ export function renderTags(tags: readonly Tag[]): readonly string[] {
   return tags.flatMap(({ id, members }) => [id, ...members.map((member) => `  ${member}`)]);
 }
 
-/** Fencing levels by what they fence. */
+/** Fencing levels, grouped by target. */
 export function renderFencingLevels(levels: readonly FencingLevel[]): readonly string[] {
-  const byTarget = new Map<string, FencingLevel[]>();
-  for (const level of levels) {
-    const noun = level.target.kind === "pattern" ? "Target (regexp)" : "Target";
-    const title = `${noun}: ${renderLevelTarget(level.target)}`;
-    byTarget.set(title, [...(byTarget.get(title) ?? []), level]);
-  }
+  const byTarget = groupBy(levels, ({ target }) => {
+    const noun = target.kind === "pattern" ? "Target (regexp)" : "Target";
+    return `${noun}: ${renderLevelTarget(target)}`;
+  });
   return [...byTarget].flatMap(([title, own]) => [
     title,
     ...own
@@ -128,15 +129,13 @@ export function renderConfig(cib: Cib, facts: ClusterFacts): string {
   ].join("\n");
 }
 
-/** The migration threshold that counts for each resource, 1 000 000 when none is set. */
+/** The effective migration threshold of each primitive; `INFINITY_SCORE` when none is set. */
 export function thresholdsOf(cib: Cib): ReadonlyMap<string, number> {
-  const read = (...metas: readonly NameValues[]): number => {
-    const texts = [...metas, cib.resourceDefaults].map((meta) =>
-      readText(meta, "migration-threshold"),
+  const read = (...metas: readonly NameValues[]): number =>
+    [...metas, cib.resourceDefaults].reduceRight(
+      (inherited, meta) => readScore(meta, "migration-threshold", inherited),
+      INFINITY_SCORE,
     );
-    const text = texts.find((each) => each !== null) ?? "INFINITY";
-    return /^\+?INFINITY$/i.test(text) ? 1_000_000 : Number(text);
-  };
   return new Map(
     cib.resources.flatMap((resource) => {
       const outer = outerMetas(resource);

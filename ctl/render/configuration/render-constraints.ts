@@ -1,4 +1,5 @@
 /** Constraints as `pcs constraint` prints them; `withIds` as with `--full`. */
+
 import { optionWords, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import type {
   Cib,
@@ -11,6 +12,7 @@ import type {
   ResourceSet,
 } from "../../../agent/core/model/index.ts";
 import { renderScore } from "../../../agent/core/model/index.ts";
+import { groupBy, titled } from "../listing.ts";
 import { idMark, indent } from "./config-lines.ts";
 import { isExpired, renderLocationRule } from "./render-rule.ts";
 
@@ -27,7 +29,7 @@ export function renderConstraints(
   ];
 }
 
-/** Location constraints: patterns, sets, then resources, each with where it is enabled or not. */
+/** Location constraints of patterns, then of sets, then of resources, each with its nodes. */
 export function renderLocations(
   constraints: readonly Constraint[],
   withIds: boolean,
@@ -35,11 +37,7 @@ export function renderLocations(
   const locations = constraints.filter(
     (each) => each.kind === "location" || each.kind === "locationRules",
   );
-  const byTitle = new Map<string, Location[]>();
-  for (const location of locations) {
-    const title = titleOf(location, withIds);
-    byTitle.set(title, [...(byTitle.get(title) ?? []), location]);
-  }
+  const byTitle = groupBy(locations, (location) => titleOf(location, withIds));
   const titles = [...byTitle].sort(([a], [b]) => (rankOf(a) < rankOf(b) ? -1 : 1));
   return [
     "Location Constraints:",
@@ -84,8 +82,8 @@ function renderLocated(
   const disabled = lines(onNodes.filter(({ score }) => score < 0));
   return [
     title,
-    ...(enabled.length === 0 ? [] : ["  Enabled on:", ...enabled]),
-    ...(disabled.length === 0 ? [] : ["  Disabled on:", ...disabled]),
+    ...titled("  Enabled on:", enabled),
+    ...titled("  Disabled on:", disabled),
     ...ruled.flatMap(({ rules, ...location }) => [
       `  Constraint${markOf(rules)}: ${location.id}${renderPlacement(location)}`,
       ...rules.flatMap((rule) => renderLocationRule(rule, withIds).map((line) => `    ${line}`)),
@@ -97,7 +95,7 @@ function markOf(rules: readonly LocationRule[]): string {
   return areExpired(rules) ? " (expired)" : "";
 }
 
-/** True for rules of which none can hold any more; false where there are none. */
+/** True when there are rules and all of them have expired. */
 export function areExpired(rules: readonly LocationRule[]): boolean {
   return rules.length > 0 && rules.every(({ rule }) => isExpired(rule, Date.now()));
 }
@@ -142,14 +140,14 @@ export function renderOrders(
           ...(strength === "Mandatory" ? [] : [`kind=${strength}`]),
           ...(isSymmetrical || strength === "Serialize" ? [] : ["symmetrical=false"]),
         ];
-        return renderSetConstraint({ id, sets, options }, withIds);
+        return renderSetConstraint({ id, sets }, options, withIds);
       }),
     ),
   ];
 }
 
 /** `start virtual_ip then start webserver (kind:Mandatory)`. */
-export function renderOrder(order: OrderConstraint, withIds: boolean): string {
+function renderOrder(order: OrderConstraint, withIds: boolean): string {
   const { id, first, firstAction, then, thenAction, strength, isSymmetrical } = order;
   const oneWay = isSymmetrical ? "" : " (non-symmetrical)";
   const options = optionWords(order);
@@ -170,9 +168,8 @@ export function renderColocations(
     ...colocations.map((each) => `  ${renderColocation(each, withIds)}`),
     ...renderSetLines(
       ofSets.map((each) => {
-        const words = optionWords(each);
-        const options = [...words, `score=${renderScore(each.score)}`];
-        return renderSetConstraint({ ...each, options }, withIds);
+        const options = [...optionWords(each), `score=${renderScore(each.score)}`];
+        return renderSetConstraint(each, options, withIds);
       }),
     ),
   ];
@@ -191,19 +188,12 @@ function renderColocation(colocation: ColocationConstraint, withIds: boolean): s
 }
 
 function renderSetLines(lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : ["  Resource Sets:", ...lines.map((line) => `    ${line}`)];
+  return indent(titled("Resource Sets:", indent(lines)));
 }
 
 function renderSetConstraint(
-  {
-    id,
-    sets,
-    options,
-  }: {
-    readonly id: string;
-    readonly sets: readonly ResourceSet[];
-    readonly options: readonly string[];
-  },
+  { id, sets }: { readonly id: string; readonly sets: readonly ResourceSet[] },
+  options: readonly string[],
   withIds: boolean,
 ): string {
   const setOptions = options.length === 0 ? "" : ` setoptions ${options.join(" ")}`;
@@ -232,11 +222,8 @@ function renderSet(set: ResourceSet, withIds: boolean): string {
 
 /** The constraints that name a resource, as `pcs constraint ref` prints them. */
 export function renderReferences(cib: Cib, resource: string): readonly string[] {
-  const ids = cib.constraints.filter((each) => refersTo(each, resource)).map(({ id }) => id);
+  const ids = cib.constraints
+    .filter((each) => resourcesNamedIn(each).includes(resource))
+    .map(({ id }) => id);
   return [`Resource: ${resource}`, ...(ids.length === 0 ? ["  No Matches"] : indent(ids.sort()))];
-}
-
-/** True when the constraint names the resource. */
-export function refersTo(constraint: Constraint, resource: string): boolean {
-  return resourcesNamedIn(constraint).includes(resource);
 }

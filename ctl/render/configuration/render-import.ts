@@ -1,4 +1,4 @@
-/** The results of an import, one line for each thing. */
+/** The results of an import. */
 
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import type { ImportLine } from "../../cib-xml/index.ts";
@@ -13,7 +13,7 @@ const WORDS: Readonly<Record<ImportLine["kind"], string>> = {
 
 const WORD_WIDTH = WORDS.outOfScope.length;
 
-/** One line for each thing: its kind, its name, what there is to say. */
+/** One line for each item: its kind, its name, and a remark if it has one. */
 export function renderImportLines(lines: readonly ImportLine[]): readonly string[] {
   return lines.map(({ kind, subject, text }) => {
     const rest = visibleLine(text === "" ? subject : `${subject}: ${text}`);
@@ -21,7 +21,7 @@ export function renderImportLines(lines: readonly ImportLine[]): readonly string
   });
 }
 
-/** Number of things of each kind. */
+/** Number of items of each kind. */
 export function renderImportCounts(lines: readonly ImportLine[]): string {
   return Object.entries(WORDS)
     .map(([kind, word]) => `${lines.filter((line) => line.kind === kind).length} ${word}`)

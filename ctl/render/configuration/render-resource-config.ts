@@ -8,7 +8,7 @@ import {
   type Resource,
   type ResourceTemplate,
 } from "../../../agent/core/model/index.ts";
-import { indent, renderPairs, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
+import { indent, listPairs, renderPairsOf, renderSets, renderValues } from "./config-lines.ts";
 
 /** Resources, each with everything in it. */
 export function renderResourcesConfig(resources: readonly Resource[]): readonly string[] {
@@ -20,10 +20,10 @@ export function renderTemplates(templates: readonly ResourceTemplate[]): readonl
   return templates.flatMap((template) => renderRunnable("Template", template));
 }
 
-/** Capacities of nodes that resources need. */
+/** The node capacity that each resource needs. */
 export function renderResourceUtilization(cib: Cib): readonly string[] {
-  const lines = listPrimitives(cib).flatMap(({ id, utilization = {} }) =>
-    Object.keys(utilization).length === 0 ? [] : [` ${id}: ${renderPairs(utilization)}`],
+  const lines = listPrimitives(cib).flatMap(({ id, utilization }) =>
+    renderPairsOf(id, utilization),
   );
   return ["Resource Utilization:", ...lines];
 }
@@ -71,7 +71,7 @@ function renderOperationConfig(operation: OperationDefinition): readonly string[
   const inner = [
     `interval=${renderDuration(intervalMs)}`,
     ...(timeoutMs === null ? [] : [`timeout=${renderDuration(timeoutMs)}`]),
-    ...sortedPairs(options).map(([option, value]) => `${option}=${value}`),
+    ...listPairs(options),
     ...renderSets("Meta Attributes", optionSets, true),
     ...renderValues(`Attributes: ${id}-instance_attributes`, parameters ?? {}),
   ];

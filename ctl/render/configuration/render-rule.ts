@@ -24,7 +24,6 @@ export function renderRuleLines(
 export function renderLocationRule(
   { rule, score, role }: LocationRule,
   withIds: boolean,
-  nowMs: number = Date.now(),
 ): readonly string[] {
   const scored =
     typeof score === "number"
@@ -32,10 +31,13 @@ export function renderLocationRule(
       : `score-attribute=${score.attribute}`;
   const words = [...(role === null ? [] : [`role=${role}`]), scored];
   const [head = "", ...rest] = renderRuleLines(rule, withIds, words);
-  return [isExpired(rule, nowMs) ? head.replace("Rule:", "Rule (expired):") : head, ...rest];
+  return [isExpired(rule, Date.now()) ? head.replace("Rule:", "Rule (expired):") : head, ...rest];
 }
 
-/** Reads a time without loading the scheduler for this alone; NaN for dates by week or ordinal. */
+/**
+ * Parses a time without loading the scheduler, which has the full parser. NaN for week dates and
+ * ordinal dates.
+ */
 function endMs(text: string): number {
   if (/^\d{9,}$/.test(text)) return Number(text) * 1000;
   const [day = "", time = "", zone = "Z"] = text.trim().split(/[T ]/);
@@ -43,7 +45,7 @@ function endMs(text: string): number {
   return Date.parse(time === "" ? day : `${day}T${time}${hasZone ? "" : zone}`);
 }
 
-/** True when the rule cannot hold any more, whatever the nodes are like: its time is over. */
+/** True when the rule's time is over, so that it can never hold again on any node. */
 export function isExpired({ combine, conditions }: Rule, nowMs: number): boolean {
   const isOver = (condition: Condition): boolean => {
     if (condition.kind === "rule") return isExpired(condition, nowMs);

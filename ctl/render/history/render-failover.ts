@@ -23,25 +23,23 @@ export function renderFailover(
   nowMs: number,
   drill: PastDrill | null = null,
 ): string {
-  const cause = drill === null ? tellCause(failover) : tellDrill(drill);
-  const reason = drill === null ? tellFailure(failover) : ", because of the drill";
-  return [cause, tellDecision(failover, reason), tellOutage(failover, nowMs)].join("\n");
+  const cause = drill === null ? renderCause(failover) : renderDrill(drill);
+  const reason = drill === null ? renderFailureReason(failover) : ", because of the drill";
+  return [cause, renderDecision(failover, reason), renderOutage(failover, nowMs)].join("\n");
 }
 
-function tellDrill({ scenario, node, by, fromWallMs }: PastDrill): string {
-  const from = new Date(fromWallMs);
-  const at = `at ${renderTime(from)} on ${renderDay(from)}`;
+function renderDrill({ scenario, node, by, fromWallMs }: PastDrill): string {
+  const at = renderMoment(fromWallMs);
   return `This was a drill: ${personOf({ by })} began ${scenario} of ${node} ${at}.`;
 }
 
-function tellCause(failover: Failover): string {
+function renderCause(failover: Failover): string {
   const { chain, fromWallMs } = failover;
   const [first] = chain;
-  const from = new Date(fromWallMs);
-  const at = `at ${renderTime(from)} on ${renderDay(from)}`;
+  const at = renderMoment(fromWallMs);
   if (first === undefined) return `${joinNames(listMissed(failover))} stopped ${at}.`;
   const { code, fields, node } = first;
-  if (isCommand(first)) return `Nothing had failed: ${tellTyped(first)} ${at}.`;
+  if (isCommand(first)) return `Nothing had failed: ${renderTyped(first)} ${at}.`;
   if (code === "ringChanged" && fields["reason"] === "tokenLost") {
     const silence = renderSeconds(numberOf(first, "silentForMs"));
     const { peer = `the peer of ${node}` } = fields;
@@ -59,37 +57,43 @@ function tellCause(failover: Failover): string {
   return `A${at.slice(1)}${where}: ${wordsOf(first) ?? first.code}.`;
 }
 
+function renderMoment(wallMs: number): string {
+  const at = new Date(wallMs);
+  return `at ${renderTime(at)} on ${renderDay(at)}`;
+}
+
 function isCommand({ code }: ClusterEvent): boolean {
   return code === "cibCommitted" || code === "commandGiven";
 }
 
-function tellTyped(event: ClusterEvent): string {
+function renderTyped(event: ClusterEvent): string {
   return `${deedOf(event.fields)} on ${typedOn(event)}`;
 }
 
-/** A command that follows a failure has not been named yet. */
-function tellCommand(event: ClusterEvent, first: ClusterEvent | undefined): string {
-  return event === first ? "of that command" : tellTyped(event);
+/** Names the command, unless it began the chain: then the first sentence has named it. */
+function renderCommand(event: ClusterEvent, first: ClusterEvent | undefined): string {
+  return event === first ? "of that command" : renderTyped(event);
 }
 
-/** The reason why the cluster acted, if a resource was the cause; node events are told earlier. */
-function tellFailure({ chain: [first], outages }: Failover): string {
+/** The reason why the cluster acted, if a resource failed; "" for other causes. */
+function renderFailureReason({ chain: [first], outages }: Failover): string {
   if (first === undefined || readOperation(first)?.isFailure !== true) return "";
   const { resource = "" } = first.fields;
   const isOnly = outages.every((outage) => outage.resource === resource);
   return `, because ${isOnly ? "it" : resource} had failed`;
 }
 
-function tellDecision(failover: Failover, reason: string): string {
+function renderDecision(failover: Failover, reason: string): string {
   const { outages, untilWallMs } = failover;
-  if (untilWallMs !== null) return tellRecovery(failover, reason);
+  if (untilWallMs !== null) return renderRecovery(failover, reason);
   const back = outages.filter((outage) => outage.untilWallMs !== null);
-  const recovery = back.length === 0 ? [] : [tellRecovery({ ...failover, outages: back }, reason)];
-  return [...recovery, tellMissing(failover)].join(" ");
+  const recovery =
+    back.length === 0 ? [] : [renderRecovery({ ...failover, outages: back }, reason)];
+  return [...recovery, renderMissing(failover)].join(" ");
 }
 
-/** Something has not come back: what was tried, or what held it back. */
-function tellMissing(failover: Failover): string {
+/** The sentence for resources that are still down: the start that failed, or why takeover waits. */
+function renderMissing(failover: Failover): string {
   const { chain } = failover;
   const held = chain.findLast(({ code }) => code === "takeoverWithheld");
   const tried = chain.findLast((event) => readOperation(event)?.operation === "start");
@@ -102,7 +106,7 @@ function tellMissing(failover: Failover): string {
   return `Nothing has started ${joinNames(listMissed(failover))} again${why}.`;
 }
 
-function tellRecovery({ chain, outages }: Failover, reason: string): string {
+function renderRecovery({ chain, outages }: Failover, reason: string): string {
   const names = joinNames(outages.map(({ resource }) => resource));
   const starts = chain.filter((event) => readOperation(event)?.isActive === true);
   const targets = [...new Set(starts.map(({ node }) => node))];
@@ -125,13 +129,13 @@ function tellRecovery({ chain, outages }: Failover, reason: string): string {
   }
   const isSame = from.join() === targets.join();
   const asked = chain.find(isCommand);
-  const why = asked === undefined ? reason : `, because ${tellCommand(asked, chain[0])}`;
+  const why = asked === undefined ? reason : `, because ${renderCommand(asked, chain[0])}`;
   return isSame
     ? `The cluster started ${names} again on ${to}${why}.`
     : `The cluster moved ${names} from ${from.join(" and ")} to ${to}${why}.`;
 }
 
-function tellOutage(failover: Failover, nowMs: number): string {
+function renderOutage(failover: Failover, nowMs: number): string {
   const { fromWallMs, untilWallMs, chain } = failover;
   const least = chain.slice(0, 1).some(isFoundStopped) ? "at least " : "";
   const names = joinNames(listMissed(failover));

@@ -1,4 +1,4 @@
-/** The timeline: a line for each thing that matters, and for each outage. */
+/** The timeline: a line for each notable event, and for each outage. */
 import {
   detailsOf,
   isFoundStopped,
@@ -14,7 +14,7 @@ const COLUMNS_MAX = 80;
 const CLIENTS = "clients";
 const DAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
-/** A line with what it is about, so that it is printed once. */
+/** One line. `key` identifies it, so that it is printed only once. */
 export interface TimelineLine {
   readonly key: string;
   readonly atWallMs: number;
@@ -24,7 +24,7 @@ export interface TimelineLine {
 
 /** Display options of the timeline. */
 export interface TimelineOptions {
-  /** Details too, milliseconds, and whole lines. */
+  /** Shows details and milliseconds, and does not cut lines. */
   readonly isFull: boolean;
   /** Longest line; 80 when left out. */
   readonly columns?: number;
@@ -61,7 +61,7 @@ export function renderLines(
   return { text: rows.map(({ text }) => text).join("\n"), day };
 }
 
-/** The same as a list; each text with the time of its line, a date with 0. */
+/** As `renderLines`, but as rows, each with its time; a date row has the time 0. */
 export function placeLines(
   lines: readonly TimelineLine[],
   { isFull, columns = COLUMNS_MAX }: TimelineOptions,
@@ -104,7 +104,7 @@ function describe(
 ): TimelineLine | null {
   const { id: key, atWallMs, code, node, fields } = event;
   if (isFull) return { key, atWallMs, who: node, text: detailsOf(event) };
-  // Both nodes tell of the ring that they form.
+  // Both nodes report the ring that they form; it is shown once.
   const ring = code === "ringChanged" ? (fields["ring"] ?? "") : "";
   const isKnown = ring !== "" && rings.has(ring);
   rings.add(ring);
@@ -112,7 +112,9 @@ function describe(
   return text === null ? null : { key, atWallMs, who: typedOn(event), text };
 }
 
-/** `found`: ids of events before which something may have been stopped for long. */
+/**
+ * `found`: ids of events that found a resource stopped, so that the outage may have begun earlier.
+ */
 function lineOf(outage: Outage, found: ReadonlySet<string>): TimelineLine {
   const { resource, fromWallMs, untilWallMs, shownBy } = outage;
   const least = found.has(shownBy) ? "at least " : "";

@@ -1,4 +1,4 @@
-/** The metrics of a cluster, each described once. Names and units keep Prometheus' conventions. */
+/** The metrics of a cluster. Names and units follow the conventions of Prometheus. */
 import {
   type ClusterStatus,
   type EventCode,
@@ -10,17 +10,17 @@ import { findingsOf } from "../status/findings-of.ts";
 import { startedAtMs } from "../status/started-at.ts";
 import type { Metric, Sample } from "./render-metrics.ts";
 
-/** All that is known of a cluster on one of its nodes. */
+/** The facts about a cluster, as one of its nodes sees them. */
 export interface ClusterFacts {
   readonly status: ClusterStatus;
-  /** Ends of the certificates that this node uses, in wall-clock milliseconds. */
+  /** The certificates that this node uses, with their expiry in wall-clock milliseconds. */
   readonly certificates: readonly { readonly file: string; readonly endsAtMs: number }[];
 }
 
 /** Null: the agent of this host does not answer. */
 type Facts = ClusterFacts | null;
 
-/** Members of the status' counters that count no refused packets. */
+/** Counters of the status that are about something other than refused packets. */
 const OTHER_COUNTERS: ReadonlySet<string> = new Set<keyof HeartbeatCounters | "eventsDropped">([
   "sent",
   "accepted",
@@ -186,7 +186,7 @@ function measured(
   return value === undefined ? [] : [[{}, Number(value) / per]];
 }
 
-/** Each code has a value, also 0: an alert needs a series that was there before. */
+/** Every code gets a value, even 0, because an alert needs a series that already exists. */
 function countFindings(status: ClusterStatus): readonly Sample[] {
   const codes = findingsOf(status).map(({ code }) => code);
   return [...FINDING_CODES].map(([code, affects]) => [

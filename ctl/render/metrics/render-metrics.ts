@@ -8,11 +8,11 @@ export interface Metric<Facts> {
   readonly name: string;
   readonly type: "gauge" | "counter";
   readonly help: string;
-  /** None: it is not known. */
+  /** Returns no samples when the value is unknown. */
   readonly read: (facts: Facts) => readonly Sample[];
 }
 
-/** All that is known, ready for Prometheus; a metric without a value is left out. */
+/** The text for Prometheus; a metric without a value is left out. */
 export function renderMetrics<Facts>(metrics: readonly Metric<Facts>[], facts: Facts): string {
   const lines = metrics.flatMap(({ name, type, help, read }) => {
     const samples = read(facts).map(([labels, value]) => `${name}${renderLabels(labels)} ${value}`);

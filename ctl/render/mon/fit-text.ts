@@ -1,10 +1,10 @@
-/** Texts in columns of a screen, which are not characters: some take two of them, some none. */
+/** Text measured in screen columns: some characters take two columns, and some take none. */
 
-// Scripts of East Asia, their punctuation and full-width forms, and pictures.
+// East Asian scripts, their punctuation and full-width forms, and emoji.
 const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
 const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
 
-/** The text as it is where it fits into the columns, or its beginning and `…`. */
+/** The whole text if it fits into the columns, otherwise its beginning and `…`. */
 export function fitText(text: string, columns: number): string {
   let used = 0;
   let fitting = "";
@@ -12,7 +12,7 @@ export function fitText(text: string, columns: number): string {
     const width = widthOf(character);
     if (used + width > columns) return `${fitting}…`;
     used += width;
-    // Room for the ellipsis, in case that more follows.
+    // Leaves room for the ellipsis, in case more text follows.
     if (used < columns) fitting += character;
   }
   return text;

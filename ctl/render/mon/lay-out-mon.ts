@@ -16,23 +16,23 @@ export interface MonFacts {
   readonly options: MonOptions;
   /** The last events, oldest first. */
   readonly events: readonly TimelineLine[];
-  /** Reason why the agent does not answer, and since when; null: it does. */
+  /** Why the agent does not answer, and since when; null while it answers. */
   readonly lost: { readonly reason: string; readonly sinceWallMs: number } | null;
-  /** Lines that are new, of those that `listMonLines` lists. */
+  /** The lines from `listMonLines` that are new. */
   readonly news: ReadonlySet<string>;
-  /** Events are new from this moment on. */
+  /** Events from this time on are marked as new. */
   readonly newSinceWallMs: number;
-  /** The last time that a line changed, or the beginning. */
+  /** Time of the last change of a line; at first, the time at which the view opened. */
   readonly changedAtWallMs: number;
 }
 
-/** The room on the screen. */
+/** The size of the screen. */
 export interface Size {
   readonly columns: number;
   readonly rows: number;
 }
 
-/** One line of the screen. A new one has a mark and stands out. */
+/** One line of the screen. A new line is marked and highlighted. */
 export interface Row {
   readonly text: string;
   readonly tone?: Tone;
@@ -44,12 +44,12 @@ type Shown = Pick<MonFacts, "status" | "options" | "lost">;
 
 /** The contents of the screen, and how far it can be scrolled. */
 export interface Page {
-  /** Exactly as many as the screen has, none wider than it. */
+  /** Exactly as many rows as the screen has, none wider than the screen. */
   readonly rows: readonly Row[];
   readonly offsetMax: number;
 }
 
-/** Lays out what fits. */
+/** Lays out the screen; lines that do not fit are left out. */
 export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size): Page {
   const place = (line: ShownLine, isNew = facts.news.has(line.text)): readonly Row[] =>
     wrapLine({ ...line, text: line.text.replaceAll(/\t ?/g, "  ") }, columns - 1).map((text) => {
@@ -57,7 +57,7 @@ export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size):
       const whole = `${isNew && text !== "" ? ">" : " "}${visibleLine(text)}`;
       return { text: fitText(whole, columns), isNew, ...(tone === undefined ? {} : { tone }) };
     });
-  const foot = place({ text: tellKeys(facts, view) });
+  const foot = place({ text: renderKeys(facts, view) });
   const head = headOf(facts).flatMap((line) => place(line));
   const top = head.slice(0, Math.max(1, Math.floor(rows / 3)));
   const room = Math.max(0, rows - top.length - 1);
@@ -79,7 +79,7 @@ export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size):
 
 const BLANK: Row = { text: "", isNew: false };
 
-/** All lines that may be shown, whatever fits: those that were not there before are new. */
+/** All lines that any view could show. Callers compare two such lists to find the new lines. */
 export function listMonLines(facts: Shown): readonly string[] {
   const views = [false, true].map((isFull) => ({ isFull, filter: "" }));
   const lines = views.flatMap((view) => sectionsOf(facts, view).flat());
@@ -87,7 +87,7 @@ export function listMonLines(facts: Shown): readonly string[] {
 }
 
 function headOf({ status, lost }: Shown): Section {
-  // The events below tell of interruptions that are over, with times that stay true.
+  // Past interruptions are left to the events below, whose times do not go stale.
   const { lastInterruption = null } = status;
   const isOpen = lastInterruption?.untilWallMs === 0;
   const verdict = renderVerdict({ ...status, lastInterruption: isOpen ? lastInterruption : null });
@@ -105,7 +105,7 @@ function sectionsOf(
   const parts = [
     pendingActions(status),
     ...chosenParts(status, view.isFull ? { ...options, ...all } : options),
-    // It changes all the time; the last line says when something else has.
+    // "Last updated" changes all the time; the footer says when anything else last changed.
     view.isFull ? clusterSummary(status, false).filter((line) => !/Last updated/.test(line)) : [],
   ];
   const matches = matching(view);
@@ -116,7 +116,7 @@ function sectionsOf(
   const failures = failedActions(status, false).map((text): ShownLine => ({ text, tone: "bad" }));
   const warnings = listWarnings(status);
   const wrong = warnings.length === 0 ? [] : [{ text: "WARNINGS:" }, ...warnings];
-  // No filter hides what is wrong.
+  // The filter never hides problems.
   return [wrong, failures, ...chosen].filter((section) => section.length > 0);
 }
 
@@ -126,7 +126,7 @@ function matching({ filter }: Pick<View, "filter">) {
     `${who} ${text}`.toLowerCase().includes(wanted);
 }
 
-/** The last events, with their dates, in no more rows than that. */
+/** The last events, with their dates, in at most `count` rows. */
 function placeEvents(
   events: readonly TimelineLine[],
   { count, columns }: { readonly count: number; readonly columns: number },
@@ -138,7 +138,7 @@ function placeEvents(
   return [];
 }
 
-/** Events get what the rest leaves, and a third of the room at least. */
+/** Divides the rows: events get those that the sections leave, and at least a third. */
 function share(
   sections: readonly (readonly Row[])[],
   eventRows: (count: number) => readonly Row[],
@@ -146,8 +146,8 @@ function share(
 ): readonly Row[] {
   const least = eventRows(Math.floor(room / 3)).length;
   const bodyRoom = room - (least === 0 ? 0 : least + 1);
-  const airy = [BLANK, ...join(sections, true)];
-  const body = airy.length <= bodyRoom ? airy : join(sections, false);
+  const spaced = [BLANK, ...join(sections, true)];
+  const body = spaced.length <= bodyRoom ? spaced : join(sections, false);
   const hidden = body.length - bodyRoom + 1;
   const more = { text: fitText(` … ${hidden} more lines: f shows them`, columns), isNew: false };
   const shown =
@@ -156,13 +156,16 @@ function share(
   return events.length === 0 ? shown : [...shown, BLANK, ...events];
 }
 
-function join(sections: readonly (readonly Row[])[], isAiry: boolean): readonly Row[] {
+function join(sections: readonly (readonly Row[])[], isSpaced: boolean): readonly Row[] {
   return sections.flatMap((section, index) =>
-    isAiry && index > 0 ? [BLANK, ...section] : section,
+    isSpaced && index > 0 ? [BLANK, ...section] : section,
   );
 }
 
-function tellKeys({ changedAtWallMs, lost }: MonFacts, { isFull, filter, isTyping }: View): string {
+function renderKeys(
+  { changedAtWallMs, lost }: MonFacts,
+  { isFull, filter, isTyping }: View,
+): string {
   if (isTyping) return `Show only lines containing: ${filter}_   Enter: done   Esc: all lines`;
   const keys = [
     "q quit",

@@ -1,6 +1,6 @@
 /** The view that the user has chosen with keys. */
 export interface View {
-  /** All parts, in as many lines as they need, in place of what fits. */
+  /** Shows all parts in full, with scrolling, instead of only what fits. */
   readonly isFull: boolean;
   /** Lines above the first one that is shown; only with `isFull`. */
   readonly offset: number;
@@ -10,7 +10,7 @@ export interface View {
   readonly isTyping: boolean;
 }
 
-/** A key, by the names of Node.js, and the text that it stands for. */
+/** A key: its name in Node.js, and the text that it types. */
 export interface Key {
   readonly name: string;
   readonly text: string;

@@ -1,7 +1,7 @@
-/** A table of the kinds of failures, with the effect of the settings in force on each. */
+/** A table of the kinds of failure, and how the current settings cope with each. */
 import { type Coverage, WITHOUT_END_MS } from "../../../agent/core/model/index.ts";
 
-/** One line for each failure: covered or not, by what, and the worst of it. */
+/** One line for each failure: whether it is covered, by what, and the worst case. */
 export function renderCoverage(coverage: readonly Coverage[]): readonly string[] {
   const width = Math.max(...coverage.map(({ failure }) => failure.length));
   return coverage.map((one) => {

@@ -17,7 +17,7 @@ export function renderDeviceConfig(witness: WitnessConfig): string {
   ].join("\n");
 }
 
-/** The right that a node has from the witness, in words. */
+/** The rights that the witness can grant a node, in words. */
 const RIGHTS: Readonly<Record<string, string>> = {
   none: "holds nothing",
   lease: "keeps its resources under a lease",
@@ -33,7 +33,7 @@ function renderRights({ ownRight, peerRight }: WitnessStatus): readonly string[]
   ];
 }
 
-/** `lbctl quorum device status`: whether it answers, and the times that follow from it. */
+/** `lbctl quorum device status`: whether the witness answers, and the resulting times. */
 export function renderDevice(device: WitnessStatus): string {
   const { model, hosts, state, problem, answeredAtWallMs, holdMs } = device;
   const states = {

@@ -1,16 +1,18 @@
 /** `lbctl drift`: the differences between the nodes, with their age and details. */
+
 import type {
   ClusterStatus,
   DifferenceStatus,
   DriftStatus,
 } from "../../../agent/core/model/index.ts";
+import { counted, groupBy } from "../listing.ts";
 import { renderWallTime } from "../wall-time.ts";
 import { renderAge } from "./render-readiness.ts";
 
 /** The lines of a comparison of two files, by the name of the file. */
 export type Comparisons = ReadonlyMap<string, readonly string[]>;
 
-/** All differences; those of files with what differs in them, where it is known. */
+/** All differences. A file is shown with its differing lines, where these are known. */
 export function renderDriftReport(status: ClusterStatus, comparisons: Comparisons): string {
   const { drift, nodes, nowWallMs } = status;
   const names = nodes.map(({ name }) => name).join(" and ");
@@ -23,24 +25,22 @@ export function renderDriftReport(status: ClusterStatus, comparisons: Comparison
   const count = drift.differenceCount;
   const declared = renderIgnored(drift);
   if (count === 0) return [`No differences between ${names}, ${age}`, ...declared].join("\n");
-  const noun = count === 1 ? "difference" : "differences";
   const cut = count - drift.differences.length;
   return [
-    `${count} ${noun} between ${names}, ${age}`,
+    `${counted(count, "difference")} between ${names}, ${age}`,
     ...drift.differences.flatMap((one) => ["", ...renderDifference(one, comparisons)]),
     ...(cut > 0 ? ["", `${cut} more are not listed`] : []),
     ...(declared.length > 0 ? ["", ...declared] : []),
   ].join("\n");
 }
 
-/** One line about differences that are left alone, so that they do not pass for equality. */
+/** One line about ignored differences, so that the nodes do not seem to be the same. */
 function renderIgnored({ ignored, ignoredCount }: DriftStatus): readonly string[] {
   if (ignoredCount === 0) return [];
-  const counts = new Map<string, number>();
-  for (const { entry } of ignored) counts.set(entry, (counts.get(entry) ?? 0) + 1);
-  const entries = [...counts].map(([entry, count]) => `${entry} (${count})`).join(", ");
-  const words = ignoredCount === 1 ? "difference is" : "differences are";
-  return [`${ignoredCount} declared ${words} left alone, by drift-ignore: ${entries}`];
+  const byEntry = groupBy(ignored, ({ entry }) => entry);
+  const entries = [...byEntry].map(([entry, { length }]) => `${entry} (${length})`).join(", ");
+  const words = counted(ignoredCount, "declared difference is", "declared differences are");
+  return [`${words} left alone, by drift-ignore: ${entries}`];
 }
 
 function renderDifference(one: DifferenceStatus, comparisons: Comparisons): readonly string[] {

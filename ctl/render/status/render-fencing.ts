@@ -1,7 +1,7 @@
 import type { FencingRecord } from "../../../agent/core/model/index.ts";
 import { renderWallTime } from "../wall-time.ts";
 
-/** One line, in the order in which `pcs stonith history` tells it. */
+/** One fencing as a line of `pcs stonith history`. */
 export function renderFencing(record: FencingRecord): string {
   const { target, method, isOk, by, client, endedAtWallMs, reason } = record;
   const how = isOk ? "successful" : `failed (${reason})`;

@@ -5,24 +5,24 @@ import {
   type NicFacts,
   renderBytes,
 } from "../../../agent/core/model/index.ts";
+import { counted, titled } from "../listing.ts";
 
 const MBPS_OF_GBPS = 1000;
 
-/** Load and usage of the hosts: two lines each, none for a host where these are not known. */
+/** Load and usage of the hosts, in two lines each. A host without these facts is left out. */
 export function hostsSection({ nodes }: ClusterStatus): readonly string[] {
-  // An agent of an older release leaves it out.
+  // An agent of an older release sends no `host`.
   const lines = nodes.flatMap(({ name, host = null }) =>
     host === null ? [] : renderHost(name, host),
   );
-  return lines.length === 0 ? [] : ["Hosts:", ...lines];
+  return titled("Hosts:", lines);
 }
 
 function renderHost(name: string, host: HostFacts): readonly string[] {
   const { memory, loadHundredths, processorCount, disks, nics } = host;
-  const noun = processorCount === 1 ? "processor" : "processors";
   const facts = [
     `memory ${renderUsed(memory.totalBytes, memory.availableBytes)}`,
-    `load ${(loadHundredths / 100).toFixed(2)} on ${processorCount} ${noun}`,
+    `load ${(loadHundredths / 100).toFixed(2)} on ${counted(processorCount, "processor")}`,
   ];
   const things = [...disks.map(renderDisk), ...nics.map(renderNic)];
   const second = things.length === 0 ? [] : [`    ${things.join(", ")}`];

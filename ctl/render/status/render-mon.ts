@@ -1,22 +1,24 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
+
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import { counted, joinSections, titled } from "../listing.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { findingsOf } from "./findings-of.ts";
 import { amissSection } from "./render-readiness.ts";
 import {
   clusterSummary,
   failedActions,
-  joinSections,
   migrationSummary,
   nodeAttributes,
   nodeList,
   nodeState,
   operationHistory,
   pendingActions,
+  resourceSection,
   type Thresholds,
 } from "./status-sections.ts";
 
-/** Parts to show, by the letters of crm_mon. */
+/** Parts to show; the letters are the options of crm_mon. */
 export interface MonOptions {
   /** `-r`: inactive resources too. */
   readonly withInactive: boolean;
@@ -35,9 +37,8 @@ export interface MonOptions {
 
 /** The monitor's page. */
 export function renderMon(status: ClusterStatus, options: MonOptions): string {
-  const warnings = status.warnings.length === 0 ? [] : ["WARNINGS:", ...status.warnings];
   return joinSections([
-    warnings,
+    titled("WARNINGS:", status.warnings),
     clusterSummary(status, false),
     ...chosenParts(status, options),
     pendingActions(status),
@@ -53,7 +54,9 @@ export function chosenParts(
 ): readonly (readonly string[])[] {
   const { withTiming, thresholds } = options;
   return [
-    ...(options.isByNode ? byNode(status, options) : byResource(status, options)),
+    ...(options.isByNode
+      ? byNode(status, options)
+      : [nodeList(status, false), resourceSection(status, options.withInactive)]),
     options.withAttributes ? nodeAttributes(status, false) : [],
     options.withOperations || withTiming
       ? operationHistory(status, { withTiming, thresholds })
@@ -74,20 +77,9 @@ export function renderMonLine(status: ClusterStatus): { line: string; isOk: bool
   if (troubles.length > 0) {
     return { line: `CLUSTER WARN: ${troubles.join(", ")}`, isOk: false };
   }
-  const noun = status.resourceCount === 1 ? "resource instance" : "resource instances";
-  const counts = `${status.nodes.length} nodes online, ${status.resourceCount} ${noun} configured`;
+  const instances = counted(status.resourceCount, "resource instance");
+  const counts = `${status.nodes.length} nodes online, ${instances} configured`;
   return { line: `CLUSTER OK: ${counts}`, isOk: true };
-}
-
-function byResource(
-  status: ClusterStatus,
-  { withInactive }: MonOptions,
-): readonly (readonly string[])[] {
-  const shown = withInactive ? status.resources : status.resources.filter(isActive);
-  const title = withInactive ? "Full List of Resources:" : "Active Resources:";
-  const none = withInactive ? "  * No resources" : "  * No active resources";
-  const lines = shown.length === 0 ? [none] : renderResourceList(status, shown, "  ");
-  return [nodeList(status, false), [title, ...lines]];
 }
 
 function byNode(

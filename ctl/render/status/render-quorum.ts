@@ -31,7 +31,7 @@ export function renderQuorum(status: ClusterStatus): string {
     ...(quorum.isWaiting ? ["Waiting"] : []),
     ...(quorum.device === null ? [] : ["Qdevice"]),
   ];
-  // As corosync counts them, whatever the file says: two nodes have two votes.
+  // As in corosync, two nodes have at least two votes, whatever the file says.
   const { length } = status.nodes;
   const expected = quorum.isTwoNode ? Math.max(quorum.votesExpected, length) : quorum.votesExpected;
   return [

@@ -1,15 +1,17 @@
 /** The nodes' readiness to take over now, and their differences, as `status` shows them. */
+
 import {
   type ClusterStatus,
   type ReadinessStatus,
   renderFinding,
   splitRemedy,
 } from "../../../agent/core/model/index.ts";
+import { counted } from "../listing.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
 
 const SECOND_MS = 1000;
 
-/** One line for each node that stands by, and one about differences; warnings have the problems. */
+/** One line for each standby node, and one about drift. The problems are among the warnings. */
 export function readinessSection(status: ClusterStatus): readonly string[] {
   return [
     ...status.readiness.flatMap((one) => renderNode(one, status.nowWallMs).slice(0, 1)),
@@ -17,7 +19,7 @@ export function readinessSection(status: ClusterStatus): readonly string[] {
   ];
 }
 
-/** The same with problems alone: a page that goes on showing changes has no place for more. */
+/** Readiness and drift, but only where something is wrong: `lbctl mon` has no room for more. */
 export function amissSection(status: ClusterStatus): readonly string[] {
   const isAmiss = ({ state, findings }: ReadinessStatus): boolean =>
     findings.length > 0 || (state !== "ready" && state !== "active");
@@ -40,7 +42,7 @@ export function renderCheck({ readiness, nowWallMs }: ClusterStatus): string {
     .join("\n");
 }
 
-/** The age of something, in whole seconds. */
+/** The time since `atWallMs`, in whole seconds. */
 export function renderAge(atWallMs: number, nowWallMs: number): string {
   const ageMs = Math.max(0, nowWallMs - atWallMs);
   return `${renderReadable(Math.round(ageMs / SECOND_MS) * SECOND_MS).replace(/s$/, " s")} ago`;
@@ -68,7 +70,7 @@ function renderNode(one: ReadinessStatus, nowWallMs: number): readonly string[] 
 function describeState({ state, findings }: ReadinessStatus): string | null {
   const count = findings.length;
   const isBlocked = findings.some(({ severity }) => severity === "blocks");
-  const warned = count === 0 ? "" : `, with ${count} warning${count === 1 ? "" : "s"}`;
+  const warned = count === 0 ? "" : `, with ${counted(count, "warning")}`;
   switch (state) {
     case "ready":
       return `ready${warned}`;
@@ -88,8 +90,6 @@ function renderDrift({ drift, nowWallMs }: ClusterStatus): readonly string[] {
   if (differenceCount === 0)
     return [`Drift: none, compared ${renderAge(comparedAtWallMs, nowWallMs)}`];
   const since = Math.min(...differences.map(({ sinceWallMs }) => sinceWallMs));
-  const noun = differenceCount === 1 ? "difference" : "differences";
-  return [
-    `Drift: ${differenceCount} ${noun} since ${renderWallTime(since)}; "lbctl drift" shows them`,
-  ];
+  const count = counted(differenceCount, "difference");
+  return [`Drift: ${count} since ${renderWallTime(since)}; "lbctl drift" shows them`];
 }

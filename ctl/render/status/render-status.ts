@@ -1,9 +1,11 @@
 /** `lbctl status`: the verdict, `pcs status`, and what is wrong; and the parts of `pcs status`. */
+
 import {
   type ClusterStatus,
   type FindingStake,
   renderFinding,
 } from "../../../agent/core/model/index.ts";
+import { bullet, joinSections, titled } from "../listing.ts";
 import { renderResourceList } from "../render-resources.ts";
 import type { ShownLine, Tone } from "../shown-line.ts";
 import { findingsOf } from "./findings-of.ts";
@@ -15,11 +17,11 @@ import { renderVerdict } from "./render-verdict.ts";
 import {
   clusterSummary,
   failedActions,
-  joinSections,
   migrationSummary,
   nodeAttributes,
   nodeList,
   pendingActions,
+  resourceSection,
 } from "./status-sections.ts";
 
 /** The state of the agent on this host: whether it runs, and whether it starts with the host. */
@@ -48,9 +50,7 @@ export function renderStatus(
     nodeList(status, isFull),
     isFull ? hostsSection(status) : [],
     isFull ? nodeAttributes(status, isFull) : [],
-    hidesInactive
-      ? ["Active Resources:", ...renderActiveResources(status)]
-      : ["Full List of Resources:", ...renderAllResources(status)],
+    resourceSection(status, !hidesInactive),
     pendingActions(status),
     isFull ? migrationSummary(status, isFull) : [],
     failedActions(status, isFull),
@@ -101,11 +101,14 @@ export function renderStatusNodes(status: ClusterStatus): string {
   ].join("\n");
 }
 
-/** Last, where a person looks first; an agent of an older release may know more than findings. */
+/**
+ * The warnings: one for each finding, and before them any that no finding covers, as an agent of an
+ * older release may send. They are printed last, where people look first.
+ */
 export function listWarnings(status: ClusterStatus): readonly ShownLine[] {
   const findings = findingsOf(status);
-  const told = findings.map(renderFinding);
-  const others = status.warnings.filter((text) => !told.some((one) => one.startsWith(text)));
+  const rendered = findings.map(renderFinding);
+  const others = status.warnings.filter((text) => !rendered.some((one) => one.startsWith(text)));
   return [
     ...others.map((text) => ({ text })),
     ...findings.map(({ text, affects, fix, lookAt }): ShownLine => {
@@ -120,29 +123,19 @@ export function listWarnings(status: ClusterStatus): readonly ShownLine[] {
   ];
 }
 
-function renderAllResources(status: ClusterStatus): readonly string[] {
-  if (status.resources.length === 0) return ["  * No resources"];
-  return renderResourceList(status, status.resources, "  ");
-}
-
-function renderActiveResources(status: ClusterStatus): readonly string[] {
-  const active = status.resources.filter(({ nodes }) => nodes.length > 0);
-  return active.length === 0
-    ? ["  * No active resources"]
-    : renderResourceList(status, active, "  ");
-}
-
 function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
   const { resources, links, counters, coverage = [] } = status;
   const reasons = resources.filter(({ reason }) => reason !== "");
   const repaired = resources.filter(({ repairs }) => repairs > 0);
   return [
-    reasons.length === 0
-      ? []
-      : ["Placement:", ...reasons.map(({ id, reason }) => `  * ${id}: ${reason}`)],
-    repaired.length === 0
-      ? []
-      : ["Repairs in Place:", ...repaired.map(({ id, repairs }) => `  * ${id}: ${repairs}`)],
+    titled(
+      "Placement:",
+      reasons.map(({ id, reason }) => `  * ${id}: ${reason}`),
+    ),
+    titled(
+      "Repairs in Place:",
+      repaired.map(({ id, repairs }) => `  * ${id}: ${repairs}`),
+    ),
     [
       "Links:",
       ...links.map(({ link, localAddress, peerAddress, isUp }) => {
@@ -163,9 +156,7 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
         .map(([name, count]) => `  * ${name}: ${count}`),
     ],
     [`Timing (profile ${status.profile}):`, `  * ${renderTiming(status.tokenTimeoutMs)}`],
-    coverage.length === 0
-      ? []
-      : ["Failures:", ...renderCoverage(coverage).map((line) => `  * ${line}`)],
+    titled("Failures:", renderCoverage(coverage).map(bullet)),
   ];
 }
 

@@ -13,6 +13,7 @@ import type {
 } from "../../../agent/core/model/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderTime } from "../history/render-timeline.ts";
+import { groupBy } from "../listing.ts";
 import type { ShownLine } from "../shown-line.ts";
 import { findingsOf } from "./findings-of.ts";
 import { startedAtMs } from "./started-at.ts";
@@ -44,10 +45,10 @@ export function renderVerdict(status: ClusterStatus): ShownLine {
   const isBad = stakes.includes("service") || isUnclean;
   const tone = isBad ? "bad" : isAmiss ? "warning" : "good";
   const parts = [
-    ...tellStopped(status, wanted),
-    ...tellRunning(status, wanted),
-    ...(wanted.length === 0 ? ["nothing is configured to run"] : tellStandby(status)),
-    ...(isBack ? [] : tellInterruption(status)),
+    ...describeStopped(status, wanted),
+    ...describeRunning(status, wanted),
+    ...(wanted.length === 0 ? ["nothing is configured to run"] : describeStandby(status)),
+    ...(isBack ? [] : describeInterruption(status)),
   ];
   const [first = "", ...rest] = parts;
   const text = [first.replace(/^(no|nothing)\b/, (word) => capital(word)), ...rest].join("; ");
@@ -61,7 +62,10 @@ function withoutStarting(resource: ResourceStatus): ResourceStatus {
   return { ...resource, nodes };
 }
 
-function tellStopped(status: ClusterStatus, wanted: readonly ResourceStatus[]): readonly string[] {
+function describeStopped(
+  status: ClusterStatus,
+  wanted: readonly ResourceStatus[],
+): readonly string[] {
   const stopped = wanted.filter(({ nodes }) => nodes.length === 0);
   const [first] = stopped;
   if (first === undefined) return [];
@@ -74,7 +78,7 @@ function tellStopped(status: ClusterStatus, wanted: readonly ResourceStatus[]): 
   const findings = findingsOf(status);
   const [cause] = WHY_NOTHING_RUNS.flatMap((why) => findings.filter(({ code }) => code === why));
   const [work] = status.pending;
-  // A start that is due has to wait as well, and the other node may run it.
+  // This cause comes before pending actions: they wait too, and the peer may run the resource.
   if (cause?.code === "waits-for-peer") {
     return [`${status.localNode} does not run ${names}: ${cause.text}`];
   }
@@ -93,35 +97,34 @@ const WHY_NOTHING_RUNS: readonly string[] = [
   "no-fence-device",
 ];
 
-function tellRunning(status: ClusterStatus, wanted: readonly ResourceStatus[]): readonly string[] {
+function describeRunning(
+  status: ClusterStatus,
+  wanted: readonly ResourceStatus[],
+): readonly string[] {
   const active = wanted.filter(({ nodes }) => nodes.length > 0);
-  const places = new Map<string, ResourceStatus[]>();
-  for (const one of active) {
-    const place = one.nodes.join(" and ");
-    places.set(place, [...(places.get(place) ?? []), one]);
-  }
+  const places = groupBy(active, ({ nodes }) => nodes.join(" and "));
   const trouble = findingsOf(status).find(
     ({ affects, code }) => affects === "service" && code !== "stopped-resource",
   );
   const unclean = status.nodes.filter(({ state }) => state === "UNCLEAN").map(({ name }) => name);
-  const told = [...places].map(([place, ones]) => {
+  const clauses = [...places].map(([place, ones]) => {
     if (unclean.includes(place)) {
       const were = `${nameAll(ones, wanted)} ${ones.length === 1 ? "was" : "were"}`;
       return `${were} on ${place}, which is lost and has to be fenced first`;
     }
     const verb = ones.length === 1 ? "runs" : "run";
-    return `${nameAll(ones, wanted)} ${verb} on ${place}${tellSince(status, ones)}`;
+    return `${nameAll(ones, wanted)} ${verb} on ${place}${renderSince(status, ones)}`;
   });
   const isServed = active.length === wanted.length;
   // With nothing configured, there is no clause for "but" to follow.
-  const isTold = trouble !== undefined && isServed && told.length > 0;
-  return isTold ? [...told, `but ${trouble.text}`] : told;
+  const hasBut = trouble !== undefined && isServed && clauses.length > 0;
+  return hasBut ? [...clauses, `but ${trouble.text}`] : clauses;
 }
 
-/** The start of the one that started last; nothing where the history does not have it. */
-function tellSince(status: ClusterStatus, ones: readonly ResourceStatus[]) {
+/** The time of the latest start among the resources; "" when the history lacks one of them. */
+function renderSince(status: ClusterStatus, ones: readonly ResourceStatus[]) {
   const starts = ones.map(({ id, nodes }) => startedAtMs(status, id, nodes));
-  // A node whose clock is ahead dates it into the future.
+  // A node whose clock is ahead reports a start in the future.
   const isUnknown = starts.some((at) => at === 0 || at > status.nowWallMs + CLOCK_ERROR_MS);
   return isUnknown ? "" : ` since ${renderMoment(Math.max(...starts), status.nowWallMs)}`;
 }
@@ -134,7 +137,7 @@ function renderMoment(wallMs: number, nowWallMs: number): string {
 }
 
 /** The nodes that would have to take over, and whether they could. */
-function tellStandby(status: ClusterStatus): readonly string[] {
+function describeStandby(status: ClusterStatus): readonly string[] {
   const findings = findingsOf(status);
   const [danger] = findings.filter(({ affects }) => affects === "failover");
   const isApart = danger?.code === "peer-away";
@@ -159,8 +162,8 @@ function tellStandby(status: ClusterStatus): readonly string[] {
 }
 
 /**
- * The agent looks for interruptions when it has time, so it may still report a finished one as
- * open: its length is known a moment later.
+ * True when an interruption is reported as open although its resources run again. The agent updates
+ * interruptions when it has time, so the end is known a moment later.
  */
 function hasComeBack(
   { untilWallMs, resources }: Interruption,
@@ -172,12 +175,12 @@ function hasComeBack(
   return untilWallMs === 0 && resources.every(isRunning);
 }
 
-function tellInterruption({ lastInterruption, nowWallMs }: ClusterStatus): readonly string[] {
+function describeInterruption({ lastInterruption, nowWallMs }: ClusterStatus): readonly string[] {
   if (lastInterruption === null || lastInterruption === undefined) return [];
   const { fromWallMs, untilWallMs, resources, cause } = lastInterruption;
-  const why = tellCause(lastInterruption);
+  const why = renderCause(lastInterruption);
   if (untilWallMs === 0) {
-    // Still true on a page that nothing has changed for a while.
+    // A time of day, not an age: it stays true on a page that is not redrawn.
     const since = renderMoment(fromWallMs, nowWallMs);
     return [`clients have been without ${resources.join(" and ")} since ${since}${why}`];
   }
@@ -187,11 +190,11 @@ function tellInterruption({ lastInterruption, nowWallMs }: ClusterStatus): reado
   return [`last interruption ${ago} ago, for ${duration}${why}`];
 }
 
-function tellCause({ cause }: Interruption): string {
+function renderCause({ cause }: Interruption): string {
   if (cause?.fields["command"] !== undefined) return `: ${deedOf(cause.fields)}`;
   const words = cause === null ? null : wordsOf(cause);
   if (cause === null || words === null) return "";
-  // These name the node that they are about; all else is about the one that tells it.
+  // These two events name their node themselves. All others are about the node that reports them.
   const where = ["ringChanged", "drillBegun"].includes(cause.code) ? "" : `on ${cause.node} `;
   return `: ${where}${words.replace(/, last heard .*$/, "")}`;
 }

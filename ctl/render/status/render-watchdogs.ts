@@ -1,7 +1,7 @@
 /** The watchdogs of both hosts, as `lbctl stonith watchdog` shows them. */
 import { type WatchdogsStatus, WITHOUT_END_MS } from "../../../agent/core/model/index.ts";
 
-/** One line for each host, and what follows from them. */
+/** One line for each host, and one on when a lost node is taken over. */
 export function renderWatchdogs({ waitMs, nodes }: WatchdogsStatus): string {
   const lines = nodes.map(({ node, timeoutMs, problem }) => {
     const works = `resets the host ${timeoutMs / 1000} s after it was last fed`;

@@ -8,7 +8,11 @@ import type {
   OperationStatus,
 } from "../../../agent/core/model/index.ts";
 import { INFINITY_SCORE } from "../../../agent/core/model/index.ts";
+import { bullet, counted, inParentheses, titled } from "../listing.ts";
+import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
+
+export { joinSections } from "../listing.ts";
 
 /** Attributes that are shown as the state of a node, not as attributes. */
 const STATE_ATTRIBUTES = ["standby", "maintenance", "shutdown"];
@@ -20,16 +24,14 @@ export function clusterSummary(status: ClusterStatus, isFull: boolean): readonly
     ...(disabledCount > 0 ? [`${disabledCount} DISABLED`] : []),
     ...(blockedCount > 0 ? [`${blockedCount} BLOCKED from further action due to failure`] : []),
   ];
-  const suffix = counts.length === 0 ? "" : ` (${counts.join(", ")})`;
-  const noun = resourceCount === 1 ? "resource instance" : "resource instances";
   return [
     "Cluster Summary:",
     "  * Stack: lb-cluster",
     `  * Current DC: ${renderDc(status, isFull)}`,
     `  * Last updated: ${renderWallTime(status.nowWallMs)}`,
     ...renderLastChange(status),
-    `  * ${nodes.length} ${nodes.length === 1 ? "node" : "nodes"} configured`,
-    `  * ${resourceCount} ${noun} configured${suffix}`,
+    `  * ${counted(nodes.length, "node")} configured`,
+    `  * ${counted(resourceCount, "resource instance")} configured${inParentheses(counts)}`,
     ...maintenanceNotice(status),
   ];
 }
@@ -43,8 +45,7 @@ function renderDc(status: ClusterStatus, isFull: boolean): string {
   );
   const mixed = releases.size > 1 ? "MIXED-VERSION " : "";
   const quorum = status.quorum.isQuorate ? "with quorum" : "WITHOUT quorum";
-  const release =
-    node?.release === undefined || node.release === "" ? status.release : node.release;
+  const release = node?.release || status.release;
   return `${status.dc}${id} (version ${release}) - ${mixed}partition ${quorum}`;
 }
 
@@ -96,19 +97,26 @@ export function nodeState({ resources }: ClusterStatus, { name, state }: NodeSta
   return state === "standby" && isBusy ? "standby (with active resources)" : state;
 }
 
+/** All resources, or only the active ones. */
+export function resourceSection(status: ClusterStatus, withInactive: boolean): readonly string[] {
+  const shown = withInactive ? status.resources : status.resources.filter(isActive);
+  const title = withInactive ? "Full List of Resources:" : "Active Resources:";
+  const none = withInactive ? "  * No resources" : "  * No active resources";
+  return [title, ...(shown.length === 0 ? [none] : renderResourceList(status, shown, "  "))];
+}
+
 /** Attributes of nodes that have some. */
 export function nodeAttributes(status: ClusterStatus, isFull: boolean): readonly string[] {
   const lines = status.nodes.flatMap((node) => {
     const attributes = Object.entries(node.attributes)
       .filter(([name]) => !STATE_ATTRIBUTES.includes(name))
       .sort(([a], [b]) => (a < b ? -1 : 1));
-    if (attributes.length === 0) return [];
-    return [
+    return titled(
       `  * Node: ${nodeTitle(node, isFull)}:`,
-      ...attributes.map(([name, value]) => `    * ${name.padEnd(32)}\t: ${value.padEnd(10)}`),
-    ];
+      attributes.map(([name, value]) => `    * ${name.padEnd(32)}\t: ${value.padEnd(10)}`),
+    );
   });
-  return lines.length === 0 ? [] : ["Node Attributes:", ...lines];
+  return titled("Node Attributes:", lines);
 }
 
 function nodeTitle({ name, id }: NodeStatus, isFull: boolean): string {
@@ -119,11 +127,10 @@ function nodeTitle({ name, id }: NodeStatus, isFull: boolean): string {
 export function migrationSummary(status: ClusterStatus, isFull: boolean): readonly string[] {
   const lines = status.nodes.flatMap((node) => {
     const counts = status.failcounts.filter((each) => each.node === node.name && each.count > 0);
-    if (counts.length === 0) return [];
-    return [
+    return titled(
       `  * Node: ${nodeTitle(node, isFull)}:`,
-      ...counts.map((count) => `    * ${count.resource}: ${renderFailcount(count)}`),
-    ];
+      counts.map((count) => `    * ${count.resource}: ${renderFailcount(count)}`),
+    );
   });
   return ["Migration Summary:", ...lines];
 }
@@ -143,9 +150,8 @@ export function renderCount(count: number): string {
 
 /** Failures that were not cleaned up. Empty when there are none. */
 export function failedActions(status: ClusterStatus, isFull: boolean): readonly string[] {
-  if (status.failures.length === 0) return [];
   const render = isFull ? renderFailureFully : renderFailure;
-  return ["Failed Resource Actions:", ...status.failures.map((each) => `  * ${render(each)}`)];
+  return titled("Failed Resource Actions:", status.failures.map(render).map(bullet));
 }
 
 function renderFailure(failure: FailureStatus): string {
@@ -155,7 +161,7 @@ function renderFailure(failure: FailureStatus): string {
   // Below 0: the operation never exited, so there is no status.
   const ended = status < 0 ? `could not be executed (${outcome})` : `returned '${outcome}'`;
   const because = reason === "" ? "" : ` (${reason})`;
-  // "not installed" would send people to the package manager, whatever the agent says.
+  // The words "not installed" would send people to the package manager, whatever the reason is.
   const isHost = status === OCF_STATUS.notInstalled && reason !== "";
   const words = isHost ? `cannot run there: ${reason} (status 5)` : `${ended}${because}`;
   const at = atWallMs === 0 ? "" : ` at ${renderWallTime(atWallMs)}`;
@@ -174,7 +180,7 @@ function renderFailureFully(failure: FailureStatus): string {
   );
 }
 
-/** Migration thresholds by resource, which the status has only for resources that have failed. */
+/** Migration thresholds by resource. The status has them only for resources that have failed. */
 export type Thresholds = ReadonlyMap<string, number>;
 
 /** The operation history, by node and resource. `withTiming` adds when and how long. */
@@ -202,8 +208,8 @@ export function operationHistory(
 }
 
 /**
- * As with crm_mon: of the operations that ran once only the last one of each resource, besides
- * those that failed; and no probe that found nothing.
+ * True for an operation that crm_mon lists: every recurring or failed operation, and the last
+ * one-time operation of each resource. A probe that found nothing is never listed.
  */
 export function isShown(operation: OperationStatus, all: readonly OperationStatus[]): boolean {
   const { resource, intervalMs, callId, status } = operation;
@@ -249,13 +255,5 @@ function isProbe({ operation, intervalMs }: OperationStatus): boolean {
 
 /** Actions under way. Empty when the cluster is stable. */
 export function pendingActions({ pending }: ClusterStatus): readonly string[] {
-  return pending.length === 0 ? [] : ["Pending Actions:", ...pending.map((line) => `  * ${line}`)];
-}
-
-/** Joins sections with an empty line between them, leaving empty ones out. */
-export function joinSections(sections: readonly (readonly string[])[]): string {
-  return sections
-    .filter((section) => section.length > 0)
-    .map((section) => section.join("\n"))
-    .join("\n\n");
+  return titled("Pending Actions:", pending.map(bullet));
 }

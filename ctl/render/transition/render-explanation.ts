@@ -1,4 +1,5 @@
 /** `lbctl explain` as sentences. */
+
 import type {
   ExplainedCluster,
   ExplainedPlace,
@@ -6,8 +7,9 @@ import type {
   Explanation,
   Remedy,
 } from "../../what-if/index.ts";
+import { bullet, joinSections, titled } from "../listing.ts";
 
-/** Parts of the answer: the resource, the cluster, and when time alone changes something. */
+/** Parts of the answer: the resource, the cluster, and the time at which it changes by itself. */
 export interface ExplanationView {
   readonly explanation: Explanation;
   readonly cluster: ExplainedCluster;
@@ -19,20 +21,12 @@ export interface ExplanationView {
 export function renderExplanation({ explanation, cluster, recheckAt }: ExplanationView): string {
   const { matters, underWay, remedies } = cluster;
   const around = [...matters.map(sentence), ...underWay.map((each) => `Under way: ${each}.`)];
-  const sections = [
+  return joinSections([
     renderOne(explanation),
-    around.length === 0 ? [] : ["The cluster:", ...around.map((line) => `  * ${line}`)],
-    renderRemedies(
-      "To change that:",
-      remedies.filter(({ command }) => !isSaid(explanation, command)),
-      "  ",
-    ),
+    titled("The cluster:", around.map(bullet)),
+    renderRemedies(remedies.filter(({ command }) => !offers(explanation, command))),
     recheckAt === null ? [] : [`This changes by itself at ${recheckAt}.`],
-  ];
-  return sections
-    .filter((section) => section.length > 0)
-    .map((section) => section.join("\n"))
-    .join("\n\n");
+  ]);
 }
 
 function renderOne(explanation: Explanation): readonly string[] {
@@ -41,55 +35,41 @@ function renderOne(explanation: Explanation): readonly string[] {
     sentence(summary),
     ...heldBy.filter((text) => !summary.includes(text)).map((text) => `  * ${sentence(text)}`),
     ...waitsFor.map((text) => `  * It waits: ${text}.`),
-    ...renderRemedies("To change that:", remedies, "  "),
+    ...renderRemedies(remedies),
     ...places.flatMap(renderPlace),
     ...renderPromotion(promotion),
     ...parts.flatMap((part) => ["", ...renderOne(part)]),
   ];
 }
 
-function isSaid({ remedies, parts }: Explanation, command: string): boolean {
+function offers({ remedies, parts }: Explanation, command: string): boolean {
   return (
     remedies.some((remedy) => remedy.command === command) ||
-    parts.some((part) => isSaid(part, command))
+    parts.some((part) => offers(part, command))
   );
 }
 
-function renderPlace({
-  node,
-  isChosen,
-  sentence: words,
-  remedies,
-}: ExplainedPlace): readonly string[] {
-  const title = isChosen ? `Why ${node}` : `Why not ${node}`;
-  return [`${title}: ${sentence(words)}`, ...renderRemedies("To change that:", remedies, "  ")];
+function renderPlace(place: ExplainedPlace): readonly string[] {
+  const title = `Why ${place.isChosen ? "" : "not "}${place.node}`;
+  return [`${title}: ${sentence(place.sentence)}`, ...renderRemedies(place.remedies)];
 }
 
 function renderPromotion(promotion: ExplainedPromotion | null): readonly string[] {
   if (promotion === null) return [];
-  const { node, isPromoted, sentence: words, remedies } = promotion;
-  const title = isPromoted ? `Why promoted on ${node}` : `Why not promoted on ${node}`;
-  return [`${title}: ${sentence(words)}`, ...renderRemedies("To change that:", remedies, "  ")];
+  const title = `Why ${promotion.isPromoted ? "" : "not "}promoted on ${promotion.node}`;
+  return [`${title}: ${sentence(promotion.sentence)}`, ...renderRemedies(promotion.remedies)];
 }
 
-function renderRemedies(
-  title: string,
-  remedies: readonly Remedy[],
-  indent: string,
-): readonly string[] {
-  if (remedies.length === 0) return [];
-  return [
-    `${indent}${title}`,
-    // Without a command it is something to look at.
-    ...remedies.map(({ command, effect }) =>
-      command === "" ? `${indent}  ${effect}` : `${indent}  ${command}   ${effect}`,
-    ),
-  ];
+function renderRemedies(remedies: readonly Remedy[]): readonly string[] {
+  const lines = remedies.map(({ command, effect }) =>
+    command === "" ? `    ${effect}` : `    ${command}   ${effect}`,
+  );
+  return titled("  To change that:", lines);
 }
 
 /**
- * The first letter of a name stays as it is written: `virtual_ip runs on ip1.` A command at the end
- * has no full stop, which would be copied with it.
+ * Adds the full stop, except after a command, with which it would be copied. The first letter is
+ * not capitalised, because it often belongs to a name: `virtual_ip runs on ip1.`
  */
 function sentence(clause: string): string {
   return /\.$|; (?:to fix|look at): /.test(clause) ? clause : `${clause}.`;

@@ -1,4 +1,4 @@
-/** Operations that were done between two looks at the status, for `--wait`. */
+/** Operations that ended between two readings of the status, for `--wait`. */
 import {
   type ClusterStatus,
   type FailureStatus,
@@ -44,15 +44,15 @@ export function tellHappened(
 }
 
 /**
- * Stops that are in no history any more, because it was deleted with the resource. Their times are
- * not known; anything that took the resource's place was started after them.
+ * Stops of deleted resources, whose history was deleted with them. Their times are unknown, but any
+ * resource that took their place was started later.
  */
 function listForgotten(before: ClusterStatus, after: ClusterStatus): readonly string[] {
   const known = new Set(after.resources.map(({ id }) => withoutNumber(id)));
   const left = new Set(
     after.operations.map(({ resource, node }) => `${withoutNumber(resource)} ${node}`),
   );
-  // It is not known whether anything was stopped on a node that is away.
+  // On an offline node it is unknown whether anything was stopped.
   const here = new Set(after.nodes.filter(({ isOnline }) => isOnline).map(({ name }) => name));
   const lines = before.resources.flatMap(({ id, nodes }) =>
     nodes
@@ -63,14 +63,14 @@ function listForgotten(before: ClusterStatus, after: ClusterStatus): readonly st
   return [...new Set(lines)];
 }
 
-/** A recurring operation keeps its call id when it begins to fail, but not its time. */
+/** Includes the time, because a recurring operation keeps its call id when it begins to fail. */
 function keyOf({ node, resource, operation, intervalMs, callId, atWallMs }: FailureStatus): string {
   return [node, resource, operation, intervalMs, callId, atWallMs].join(" ");
 }
 
 type Numbered = Pick<OperationStatus, "node" | "callId">;
 
-/** Call ids grow on each node, so whatever has a greater one than before is new. */
+/** Call ids grow on each node, so an operation with a higher id than before is new. */
 function isNewSince({ operations, failures }: ClusterStatus): (found: Numbered) => boolean {
   const last = new Map<string, number>();
   for (const { node, callId } of [...operations, ...failures]) {

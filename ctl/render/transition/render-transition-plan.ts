@@ -1,5 +1,7 @@
 /** The effects of a change, for `--plan`. */
+
 import type { Effect, PlannedEffects } from "../../what-if/index.ts";
+import { bullet, titled } from "../listing.ts";
 import { renderDecision } from "./render-transition.ts";
 
 /** Lines for people: what would stop, start and move, how long it usually takes, and why. */
@@ -14,9 +16,7 @@ export function renderPlan(plan: PlannedEffects): string {
     blocked.map((decision) => `  * ${renderDecision(decision)}`),
     averted.map((effect) => `  * no longer ${renderEffect({ ...effect, usual: [], reason: "" })}`),
     renderTotal(plan),
-    anyway.length === 0
-      ? []
-      : ["With or without the change:", ...anyway.map((effect) => `  * ${renderEffect(effect)}`)],
+    titled("With or without the change:", anyway.map(renderEffect).map(bullet)),
   ];
   return sections.flat().join("\n");
 }

@@ -1,7 +1,7 @@
 /** The state of the cluster as lines: nodes, then resources in the order of the configuration. */
+
 import {
   type Cib,
-  type Clone,
   type Primitive,
   primitivesOf,
   type Resource,
@@ -9,6 +9,7 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import type { Picture, PicturedResource } from "../../what-if/index.ts";
+import { groupBy, inParentheses } from "../listing.ts";
 
 /** The lines of a picture, each with its indent. */
 export function renderPicture(cib: Cib, picture: Picture): readonly string[] {
@@ -36,11 +37,7 @@ function renderNodes({ nodes }: Picture): readonly string[] {
 
 function renderResources(cib: Cib, picture: Picture): readonly string[] {
   const shown = new Set<PicturedResource>();
-  const byId = new Map<string, readonly PicturedResource[]>();
-  for (const each of picture.resources) {
-    const id = withoutNumber(each.id);
-    byId.set(id, [...(byId.get(id) ?? []), each]);
-  }
+  const byId = groupBy(picture.resources, ({ id }) => withoutNumber(id));
   const find = (id: string): readonly PicturedResource[] => {
     const found = byId.get(id) ?? [];
     for (const each of found) shown.add(each);
@@ -64,26 +61,14 @@ interface Drawing {
 
 function renderTree(resource: Resource, drawing: Drawing): readonly string[] {
   const { indent } = drawing;
+  if (resource.kind === "primitive") return renderPrimitive(resource, drawing);
   const inner = { ...drawing, indent: `${indent}  ` };
-  switch (resource.kind) {
-    case "primitive":
-      return renderPrimitive(resource, drawing);
-    case "group":
-      return [
-        `${indent}* group ${resource.id}:`,
-        ...resource.members.flatMap((member) => renderPrimitive(member, inner)),
-      ];
-    case "clone":
-      return [`${indent}* ${renderCloneTitle(resource)}:`, ...renderInstances(resource, inner)];
-  }
-}
-
-function renderCloneTitle({ id, child }: Clone): string {
-  return child.kind === "group" ? `clone ${id} of group ${child.id}` : `clone ${id}`;
-}
-
-function renderInstances(clone: Clone, drawing: Drawing): readonly string[] {
-  return primitivesOf(clone).flatMap((primitive) => renderPrimitive(primitive, drawing));
+  const child = resource.kind === "clone" ? resource.child : null;
+  const ofGroup = child?.kind === "group" ? ` of group ${child.id}` : "";
+  return [
+    `${indent}* ${resource.kind} ${resource.id}${ofGroup}:`,
+    ...primitivesOf(resource).flatMap((primitive) => renderPrimitive(primitive, inner)),
+  ];
 }
 
 function renderPrimitive(primitive: Primitive, { find, indent }: Drawing): readonly string[] {
@@ -102,6 +87,5 @@ export function renderRoles({ roles, flags, flaggedOn = {} }: PicturedResource):
     const nodes = flaggedOn[flag] ?? [];
     return nodes.length === 0 ? flag : `${flag} on ${nodes.join(" ")}`;
   });
-  const suffix = words.length === 0 ? "" : ` (${words.join(", ")})`;
-  return `${parts.length === 0 ? "Stopped" : parts.join(", ")}${suffix}`;
+  return `${parts.length === 0 ? "Stopped" : parts.join(", ")}${inParentheses(words)}`;
 }

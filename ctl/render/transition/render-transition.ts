@@ -3,19 +3,20 @@
 import type { Action, Decision, Transition } from "../../../agent/core/model/index.ts";
 import { renderScore } from "../../../agent/core/model/index.ts";
 import {
+  describeDecisions,
   type Fault,
   pictureBefore,
   type SimulatedStep,
   type Simulation,
-  tellDecisions,
 } from "../../what-if/index.ts";
+import { counted, joinSections, titled } from "../listing.ts";
 import { renderAction, renderExitStatus, renderHappening } from "./render-transition-action.ts";
 import { renderPicture } from "./render-transition-state.ts";
 
 /** Options for the text of a simulation. */
 export interface SimulationView {
   readonly withScores: boolean;
-  /** True when planning went on from the reached state. */
+  /** True when planning was repeated from the resulting state (`--steps`). */
   readonly isRepeated: boolean;
 }
 
@@ -24,56 +25,51 @@ export function renderSimulation(simulation: Simulation, view: SimulationView): 
   const { steps, end, next } = simulation;
   const [first] = steps;
   const before =
-    first === undefined
-      ? []
-      : renderPicture(first.input.cib, pictureBefore(first.input, first.transition));
-  const sections = steps.flatMap((step, index) => {
-    const title = view.isRepeated ? `Step ${index + 1}: ` : "";
-    const [begin = "", ...rest] = renderStep(step, view);
-    return [title === "" ? begin : `${title}${begin}`, ...rest];
-  });
-  return [
-    ...renderInjected(simulation.injected),
-    ["State before:", ...before].join("\n"),
-    ...sections,
-    ["State after:", ...renderPicture(end.cib, pictureBefore(end, next))].join("\n"),
-    ...renderLeft(next, view),
-  ].join("\n\n");
+    first === undefined ? [] : renderPicture(first.input.cib, pictureBefore(first.transition));
+  return joinSections([
+    ...simulation.injected.map((fault) => [renderInjected(fault)]),
+    ["State before:", ...before],
+    ...steps.flatMap((step, index) => renderStep(step, index, view)),
+    ["State after:", ...renderPicture(end.cib, pictureBefore(next))],
+    renderLeft(next, view),
+  ]);
 }
 
-function renderInjected(faults: readonly Fault[]): readonly string[] {
-  return faults.map(({ resource, operation, node, status }) => {
-    const found = renderExitStatus(status);
-    return `Assumed first: the ${operation} of ${resource} on ${node} ends with status ${found}.`;
-  });
+function renderInjected({ resource, operation, node, status }: Fault): string {
+  const found = renderExitStatus(status);
+  return `Assumed first: the ${operation} of ${resource} on ${node} ends with status ${found}.`;
 }
 
 /** Sections of one step: decisions, actions, scores. */
-function renderStep(step: SimulatedStep, { withScores }: SimulationView): readonly string[] {
-  const { input, transition, happenings } = step;
+function renderStep(
+  { input, transition, happenings }: SimulatedStep,
+  index: number,
+  { withScores, isRepeated }: SimulationView,
+): readonly (readonly string[])[] {
   const real = happenings.filter(({ action }) => action.task.kind !== "point");
   const order = real.map((each) => `  * ${renderHappening(each)}`);
+  const title = `${isRepeated ? `Step ${index + 1}: ` : ""}What would happen:`;
   return [
-    ["What would happen:", ...renderDecisions(tellDecisions(input, transition))].join("\n"),
-    ...(order.length === 0 ? [] : [["In this order:", ...order].join("\n")]),
-    ...(withScores ? [["Scores:", ...renderScores(transition)].join("\n")] : []),
+    [title, ...renderDecisions(describeDecisions(input, transition))],
+    titled("In this order:", order),
+    withScores ? ["Scores:", ...renderScores(transition)] : [],
   ];
 }
 
 /** Every decision that changes something, is blocked or is held; the rest is counted. */
-export function renderDecisions(decisions: readonly Decision[]): readonly string[] {
+function renderDecisions(decisions: readonly Decision[]): readonly string[] {
   const isQuiet = ({ what, isBlocked, isHeld }: Decision): boolean =>
     what === "leave" && !isBlocked && isHeld !== true;
-  const told = decisions
+  const all = decisions
     .filter((each) => !isQuiet(each))
     .map((each) => `  * ${renderDecision(each)}`);
   // Instances of a clone with the same decision are listed once.
-  const lines = [...new Set(told)];
+  const lines = [...new Set(all)];
   const quiet = new Set(decisions.filter(isQuiet).map(({ resource }) => resource)).size;
   if (lines.length === 0 && quiet === 0) return ["  * nothing"];
   if (lines.length === 0) return ["  * nothing: every resource stays as it is"];
   if (quiet === 0) return lines;
-  return [...lines, `  * ${quiet} ${quiet === 1 ? "resource stays" : "resources stay"} as before`];
+  return [...lines, `  * ${counted(quiet, "resource stays", "resources stay")} as before`];
 }
 
 /** `web moves from ip1 to ip2: ip1 is in standby`. */
@@ -99,18 +95,19 @@ function renderScores({ scores, promotions = {} }: Transition): readonly string[
 function renderLeft(next: Transition, { isRepeated }: SimulationView): readonly string[] {
   const left = next.actions.filter(({ task }) => task.kind !== "point").length;
   if (left === 0) return [];
-  const what = `${left} ${left === 1 ? "action is" : "actions are"}`;
+  const what = counted(left, "action is", "actions are");
   return isRepeated
     ? [`Not stable: after the last step ${what} still planned.`]
     : [`After that ${what} planned: --steps continues until nothing is left to do.`];
 }
 
-/** The graph of each step's actions in the language of graphviz; dotted: nothing to do. */
+/** The actions of each step as a graphviz graph. Dotted boxes only order other actions. */
 export function renderGraph({ steps }: Simulation): string {
   const [only] = steps;
-  const isSingle = steps.length === 1;
   const body =
-    isSingle && only !== undefined ? renderNodes(only, "a") : steps.flatMap(renderCluster);
+    steps.length === 1 && only !== undefined
+      ? renderNodes(only, "a")
+      : steps.flatMap(renderCluster);
   return ["digraph transition {", '  node [shape="box"];', ...body, "}"].join("\n");
 }
 

@@ -13,8 +13,8 @@ export interface CausePlace {
   readonly node: NodeName;
   /** The scheduler's plan for all resources; absent: nothing is known of the others. */
   readonly transition?: Transition;
-  /** Findings of the nodes about themselves; absent: they have not been asked. */
+  /** Results of the nodes' readiness checks; absent: the nodes were not asked. */
   readonly readiness?: ClusterStatus["readiness"] | undefined;
-  /** Resources that were followed on the way here. */
+  /** Leaders that were already visited, so that a circle of colocations ends. */
   readonly followed?: readonly ResourceId[];
 }

@@ -26,7 +26,7 @@ const MOVE_PREFIX = "cli-prefer-";
 const BAN_PREFIX = "cli-ban-";
 const DELETION = "lbctl constraint delete";
 
-/** The causes in words that name whatever stands behind them. */
+/** The causes, each reworded to name the constraint behind it. */
 export function explainCauses(
   causes: readonly PlaceCause[],
   place: CausePlace,
@@ -34,19 +34,18 @@ export function explainCauses(
   return causes.map((cause) => explainCause(cause, place));
 }
 
-/** The same for one of them. */
+/** One cause, reworded to name the constraint behind it. */
 export function explainCause(cause: PlaceCause, place: CausePlace): PlaceCause {
   const constraint = findConstraint(place.input.cib, cause.id);
   if (constraint === null) return cause;
   const text = describeConstraint(constraint, cause.id, place);
   if (text !== null) return { ...cause, text };
-  // The words are those of a colocation: they say where the other resource is, but do not name the
-  // constraint.
+  // The text of a colocation says where the other resource is, but does not name the constraint.
   return { ...cause, text: `${cause.text} (constraint ${constraint.id})` };
 }
 
 /** The constraint of this id, or with a rule of this id. */
-export function findConstraint(cib: Cib, id: string): Constraint | null {
+function findConstraint(cib: Cib, id: string): Constraint | null {
   return (
     cib.constraints.find(
       (each) =>
@@ -94,7 +93,7 @@ function describeConstraint(
   return `constraint ${id}, by its ${rules.length === 1 ? "rule" : "rules"} ${rules.join(", ")}`;
 }
 
-/** The rule that is the cause; all of them where the constraint as a whole is. */
+/** The rule that is the cause; all rules if the cause is the constraint as a whole. */
 function rulesBehind(rules: readonly LocationRule[], causeId: string): readonly LocationRule[] {
   const own = rules.filter(({ rule }) => rule.id === causeId);
   return own.length === 0 ? rules : own;
@@ -139,7 +138,7 @@ export function remediesOf(cause: PlaceCause, place: CausePlace): readonly Remed
   }
 }
 
-/** Remedies that bring a rule to another result come first: the rule was made for a purpose. */
+/** Remedies that change the result of a rule come before its deletion, because it has a purpose. */
 function remediesOfConstraint(
   constraint: Constraint | null,
   causeId: string,
@@ -167,14 +166,14 @@ function remedyOfConstraint(
     const command = `lbctl resource clear ${owner}`;
     return [{ command, effect: "removes the constraints left by resource move or ban" }];
   }
-  return [{ command: `${DELETION} ${id}`, effect: tellLoss(constraint, node) }];
+  return [{ command: `${DELETION} ${id}`, effect: describeDeletion(constraint, node) }];
 }
 
-/** Each remedy once. Deletions of constraints come last: these were made for a purpose. */
+/** Each remedy once. Deletions of constraints come last, because constraints have a purpose. */
 export function arrangeRemedies(remedies: readonly Remedy[]): readonly Remedy[] {
   const isDeletion = ({ command }: Remedy): boolean => command.startsWith(DELETION);
   const distinct = new Map(
-    remedies.map((remedy) => [`${remedy.command || remedy.effect}`, remedy] as const),
+    remedies.map((remedy) => [remedy.command || remedy.effect, remedy] as const),
   );
   const all = [...distinct.values()];
   return [...all.filter((each) => !isDeletion(each)), ...all.filter(isDeletion)];
@@ -187,7 +186,7 @@ function ownerOf(constraint: Constraint): ResourceId | null {
 }
 
 /** The effect of deleting a constraint, which was made for a purpose. */
-function tellLoss(constraint: Constraint, node: NodeName): string {
+function describeDeletion(constraint: Constraint, node: NodeName): string {
   switch (constraint.kind) {
     case "colocation": {
       const { resource, withResource, score } = constraint;
@@ -203,9 +202,6 @@ function tellLoss(constraint: Constraint, node: NodeName): string {
       return "lets its resources start and stop in any order";
     case "locationRules":
       if (constraint.nodes.kind === "rules") return "removes the rule";
-      break;
-    default:
-      break;
   }
   return node === "" ? "removes the constraint" : `treats ${node} like every other node`;
 }
@@ -221,9 +217,9 @@ function remediesOfNode(input: SchedulerInput, node: NodeName): readonly Remedy[
     ];
   }
   const remedies: Remedy[] = [];
-  const transient = input.histories.find((history) => history.node === node)?.attributes ?? {};
-  // No remedy takes back the standby of a node that leaves.
-  if (transient["shutdown"] === undefined && isSwitchedOn(input, node, "standby")) {
+  const history = input.histories.find((each) => each.node === node);
+  // A node that is shutting down is in standby too, and no command undoes that.
+  if (history?.attributes["shutdown"] === undefined && isSwitchedOn(input, node, "standby")) {
     const effect = `lets ${node} run resources again`;
     remedies.push({ command: `lbctl node unstandby ${node}`, effect });
   }
@@ -232,8 +228,8 @@ function remediesOfNode(input: SchedulerInput, node: NodeName): readonly Remedy[
     remedies.push({ command: `lbctl node unmaintenance ${node}`, effect });
   }
   if (remedies.length > 0) return remedies;
-  // The only other case is a standby that a failure brought about (on-fail).
-  const failed = input.histories.find((history) => history.node === node)?.failcounts ?? [];
+  // The only other case is a standby caused by a failure (on-fail).
+  const failed = history?.failcounts ?? [];
   return [...new Set(failed.map(({ resource }) => withoutNumber(resource)))].map((id) => ({
     command: `lbctl resource cleanup ${id} node=${node}`,
     effect: `forgets the failures of ${id} on ${node}`,
@@ -241,9 +237,9 @@ function remediesOfNode(input: SchedulerInput, node: NodeName): readonly Remedy[
 }
 
 /**
- * A resource that follows another is helped by remedies that bring the other one there. Deleting
- * the colocation is a remedy only where no other is known, because resources that it keeps together
- * mostly belong together.
+ * Remedies for a resource that follows a leader: those that bring the leader to the node. Deleting
+ * the colocation is offered only when there are none, because colocated resources usually belong
+ * together.
  */
 function remediesOfCompany(cib: Cib, id: string, place: CausePlace): readonly Remedy[] {
   const constraint = findConstraint(cib, id);
@@ -268,7 +264,7 @@ function remediesOfLeader(leader: ResourceId, place: CausePlace): readonly Remed
   return there.isPossible && found.isManaged ? moveLeader(place, leader, resource) : [];
 }
 
-/** A leader that is disabled starts nowhere, whatever a node has to say. */
+/** Remedies for a leader that is disabled, unmanaged or blocked, which applies on every node. */
 function freeLeader(leader: ResourceId, place: CausePlace): readonly Remedy[] {
   const state = place.transition?.states.find((one) => withoutNumber(one.resource) === leader);
   if (state === undefined) return [];

@@ -1,5 +1,5 @@
-/** Matters that keep the whole cluster from acting, and actions that are under way in it. */
-import { parseBoolean } from "../../../agent/core/base/index.ts";
+/** Conditions that keep the whole cluster from acting, and actions that are under way. */
+import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type ClusterStatus,
   renderFinding,
@@ -7,7 +7,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import type { Remedy } from "./explanation.ts";
 
-/** The cluster as a whole, as far as it has a say in every resource. */
+/** The state of the cluster, as far as it affects every resource. */
 export interface ExplainedCluster {
   /** Sentences; empty when nothing is out of the ordinary. */
   readonly matters: readonly string[];
@@ -16,13 +16,13 @@ export interface ExplainedCluster {
   readonly remedies: readonly Remedy[];
 }
 
-/** `status`: null for a file. */
+/** Explains the cluster. `status` is null when the input comes from a file. */
 export function explainCluster(
   input: SchedulerInput,
   status: ClusterStatus | null,
 ): ExplainedCluster {
   const { properties } = input.cib;
-  const isOn = (name: string): boolean => parseBoolean(properties[name] ?? "") === true;
+  const isOn = (name: string): boolean => readBoolean(properties, name, false);
   const matters: string[] = [];
   const remedies: Remedy[] = [];
   if (isOn("maintenance-mode")) {
@@ -56,10 +56,11 @@ export function explainCluster(
     const effect = "starts alone, if you know that the other node is off";
     remedies.push({ command: "lbctl quorum unblock", effect });
   }
-  // Problems of single resources are explained where people ask about these.
-  const isSaid = (warning: string): boolean =>
+  // Leaves out warnings about single resources, which have their own explanations, and about the
+  // properties that are reported above.
+  const isCovered = (warning: string): boolean =>
     warning.startsWith("resource ") ||
     status.findings.some((one) => one.code === "switched-on" && renderFinding(one) === warning);
-  const warnings = status.warnings.filter((warning) => !isSaid(warning));
+  const warnings = status.warnings.filter((warning) => !isCovered(warning));
   return { matters: [...matters, ...warnings], underWay: status.pending, remedies };
 }

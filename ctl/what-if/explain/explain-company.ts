@@ -1,4 +1,5 @@
-/** Preferences of the companions that run beside a resource: they count for it too. */
+/** Preferences of a resource's companions, the resources that follow it: they count for it too. */
+import { findResource, listResources } from "../../../agent/core/configuration/index.ts";
 import {
   type NodeName,
   type PlaceCause,
@@ -7,7 +8,6 @@ import {
   type ResourceId,
   type SchedulerInput,
   type Transition,
-  withContents,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import type { CausePlace } from "./cause-place.ts";
@@ -23,18 +23,16 @@ interface Companion {
 /** Causes of companions for and against a node, and remedies that would change them. */
 type Company = Pick<Weighed, "speaksFor" | "speaksAgainst" | "remedies">;
 
-/** Causes of the companions at a node: what draws them there and what keeps them off. */
+/** The companions' causes for and against a node. */
 export function explainCompanions(
   facts: Pick<CausePlace, "input" | "readiness"> & { readonly transition: Transition },
   resource: ResourceId,
   node: NodeName,
 ): Company {
   const { input, transition, readiness } = facts;
-  const companions = listCompanions(input, withoutNumber(resource));
-  const found = companions.flatMap(({ id, by }) => {
-    const explanations = transition.explanations ?? [];
-    const other = explanations.find((each) => each.baseId === id);
-    return other === undefined ? [] : [{ companion: { id, by }, other }];
+  const found = listCompanions(input, withoutNumber(resource)).flatMap((companion) => {
+    const other = transition.explanations?.find((each) => each.baseId === companion.id);
+    return other === undefined ? [] : [{ companion, other }];
   });
   const say = (list: "speaksFor" | "speaksAgainst"): readonly PlaceCause[] =>
     found.flatMap(({ companion, other }) =>
@@ -52,7 +50,9 @@ export function explainCompanions(
   return { speaksFor: say("speaksFor"), speaksAgainst: say("speaksAgainst"), remedies };
 }
 
-/** A companion's own causes for or against a node; the state of the node is said anyway. */
+/**
+ * A companion's constraints and failures on a node. The state of the node is reported elsewhere.
+ */
 function ownCauses(
   { places }: ResourceExplanation,
   node: NodeName,
@@ -62,19 +62,19 @@ function ownCauses(
   return (place?.[list] ?? []).filter(({ kind }) => kind === "constraint" || kind === "failure");
 }
 
-/** Companions of the resource: by colocations that pull, and as later members of its group. */
+/**
+ * Resources that are colocated with this one by a positive score, and later members of its group.
+ */
 function listCompanions({ cib }: SchedulerInput, own: ResourceId): readonly Companion[] {
-  const inside = cib.resources
-    .flatMap(withContents)
-    .filter((each) => primitivesOf(each).some(({ id }) => id === own));
+  const inside = listResources(cib).filter((each) =>
+    primitivesOf(each).some(({ id }) => id === own),
+  );
   const ids = [own, ...inside.map(({ id }) => id)];
   const colocated = cib.constraints.flatMap((constraint): readonly Companion[] => {
     if (constraint.kind !== "colocation" || constraint.score <= 0) return [];
     if (constraint.influence === false || !ids.includes(constraint.withResource)) return [];
-    const dependent = cib.resources
-      .flatMap(withContents)
-      .find(({ id }) => id === constraint.resource);
-    const members = dependent === undefined ? [] : primitivesOf(dependent);
+    const dependent = findResource(cib, constraint.resource);
+    const members = dependent === null ? [] : primitivesOf(dependent);
     return members.map(({ id }) => ({ id, by: constraint.id }));
   });
   const mates = inside

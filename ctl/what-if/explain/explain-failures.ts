@@ -16,9 +16,9 @@ export interface FailurePlace extends Pick<CausePlace, "input" | "readiness" | "
 }
 
 /**
- * A cleanup for each resource whose failures count on the node: itself, or those of its group. It
- * helps once the cause has gone. Where the nodes have checked themselves since the failure, their
- * findings tell whether it has.
+ * A cleanup for each resource whose failures count on the node: this one, or members of its group.
+ * A cleanup helps only once the cause is gone. If the nodes have checked their readiness since the
+ * failure, their findings say whether it is.
  */
 export function remediesOfFailures(place: FailurePlace): readonly Remedy[] {
   const { input, resource, node } = place;
@@ -54,7 +54,7 @@ function remediesOne({ readiness, node }: FailurePlace, id: ResourceId): readonl
   if (found.some(({ remedy }) => remedy === check)) {
     return [{ command: check, effect: "checks whether the cause is fixed" }];
   }
-  // A resource that may not run there has failed there, which is no more than is known already.
+  // A finding that the resource is forbidden there only repeats the failure, so it is left out.
   return found
     .filter((one) => !isForbidden(one))
     .map(({ problem, remedy }) => ({

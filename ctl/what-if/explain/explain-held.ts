@@ -1,5 +1,5 @@
-/** Remedies that free a resource that is disabled, not managed or blocked, where that is set. */
-import { parseBoolean } from "../../../agent/core/base/index.ts";
+/** Remedies for a disabled, unmanaged or blocked resource, each aimed at the setting's owner. */
+import { listResources, readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type NameValues,
@@ -52,7 +52,7 @@ function enable(cib: Cib, resource: ResourceId): readonly Remedy[] {
 function manage(input: SchedulerInput, { resource, activeOn }: HeldResource): readonly Remedy[] {
   const { cib } = input;
   const remedies: Remedy[] = [];
-  if (isYes(cib.properties["maintenance-mode"])) {
+  if (readBoolean(cib.properties, "maintenance-mode", false)) {
     const effect = "ends the maintenance of the whole cluster";
     remedies.push({ command: "lbctl property set maintenance-mode=false", effect });
   }
@@ -64,17 +64,19 @@ function manage(input: SchedulerInput, { resource, activeOn }: HeldResource): re
   const effect = "lets the cluster start, stop and monitor it again";
   for (const { id, meta } of ownersOf(cib, resource)) {
     const owner = id === null ? "lbctl resource defaults update" : `lbctl resource meta ${id}`;
-    if (meta["is-managed"] !== undefined && !isYes(meta["is-managed"])) {
+    if (meta["is-managed"] !== undefined && !readBoolean(meta, "is-managed", false)) {
       const command = id === null ? `${owner} is-managed=` : `lbctl resource manage ${id}`;
       remedies.push({ command, effect });
     }
-    if (isYes(meta["maintenance"])) remedies.push({ command: `${owner} maintenance=`, effect });
+    if (readBoolean(meta, "maintenance", false)) {
+      remedies.push({ command: `${owner} maintenance=`, effect });
+    }
   }
   return remedies;
 }
 
 function ofCluster({ cib }: SchedulerInput): readonly Remedy[] {
-  if (!isYes(cib.properties["stop-all-resources"])) return [];
+  if (!readBoolean(cib.properties, "stop-all-resources", false)) return [];
   const command = "lbctl property set stop-all-resources=false";
   return [{ command, effect: "lets resources run again" }];
 }
@@ -85,21 +87,14 @@ function ownersOf(
   resource: ResourceId,
 ): readonly { readonly id: ResourceId | null; readonly meta: NameValues }[] {
   const own = withoutNumber(resource);
-  const tree = cib.resources
-    .flatMap(withContents)
+  const tree = listResources(cib)
     .filter((each) => withContents(each).some(({ id }) => id === own))
     .toReversed();
   const owners = tree.map(({ id, meta, metaSets = [] }) => ({
     id,
-    // Only the scheduler can say whether the rule of a set holds: the command clears the name.
+    // Every set counts, because only the scheduler can evaluate its rule. The suggested command
+    // clears the name.
     meta: { ...Object.assign({}, ...metaSets.map(({ values }) => values)), ...meta },
   }));
-  const found = owners.find(({ id }) => id === own);
-  const rest = owners.filter((owner) => owner !== found);
-  const defaults = { id: null, meta: cib.resourceDefaults };
-  return [...(found === undefined ? [] : [found]), ...rest, defaults];
-}
-
-function isYes(text: string | undefined): boolean {
-  return text !== undefined && parseBoolean(text) === true;
+  return [...owners, { id: null, meta: cib.resourceDefaults }];
 }

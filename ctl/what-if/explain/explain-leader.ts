@@ -11,7 +11,9 @@ import {
 import type { CausePlace } from "./cause-place.ts";
 import type { Remedy } from "./explanation.ts";
 
-/** The resource that leads: by the colocation behind a cause, or as first member of the group. */
+/**
+ * The leader of a resource: the target of the colocation, or else the first member of its group.
+ */
 export function leaderOf(
   { input, resource }: Pick<CausePlace, "input" | "resource">,
   constraint: Constraint | null,
@@ -26,7 +28,7 @@ export function leaderOf(
   return leader === undefined || leader.id === own ? null : leader.id;
 }
 
-/** The move of a resource by hand; none for a clone, which runs on every node that will do. */
+/** The command that moves a resource; none for a clone, which runs on every suitable node. */
 export function moveTo(
   input: SchedulerInput,
   resource: ResourceId,
@@ -38,7 +40,7 @@ export function moveTo(
   return [{ command, effect: `moves ${whole.kind === "group" ? "the group" : "it"} there` }];
 }
 
-/** The same for a resource that `follower` goes with. */
+/** The command that moves `leader`, and `follower` with it. */
 export function moveLeader(
   { input, node }: CausePlace,
   leader: ResourceId,

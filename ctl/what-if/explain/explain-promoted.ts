@@ -10,7 +10,7 @@ import {
 import { explainCauses, joinCauses, remediesOf } from "./explain-cause.ts";
 import type { ExplainedPromotion, Remedy } from "./explanation.ts";
 
-/** Null for a resource that cannot be promoted at all, or that is not to run. */
+/** Null for a resource that is not promotable, or that will be stopped. */
 export function explainPromotion(
   input: SchedulerInput,
   { resource, promotion, isManaged }: ResourceExplanation,

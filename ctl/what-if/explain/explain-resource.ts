@@ -46,20 +46,9 @@ export function explainResource(facts: ExplainedFacts, id: ResourceId): Explanat
 }
 
 function explainTree(facts: ExplainedFacts, resource: Resource): Explanation {
-  switch (resource.kind) {
-    case "primitive":
-      return explainPrimitive(facts, resource);
-    case "group":
-      return joinParts(
-        resource,
-        resource.members.map((member) => explainPrimitive(facts, member)),
-      );
-    case "clone":
-      return joinParts(
-        resource,
-        primitivesOf(resource).map((each) => explainPrimitive(facts, each)),
-      );
-  }
+  if (resource.kind === "primitive") return explainPrimitive(facts, resource);
+  const parts = primitivesOf(resource).map((each) => explainPrimitive(facts, each));
+  return joinParts(resource, parts);
 }
 
 function explainPrimitive(facts: ExplainedFacts, { id }: Primitive): Explanation {
@@ -89,7 +78,7 @@ function explainInstances(
   const where = activeOn.length === 0 ? "" : `: on ${listWords(activeOn)}`;
   const verb = running === 1 ? "runs" : "run";
   const summary = `${id} has ${instances.length} instances, of which ${running} ${verb}${where}`;
-  return { ...nothingSaid(id), activeOn, summary, parts };
+  return { ...emptyExplanation(id), activeOn, summary, parts };
 }
 
 function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Explanation {
@@ -99,7 +88,7 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
   const decision = findDecision(facts, found);
   const chosen = found.goesTo ?? null;
   return {
-    ...nothingSaid(resource),
+    ...emptyExplanation(resource),
     kind: findResource(input.cib, withoutNumber(resource)) === null ? "orphan" : "primitive",
     activeOn,
     summary: explainOwnConstraints(summarizeHeld(input, found) ?? summarize(found, decision)),
@@ -114,19 +103,19 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
   };
 }
 
-/** The explanation where the scheduler gives none: its decision says why. */
+/** The explanation of a resource for which the scheduler has only a decision. */
 function explainPlain(facts: ExplainedFacts, id: ResourceId): Explanation {
   const state = findState(facts, id);
   const decision = facts.transition.decisions.find(({ resource }) => resource === id);
   return {
-    ...nothingSaid(id),
+    ...emptyExplanation(id),
     activeOn: state?.activeOn ?? [],
     summary: `${id} ${decision?.reason ?? "is not known to the scheduler"}`,
     remedies: state === undefined ? [] : remediesOfHold(facts, state),
   };
 }
 
-function nothingSaid(resource: ResourceId): Explanation {
+function emptyExplanation(resource: ResourceId): Explanation {
   const lists = { activeOn: [], heldBy: [], waitsFor: [], places: [], remedies: [], parts: [] };
   return { resource, kind: "primitive", summary: "", promotion: null, ...lists };
 }
@@ -141,7 +130,7 @@ function findState(
   );
 }
 
-/** Of the decisions about an anonymous clone, the one about this instance's places. */
+/** The decision about this instance. Those of an anonymous clone are told apart by their nodes. */
 function findDecision(
   { transition }: ExplainedFacts,
   { resource, baseId, activeOn, goesTo }: ResourceExplanation,
@@ -156,7 +145,7 @@ function findDecision(
   );
 }
 
-/** Null unless it was last seen on a lost node that may be alive, and so may still run there. */
+/** The summary for a resource on a lost node that may still be alive; otherwise null. */
 function summarizeHeld(
   { nodes }: SchedulerInput,
   { resource, activeOn }: ResourceExplanation,
@@ -180,9 +169,9 @@ function summarize(
   if (only === undefined) {
     if (goesTo !== null)
       return `${resource} is stopped and is about to start on ${goesTo}${because}`;
-    // The causes against each node are said below.
-    const isSaidBelow = heldBy.length === 0 && places.length > 0;
-    return `${resource} is stopped and stays stopped${isSaidBelow ? "" : because}`;
+    // The causes against each node are listed below the summary.
+    const isListedBelow = heldBy.length === 0 && places.length > 0;
+    return `${resource} is stopped and stays stopped${isListedBelow ? "" : because}`;
   }
   if (goesTo === null) {
     return decision?.what === "leave"
@@ -202,8 +191,8 @@ function summarize(
 }
 
 /**
- * The reason after its colon: in `stays on ip1: …` the summary has said the rest. Without a colon,
- * only the reason of a blocked decision is news.
+ * The decision's reason from its colon on: in `stays on ip1: …` the summary covers the first part.
+ * A reason without a colon adds something only for a blocked decision.
  */
 function reasonOf({ reason, isBlocked }: Decision): string {
   const at = reason.indexOf(": ");
@@ -253,7 +242,7 @@ function explainPlace(
   };
 }
 
-/** The first thing that a node has found in the way of a start there; "" when there is none. */
+/** The first readiness problem that blocks a start on the node; "" when there is none. */
 function findObstacle(
   { readiness = [] }: ExplainedFacts,
   { resource, node }: { readonly resource: ResourceId; readonly node: NodeName },
@@ -276,7 +265,7 @@ function describeTwin(
   return twin === undefined ? "" : `instance ${twin.resource} has that node`;
 }
 
-/** The reason against a node where no other is known; "" for a resource that is held. */
+/** The fallback reason against a node; "" for a resource that is held. */
 function whyNotOtherwise({ heldBy }: ResourceExplanation): string {
   return heldBy.length > 0 ? "" : "other nodes are strongly preferred";
 }
@@ -323,9 +312,9 @@ function joinParts(resource: Resource, parts: readonly Explanation[]): Explanati
   const stopped = parts.filter((part) => part.activeOn.length === 0).map((part) => part.resource);
   const isPartial = stopped.length > 0 && stopped.length < parts.length;
   const without = isPartial ? `, without ${listWords(stopped)}` : "";
-  const kind = resource.kind === "group" ? "group" : "clone";
+  const { kind } = resource;
   return {
-    ...nothingSaid(resource.id),
+    ...emptyExplanation(resource.id),
     kind,
     activeOn,
     summary: `${kind} ${resource.id} ${where}${without}`,
@@ -340,10 +329,10 @@ export interface FoundExplanation {
   readonly recheckAtWallMs: number | null;
 }
 
-/** Most times of rules that are looked at: those of a week by the hour. */
+/** Most future times that are checked: enough for every hour of a week. */
 const RECHECKS_MAX = 170;
 
-/** Schedules, and explains what came of it; null when nothing is known of the resource. */
+/** Runs the scheduler and explains its result; null for an unknown resource. */
 export function explainFacts(
   input: SchedulerInput,
   id: ResourceId,
@@ -355,7 +344,7 @@ export function explainFacts(
   return { explanation, recheckAtWallMs: findChange(facts, explanation) };
 }
 
-/** The first time at which the same facts have another explanation; null: none is found. */
+/** The first time at which the explanation changes by time alone; null when none is found. */
 function findChange(facts: ExplainedFacts, explanation: Explanation): number | null {
   const { input } = facts;
   const offsetMs = (input.wallNowMs ?? input.now) - input.now;

@@ -1,4 +1,4 @@
-/** Values that a location rule found on a node, and remedies that would give it others. */
+/** Attribute values that a location rule found on a node, and remedies that would change them. */
 import type {
   Condition,
   LocationRule,
@@ -9,7 +9,7 @@ import type {
 import type { Remedy } from "./explanation.ts";
 import { listPings, PING_ATTRIBUTE } from "./list-pings.ts";
 
-/** `pingd is 0 there` for each attribute that the rule asks for; empty: it asks for none. */
+/** `pingd is 0 there` for each attribute that the rule reads; "" when it reads none. */
 export function describeFound(input: SchedulerInput, node: NodeName, rule: LocationRule): string {
   return attributesOf(rule)
     .map((name) => {
@@ -67,7 +67,7 @@ function conditionsOf({ conditions }: Rule): readonly string[] {
   });
 }
 
-/** An attribute of a node: a value until the agent restarts comes before a configured one. */
+/** An attribute of a node. A transient value overrides a configured one. */
 function findAttribute(
   { cib, histories }: SchedulerInput,
   node: NodeName,

@@ -1,7 +1,7 @@
 /** The answer of `lbctl explain` as plain values: docs/json.md lists the members. */
 import type { NodeName, PlaceCause, ResourceId } from "../../../agent/core/model/index.ts";
 
-/** Something that a person can do about it. */
+/** Something that an operator can do to change the outcome. */
 export interface Remedy {
   /** "": no command does it, and `effect` says what has to happen. */
   readonly command: string;
@@ -9,21 +9,21 @@ export interface Remedy {
   readonly effect: string;
 }
 
-/** Causes for and against something on one node; they name the constraints behind them. */
+/** Causes for and against running, or being promoted, on one node. */
 export interface Weighed {
   readonly node: NodeName;
-  /** The whole in one sentence. */
+  /** All causes in one sentence. */
   readonly sentence: string;
   readonly speaksFor: readonly PlaceCause[];
   readonly speaksAgainst: readonly PlaceCause[];
-  /** Remedies that would let it, or make it, happen there. */
+  /** Remedies that would allow or force it on this node. */
   readonly remedies: readonly Remedy[];
 }
 
 /** One node as a place for a resource. */
 export interface ExplainedPlace extends Weighed {
   readonly isHere: boolean;
-  /** True for the node where it is, or is about to be. */
+  /** True for the node on which the resource stays or is about to run. */
   readonly isChosen: boolean;
   readonly isPossible: boolean;
 }
@@ -46,7 +46,7 @@ export interface Explanation {
   /** Events that have to come before an action that is due. */
   readonly waitsFor: readonly string[];
   readonly places: readonly ExplainedPlace[];
-  /** Null for all but instances of promotable clones that are to run. */
+  /** Set only for instances of promotable clones that are meant to run. */
   readonly promotion: ExplainedPromotion | null;
   /** Remedies for the resource as a whole, wherever it runs. */
   readonly remedies: readonly Remedy[];

@@ -1,11 +1,11 @@
-/** Agents that set an attribute of their node by how many hosts answer them. */
+/** Ping resources: they set a node attribute according to how many hosts answer. */
 import { type Cib, listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
 
 const AGENTS: ReadonlySet<string> = new Set(["ping", "pingd"]);
-/** The attribute that they set where their configuration names no other. */
+/** The attribute that a ping resource sets by default. */
 export const PING_ATTRIBUTE = "pingd";
 
-/** One such agent, its attribute and the hosts that it asks. */
+/** One ping resource, its attribute and the hosts that it pings. */
 export interface Ping {
   readonly id: ResourceId;
   readonly attribute: string;
@@ -15,7 +15,7 @@ export interface Ping {
   readonly valueMax: number;
 }
 
-/** Every one that is configured. */
+/** All configured ping resources. */
 export function listPings(cib: Cib): readonly Ping[] {
   return listPrimitives(cib)
     .filter(({ agent }) => AGENTS.has(agent.type))

@@ -7,19 +7,19 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
-import { tellDecisions } from "../tell-decisions.ts";
+import { describeDecisions } from "../describe-decisions.ts";
 
-/** The answer to both questions: what keeps one resource, and what keeps all of them. */
+/** The reasons that keep one resource as it is, and those that keep all of them. */
 export interface Keepers {
-  /** Reasons that keep it where it is, or stopped; empty when there are none. */
+  /** Reasons that keep a resource where it is, or stopped; "" when there are none. */
   readonly of: (id: ResourceId) => string;
   /** Reasons that keep every resource, such as a property of the cluster; empty: none. */
   readonly ofAll: string;
 }
 
-/** Schedules, and reads out of the decisions what is kept as it is. */
+/** Runs the scheduler and collects the reasons of held and blocked decisions. */
 export function findKeepers(input: SchedulerInput): Keepers {
-  const decisions = tellDecisions(input, scheduleTransition(input)).flatMap((decision) =>
+  const decisions = describeDecisions(input, scheduleTransition(input)).flatMap((decision) =>
     decision.resource === null ? [] : [{ id: decision.resource, clauses: clausesOf(decision) }],
   );
   const [first, ...rest] = decisions;
@@ -34,7 +34,7 @@ export function findKeepers(input: SchedulerInput): Keepers {
   };
 }
 
-/** The clauses after the colon of `stays stopped: maintenance-mode is on`: people see the rest. */
+/** The clauses after the colon in a reason such as `stays stopped: maintenance-mode is on`. */
 function clausesOf({ reason, isHeld, isBlocked }: Decision): readonly string[] {
   const at = reason.indexOf(": ");
   const isKept = isHeld === true || isBlocked;

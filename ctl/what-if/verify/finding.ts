@@ -7,16 +7,16 @@ export interface Finding extends Problem {
 }
 
 /** Something that cannot work as it is written. */
-export function errorOf(code: string, { path, found = "", expected }: Told): Finding {
+export function errorOf(code: string, { path, found = "", expected }: Details): Finding {
   return { severity: "error", code, path, found, expected };
 }
 
 /** Something that works, and should be looked at. */
-export function warningOf(code: string, { path, found = "", expected }: Told): Finding {
+export function warningOf(code: string, { path, found = "", expected }: Details): Finding {
   return { severity: "warning", code, path, found, expected };
 }
 
-interface Told {
+interface Details {
   readonly path: string;
   readonly found?: string;
   readonly expected: string;

@@ -9,14 +9,14 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { errorOf, type Finding } from "./finding.ts";
 
-/** Two resources that have to be on one node, or must not; `by` says who demands it. */
+/** Two resources that must run together, or apart. `by` names the constraint or group. */
 interface Bond {
   readonly one: ResourceId;
   readonly other: ResourceId;
   readonly by: string;
 }
 
-/** One finding for each pair that is to be apart and is bound together, even through others. */
+/** One finding for each pair that must run apart but is bound together, directly or indirectly. */
 export function verifyColocations(cib: Cib): readonly Finding[] {
   const bonds = listBonds(cib);
   return bonds.apart.flatMap(({ one, other, by }) => {
@@ -40,7 +40,7 @@ function listBonds(cib: Cib): {
     other: ResourceId,
     { score, by }: { score: number; by: string },
   ) => {
-    // A resource in a clone is on several nodes: its instances can be beside both.
+    // A cloned resource runs on several nodes, so it can be beside both resources.
     if (isCloned(cib, one) || isCloned(cib, other)) return;
     if (score >= INFINITY_SCORE) together.push({ one, other, by });
     if (score <= -INFINITY_SCORE) apart.push({ one, other, by });
@@ -88,15 +88,13 @@ function findChain(
   to: ResourceId,
 ): readonly Bond[] | null {
   const reached = new Map<ResourceId, readonly Bond[]>([[from, []]]);
-  const open = [from];
-  for (let id = open.shift(); id !== undefined; id = open.shift()) {
-    const chain = reached.get(id) ?? [];
+  // Breadth first: the loop also visits the entries that it adds.
+  for (const [id, chain] of reached) {
     if (id === to) return chain;
     for (const bond of bonds) {
       const next = bond.one === id ? bond.other : bond.other === id ? bond.one : null;
       if (next === null || reached.has(next)) continue;
       reached.set(next, [...chain, bond]);
-      open.push(next);
     }
   }
   return null;

@@ -11,8 +11,8 @@ import { verifyPlacement } from "./verify-placement.ts";
 import { verifyResources } from "./verify-resources.ts";
 
 /**
- * Errors first, then warnings, each kind in the order of the configuration; each once. `known`:
- * problems that were found before, as by an import.
+ * All findings without duplicates: errors first, then warnings, each in the order of the
+ * configuration. `known`: problems that were found earlier, such as by an import.
  */
 export function verifyInput(
   input: SchedulerInput,
@@ -27,7 +27,7 @@ export function verifyInput(
     ...refused,
     ...verifyColocations(cib),
     ...verifyResources(cib),
-    // The scheduler is for configurations that hold together.
+    // The scheduler needs a valid configuration.
     ...(refused.length === 0 ? verifyPlacement(input) : []),
   ];
   const once = new Map(findings.map((finding) => [renderProblem(finding), finding]));

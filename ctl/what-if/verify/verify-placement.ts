@@ -1,4 +1,4 @@
-/** Checks that the configuration can work at all: the scheduler plans with all at its best. */
+/** Checks that the configuration can work at all, by scheduling it under ideal conditions. */
 import { mapValues, readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -30,8 +30,8 @@ export function verifyPlacement(input: SchedulerInput): readonly Finding[] {
 }
 
 /**
- * All nodes members, healthy and in service, with all pinged hosts in reach, every resource enabled
- * and managed, and nothing known of any; other attributes stay.
+ * The input under ideal conditions: all nodes are online, healthy and in service, all pinged hosts
+ * answer, and every resource is enabled, managed and without history. Other attributes stay.
  */
 function idealInput(input: SchedulerInput): SchedulerInput {
   const served = ({ attributes, ...node }: CibNode): CibNode => {
@@ -44,7 +44,7 @@ function idealInput(input: SchedulerInput): SchedulerInput {
   const reached = Object.fromEntries(
     listPings(input.cib).map(({ attribute, valueMax }) => [attribute, String(valueMax)]),
   );
-  const isSaid = input.nodes.some(({ isMember }) => isMember !== undefined);
+  const hasMembership = input.nodes.some(({ isMember }) => isMember !== undefined);
   return {
     ...input,
     cib: {
@@ -56,7 +56,7 @@ function idealInput(input: SchedulerInput): SchedulerInput {
     nodes: input.nodes.map(({ name }) => ({
       name,
       presence: "online",
-      ...(isSaid ? { isMember: true } : {}),
+      ...(hasMembership ? { isMember: true } : {}),
     })),
     histories: input.nodes.map(({ name }) => {
       const known = input.histories.find(({ node }) => node === name)?.attributes ?? {};
@@ -69,7 +69,7 @@ function idealInput(input: SchedulerInput): SchedulerInput {
   };
 }
 
-/** A resource that is deliberately kept from starting does not keep others from running. */
+/** Enables and manages every resource, so that one stopped on purpose does not block others. */
 function startable(cib: Cib): Cib {
   return mapValues(cib, (values, { noun }) => {
     if (noun !== "meta attribute") return values;
@@ -95,7 +95,7 @@ function findLoops({ decisions }: Transition): readonly Finding[] {
     .map(({ reason }) => errorOf("order-cycle", { path: "orders", expected: reason }));
 }
 
-/** A disabled resource is stopped on purpose; an instance without a node is one too many. */
+/** Warns of enabled, managed resources that run nowhere. Surplus clone instances do not count. */
 function findHomeless({ decisions, states }: Transition): readonly Finding[] {
   const stopped = new Set(
     states

@@ -1,21 +1,25 @@
-/** Resources, fencing and properties that are allowed, and dangerous or left over. */
+/** Settings of resources, fencing and properties that are valid, but dangerous or left over. */
 
-import { parseBoolean } from "../../../agent/core/base/index.ts";
-import { findMonitoring, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
+import {
+  findMonitoring,
+  readBoolean,
+  resourcesNamedIn,
+} from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   listPrimitives,
   type Primitive,
   type Resource,
   renderResourceAgentName,
+  withContents,
 } from "../../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../../agent/wire/index.ts";
 import { errorOf, type Finding, warningOf } from "./finding.ts";
 
-/** Names of the agent that sets an address: one agent has two. */
+/** The two names of the agent that sets an address. */
 const ADDRESS_AGENTS: ReadonlySet<string> = new Set(["ocf:heartbeat:IPaddr2", "ocf:lb:IPaddr2"]);
 
-/** Every such matter, in the order of the configuration. */
+/** All such findings, in the order of the configuration. */
 export function verifyResources(cib: Cib): readonly Finding[] {
   const primitives = listPrimitives(cib).filter(({ agent }) => agent.standard !== "stonith");
   return [
@@ -28,21 +32,13 @@ export function verifyResources(cib: Cib): readonly Finding[] {
   ];
 }
 
-function isOn(cib: Cib, name: string): boolean {
-  return parseBoolean(cib.properties[name] ?? "") === true;
-}
-
-function hasFencing({ properties }: Cib): boolean {
-  return parseBoolean(properties["stonith-enabled"] ?? "true") !== false;
-}
-
 function verifySwitches(cib: Cib): readonly Finding[] {
   const switches = [
     ["maintenance-mode", "nothing is started, stopped or monitored while it is on"],
     ["stop-all-resources", "nothing runs while it is on"],
   ] as const;
   return switches
-    .filter(([name]) => isOn(cib, name))
+    .filter(([name]) => readBoolean(cib.properties, name, false))
     .map(([name, expected]) =>
       warningOf("switched-on", { path: `property "${name}"`, found: "true", expected }),
     );
@@ -50,8 +46,8 @@ function verifySwitches(cib: Cib): readonly Finding[] {
 
 function verifyFencing(cib: Cib): readonly Finding[] {
   const devices = listPrimitives(cib).filter(({ agent }) => agent.standard === "stonith");
-  const isFencing = hasFencing(cib);
-  const hasAny = devices.length > 0 || isOn(cib, "have-watchdog");
+  const isFencing = readBoolean(cib.properties, "stonith-enabled", true);
+  const hasAny = devices.length > 0 || readBoolean(cib.properties, "have-watchdog", false);
   if (isFencing && !hasAny && cib.resources.length > 0) {
     return [
       errorOf("no-fence-device", {
@@ -64,17 +60,15 @@ function verifyFencing(cib: Cib): readonly Finding[] {
     ];
   }
   if (isFencing) return [];
-  const fencing = listPrimitives(cib).flatMap((primitive) =>
-    primitive.operations
+  const expected =
+    "needs stonith-enabled=true and a fence device; without them use another on-fail";
+  return listPrimitives(cib).flatMap(({ id, operations }) =>
+    operations
       .filter(({ options }) => options["on-fail"] === "fence")
-      .map((operation) => ({ primitive, operation })),
-  );
-  return fencing.map(({ primitive, operation }) =>
-    errorOf("fence-without-fencing", {
-      path: `resource "${primitive.id}" operation ${operation.name}`,
-      found: "on-fail is fence",
-      expected: "needs stonith-enabled=true and a fence device; without them use another on-fail",
-    }),
+      .map(({ name }) => {
+        const path = `resource "${id}" operation ${name}`;
+        return errorOf("fence-without-fencing", { path, found: "on-fail is fence", expected });
+      }),
   );
 }
 
@@ -84,7 +78,7 @@ function verifyMonitor(cib: Cib, primitive: Primitive): readonly Finding[] {
   return [warningOf("no-monitor", { path: `resource "${primitive.id}"`, expected })];
 }
 
-/** Two resources with one address would each take the other's for their own. */
+/** Two resources with the same address would each treat the other's address as their own. */
 function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
   const addressed = primitives.filter(
     ({ agent, parameters }) =>
@@ -104,21 +98,21 @@ function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
 }
 
 /**
- * The option counts for a clone or a group as a whole. On a member alone, as some guides have it,
- * an agent of node health is stopped where it finds the node unfit, and the node then stays unfit.
+ * `allow-unhealthy-nodes` works only on a whole clone or group. Some guides set it on a member.
+ * Then a health agent is stopped on the node that it finds unhealthy, and the node never recovers.
  */
 function verifyUnhealthy(resource: Resource): readonly Finding[] {
   const name = "allow-unhealthy-nodes";
-  const allows = ({ meta }: Resource): boolean => parseBoolean(meta[name] ?? "") === true;
+  const allows = ({ meta }: Resource): boolean => readBoolean(meta, name, false);
   if (resource.kind === "primitive" || allows(resource)) return [];
-  const children = resource.kind === "group" ? resource.members : [resource.child];
-  const inner = children.flatMap((child) => (child.kind === "group" ? child.members : []));
   const { kind, id: whole } = resource;
   const remedy = `"lbctl resource meta ${whole} ${name}=true"`;
   const expected = `has no effect inside ${kind} ${whole}; set it there: ${remedy}`;
-  return [...children, ...inner].filter(allows).map(({ id }) => {
-    return warningOf("option-of-member", { path: `resource "${id}"`, found: name, expected });
-  });
+  return withContents(resource)
+    .filter(allows)
+    .map(({ id }) => {
+      return warningOf("option-of-member", { path: `resource "${id}"`, found: name, expected });
+    });
 }
 
 function verifyLeftovers({ constraints }: Cib): readonly Finding[] {

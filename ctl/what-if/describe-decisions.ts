@@ -1,4 +1,4 @@
-/** The scheduler's decisions, as far as they tell people something. */
+/** The scheduler's decisions, prepared for people. */
 import {
   type Decision,
   primitivesOf,
@@ -9,10 +9,10 @@ import {
 } from "../../agent/core/model/index.ts";
 
 /**
- * The decisions without those about instances of a clone that have no node left to run on, which is
- * as it should be. An instance that stops gets as its reason what speaks against its node.
+ * The decisions, except those about surplus clone instances, for which having no node is normal.
+ * The reason of an instance that stops is replaced by the causes against its node.
  */
-export function tellDecisions(
+export function describeDecisions(
   { cib }: SchedulerInput,
   transition: Transition,
 ): readonly Decision[] {

@@ -1,1 +1,0 @@
-export { usualTimeMs } from "../../agent/core/history/index.ts";
