@@ -7,7 +7,7 @@ import type {
   Rule,
   ValueSet,
 } from "../model/index.ts";
-import { setsOf } from "./change/named-in-constraint.ts";
+import { rulesOf, setsOf } from "./change/named-in-constraint.ts";
 import { listResources } from "./resource-tree.ts";
 
 /** One id of the configuration and its owner. */
@@ -78,13 +78,9 @@ function idsOfRule(rule: Rule, bearer: string): readonly BorneId[] {
 
 function idsOfConstraint(constraint: Constraint): readonly BorneId[] {
   const { id } = constraint;
-  const rules =
-    constraint.kind === "locationRules" && constraint.nodes.kind === "rules"
-      ? constraint.nodes.rules
-      : [];
   return [
     { id, bearer: `a constraint (${CONSTRAINT_WORDS[constraint.kind]})` },
-    ...rules.flatMap(({ rule }) => idsOfRule(rule, `a rule of constraint ${id}`)),
+    ...rulesOf(constraint).flatMap(({ rule }) => idsOfRule(rule, `a rule of constraint ${id}`)),
     ...(setsOf(constraint) ?? []).map((set) => ({
       id: set.id,
       bearer: `a set of constraint ${id}`,

@@ -126,7 +126,7 @@ function mapSets<Name extends string>(
   );
 }
 
-/** Values under their member name; left out when they are or become empty. */
+/** Values under their member name; left out when they are. */
 function mapPlain<Name extends string>(
   map: ValueMapper,
   place: ValuePlace,

@@ -123,6 +123,13 @@ export function checkUtilization(path: string, values: NameValues | undefined): 
   return [...checkFreeValues(path, values), ...odd];
 }
 
+/** The problem of a text that cannot be the name of a node attribute. */
+export function checkAttributeName(path: string, name: string): readonly Problem[] {
+  if (isAttributeName(name)) return [];
+  const expected = "is not the name of a node attribute";
+  return [{ code: "bad-name", path, found: quote(name), expected }];
+}
+
 /** True for what may be the name of a node attribute: `#uname` and the like included. */
 export function isAttributeName(name: string): boolean {
   return isName(name.replace(/^#(?=[A-Za-z])/, ""));

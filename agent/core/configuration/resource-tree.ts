@@ -11,6 +11,7 @@ import {
   withContents,
 } from "../model/index.ts";
 import { RESOURCES, suggestNames } from "./near-names.ts";
+import { readBoolean } from "./value-types.ts";
 
 /** All resources in definition order: each one that contains others, followed by those. */
 export function listResources(cib: Cib): readonly Resource[] {
@@ -58,6 +59,11 @@ export function isMember(group: Group, id: ResourceId): boolean {
 /** All clones in definition order. */
 export function listClones(cib: Cib): readonly Clone[] {
   return cib.resources.filter((resource) => resource.kind === "clone");
+}
+
+/** True for a clone that has the meta attribute `promotable` itself. */
+export function isPromotable({ kind, meta }: Resource): boolean {
+  return kind === "clone" && readBoolean(meta, "promotable", false);
 }
 
 /** The clone that holds the resource, directly or in its group; null when none does. */

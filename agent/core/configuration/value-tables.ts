@@ -15,6 +15,72 @@ const ROLE: ValueType = {
   otherWords: { Master: "Promoted", Slave: "Unpromoted" },
 };
 
+/** Meta attributes that only clones use. */
+const CLONE_ATTRIBUTES: readonly ValueDefinition[] = [
+  {
+    name: "promotable",
+    type: BOOLEAN,
+    default: "false",
+    description: "of a clone: whether some instances take the role Promoted",
+  },
+  {
+    name: "clone-max",
+    type: INSTANCES,
+    default: "",
+    description: "of a clone: how many instances may run; without it, one for each node",
+  },
+  {
+    name: "clone-node-max",
+    type: INSTANCES,
+    default: "1",
+    description: "of a clone: how many instances may run on one node",
+  },
+  {
+    name: "clone-min",
+    type: WHOLE,
+    default: "0",
+    description: "of a clone: instances that must run before what is ordered after it may start",
+  },
+  {
+    name: "promoted-max",
+    otherNames: ["master-max"],
+    type: WHOLE,
+    default: "1",
+    description: "of a promotable clone: how many instances may be promoted",
+  },
+  {
+    name: "promoted-node-max",
+    otherNames: ["master-node-max"],
+    type: WHOLE,
+    default: "1",
+    description: "of a promotable clone: how many instances may be promoted on one node",
+  },
+  {
+    name: "globally-unique",
+    type: BOOLEAN,
+    default: "false",
+    description: "of a clone: whether each instance does something different",
+  },
+  {
+    name: "interleave",
+    type: BOOLEAN,
+    default: "false",
+    description: "of a clone: wait for the other clone's instance on the same node only",
+  },
+  {
+    name: "ordered",
+    type: BOOLEAN,
+    default: "false",
+    description: "of a clone: start the instances one after the other",
+  },
+  {
+    name: "notify",
+    type: BOOLEAN,
+    default: "false",
+    description: "of a clone: tell all instances before and after one is started or stopped",
+  },
+];
+
 /** Meta attributes of resources, groups, clones and resource defaults, with Pacemaker's meaning. */
 export const META_ATTRIBUTES: readonly ValueDefinition[] = [
   {
@@ -105,82 +171,7 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     default: "false",
     description: "whether the resource may run on a node whose health is bad",
   },
-  {
-    name: "promotable",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: whether some instances take the role Promoted",
-  },
-  {
-    name: "clone-max",
-    type: INSTANCES,
-    default: "",
-    description: "of a clone: how many instances may run; without it, one for each node",
-  },
-  {
-    name: "clone-node-max",
-    type: INSTANCES,
-    default: "1",
-    description: "of a clone: how many instances may run on one node",
-  },
-  {
-    name: "clone-min",
-    type: WHOLE,
-    default: "0",
-    description: "of a clone: instances that must run before what is ordered after it may start",
-  },
-  {
-    name: "promoted-max",
-    otherNames: ["master-max"],
-    type: WHOLE,
-    default: "1",
-    description: "of a promotable clone: how many instances may be promoted",
-  },
-  {
-    name: "promoted-node-max",
-    otherNames: ["master-node-max"],
-    type: WHOLE,
-    default: "1",
-    description: "of a promotable clone: how many instances may be promoted on one node",
-  },
-  {
-    name: "globally-unique",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: whether each instance does something different",
-  },
-  {
-    name: "interleave",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: wait for the other clone's instance on the same node only",
-  },
-  {
-    name: "ordered",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: start the instances one after the other",
-  },
-  {
-    name: "notify",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: tell all instances before and after one is started or stopped",
-  },
-];
-
-/** Meta attributes that only clones have a use for. */
-const CLONE_ATTRIBUTES: readonly string[] = [
-  "promotable",
-  "clone-max",
-  "clone-node-max",
-  "clone-min",
-  "promoted-max",
-  "promoted-node-max",
-  "globally-unique",
-  "interleave",
-  "ordered",
-  "notify",
+  ...CLONE_ATTRIBUTES,
 ];
 
 /** Options of an operation besides its interval, timeout and id. */
@@ -277,7 +268,8 @@ export function storedName(table: ValueTable, name: string): string {
 
 /** True when only clones use a meta attribute, under this or an older name. */
 export function isCloneAttribute(name: string): boolean {
-  return CLONE_ATTRIBUTES.includes(storedName(TABLES.meta, name));
+  const stored = storedName(TABLES.meta, name);
+  return CLONE_ATTRIBUTES.some((definition) => definition.name === stored);
 }
 
 /** The definition of a name; null when the table does not know it. */

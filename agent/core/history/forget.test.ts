@@ -6,13 +6,7 @@ import {
   type NodeHistory,
   type OperationRecord,
 } from "../model/index.ts";
-import {
-  clearFailures,
-  countFailures,
-  forgetAll,
-  forgetOperation,
-  forgetResource,
-} from "./index.ts";
+import { clearFailures, countFailures, forgetOperation, forgetResource } from "./index.ts";
 
 function record(operation: string, intervalMs: number, result: readonly [number, number]) {
   const [callId, status] = result;
@@ -87,11 +81,6 @@ suite("forgetting", () => {
     assert.deepEqual(recordsOf(history, "web"), []);
     assert.equal(countFailures(history, "web"), 0);
     assert.deepEqual(recordsOf(history, "ip"), ["start", "stop"]);
-  });
-
-  test("forgetting all keeps the attributes of the node", () => {
-    const history = forgetAll(HISTORY);
-    assert.deepEqual(history, { ...emptyHistory("alpha"), attributes: { standby: "on" } });
   });
 
   test("a cancelled operation is forgotten, its failures stay counted", () => {

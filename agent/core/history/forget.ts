@@ -58,11 +58,6 @@ export function forgetResource(history: NodeHistory, resource: ResourceId): Node
   };
 }
 
-/** Forgets all resources and failures; the attributes of the node stay. */
-export function forgetAll(history: NodeHistory): NodeHistory {
-  return { ...history, resources: [], failcounts: [] };
-}
-
 /** Forgets a recurring operation that was cancelled; its failures stay counted. */
 export function forgetOperation(
   history: NodeHistory,

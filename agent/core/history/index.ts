@@ -2,7 +2,6 @@ export { compareFindings, type DeepComparison } from "./compare-findings.ts";
 export {
   clearFailures,
   countFailures,
-  forgetAll,
   forgetOperation,
   forgetResource,
   uncountMonitor,

@@ -20,10 +20,7 @@ export function staysLocked(record: OperationRecord): boolean {
   const { operation, outcome } = record;
   if (operation === "stop") return outcome.kind === "exited" && outcome.status === OCF_STATUS.ok;
   if (!isProbe(record)) return false;
-  return outcome.kind === "pending" || isNotRunning(outcome);
-}
-
-function isNotRunning(outcome: OperationRecord["outcome"]): boolean {
+  if (outcome.kind === "pending") return true;
   return outcome.kind === "exited" && outcome.status === OCF_STATUS.notRunning;
 }
 

@@ -11,14 +11,6 @@ import {
 /** The value of a fact that a node could not find out (`NOT_KNOWN` of the agents' contract). */
 const NOT_KNOWN = "?";
 
-interface Sides {
-  readonly kind: ComparedFact["kind"];
-  readonly name: string;
-  readonly resources: readonly ResourceId[];
-  readonly here: string;
-  readonly there: string;
-}
-
 /** Differences between the nodes; those that a person has declared are listed apart. */
 export interface Comparison {
   readonly differences: readonly Difference[];
@@ -42,7 +34,7 @@ export function compareInspections(
 ): Comparison {
   const known = new Set(there.resources.map(({ resource }) => resource));
   const both = here.resources.map(({ resource }) => resource).filter((id) => known.has(id));
-  const sides = new Map<string, Sides>();
+  const sides = new Map<string, Difference>();
   for (const side of ["here", "there"] as const) {
     const { resources } = side === "here" ? here : there;
     for (const { resource, facts } of resources) {
@@ -75,12 +67,12 @@ export function listUnusedEntries(
 }
 
 /** True when the two values differ; one that a node could not find out counts as the same. */
-function isDifferent({ here, there }: Sides): boolean {
+function isDifferent({ here, there }: Difference): boolean {
   return here !== there && here !== NOT_KNOWN && there !== NOT_KNOWN;
 }
 
 function addFact(
-  sides: Map<string, Sides>,
+  sides: Map<string, Difference>,
   { kind, name, value }: ComparedFact,
   { side, resource }: { readonly side: "here" | "there"; readonly resource: ResourceId },
 ): void {

@@ -13,10 +13,8 @@ export interface OperationEnd {
 
 /** Exit statuses of an active resource, degraded ones included. */
 const ACTIVE = /^exited (0|8|190|191)$/;
-/** Operations that leave nothing active when they succeed. */
-const ENDING = /^stop$/;
 /** Operations after which a resource is as active as before, however they end. */
-const TELLS_NO_STATE = /^(validate-all|reload|notify)$/;
+const STATELESS = /^(validate-all|reload|notify)$/;
 
 /** Reads the end of an operation; null: the event is something else. */
 export function readOperation({ code, fields }: ClusterEvent): OperationEnd | null {
@@ -29,7 +27,7 @@ export function readOperation({ code, fields }: ClusterEvent): OperationEnd | nu
     resource,
     operation,
     isRecurring,
-    isActive: isGood && !ENDING.test(operation),
+    isActive: isGood && operation !== "stop",
     isFailure: !isGood && !(isProbe && outcome === "exited 7"),
   };
 }
@@ -41,7 +39,7 @@ export function readOperation({ code, fields }: ClusterEvent): OperationEnd | nu
 export function readState(event: ClusterEvent): OperationEnd | null {
   if (event.fields["isFenceDevice"] === "true") return null;
   const end = readOperation(event);
-  return end === null || TELLS_NO_STATE.test(end.operation) ? null : end;
+  return end === null || STATELESS.test(end.operation) ? null : end;
 }
 
 /**

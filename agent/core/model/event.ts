@@ -140,52 +140,56 @@ export type AgentEvent =
   | { readonly kind: "timePassed"; readonly wallMs: number };
 
 /** The closed list of events that the core logs. */
-export type LogEventName =
-  | "ringChanged"
-  | "dcChanged"
-  | "peerHeld"
-  | "takeoverAllowed"
-  | "takeoverWithheld"
-  | "quorumChanged"
-  | "commandGiven"
-  | "commandRefused"
-  | "attributeChanged"
-  | "cibCommitted"
-  | "cibAdopted"
-  | "cibSetAside"
-  | "changeMadeAgain"
-  | "changeSetAside"
-  | "cibWriteFailed"
-  | "transitionStarted"
-  | "transitionFinished"
-  | "transitionAborted"
-  | "operationFinished"
-  | "operationRepaired"
-  | "deepCheckJudged"
-  | "serverSlow"
-  | "serverTakesConnections"
-  | "resourcesDropped"
-  | "resourcesLeftActive"
-  | "leaseLost"
-  | "paused"
-  | "heartbeatWarning"
-  | "meetingStalled"
-  | "versionRefused"
-  | "messageRefused"
-  | "channelBroken"
-  | "readinessChanged"
-  | "readinessWarned"
-  | "driftChanged"
-  | "stopping"
-  | "strayAddress"
-  | "fencingBegun"
-  | "fencingEnded"
-  | "witnessChanged"
-  | "watchdogChanged"
-  | "hostResets"
-  | "restarting"
-  | "drillBegun"
-  | "drillEnded";
+export const LOG_EVENT_NAMES = [
+  "ringChanged",
+  "dcChanged",
+  "peerHeld",
+  "takeoverAllowed",
+  "takeoverWithheld",
+  "quorumChanged",
+  "commandGiven",
+  "commandRefused",
+  "attributeChanged",
+  "cibCommitted",
+  "cibAdopted",
+  "cibSetAside",
+  "changeMadeAgain",
+  "changeSetAside",
+  "cibWriteFailed",
+  "transitionStarted",
+  "transitionFinished",
+  "transitionAborted",
+  "operationFinished",
+  "operationRepaired",
+  "deepCheckJudged",
+  "serverSlow",
+  "serverTakesConnections",
+  "resourcesDropped",
+  "resourcesLeftActive",
+  "leaseLost",
+  "paused",
+  "heartbeatWarning",
+  "meetingStalled",
+  "versionRefused",
+  "messageRefused",
+  "channelBroken",
+  "readinessChanged",
+  "readinessWarned",
+  "driftChanged",
+  "stopping",
+  "strayAddress",
+  "fencingBegun",
+  "fencingEnded",
+  "witnessChanged",
+  "watchdogChanged",
+  "hostResets",
+  "restarting",
+  "drillBegun",
+  "drillEnded",
+] as const;
+
+/** Name of an event that the core logs. */
+export type LogEventName = (typeof LOG_EVENT_NAMES)[number];
 
 /** All effects of the agent, as data; performed in list order. */
 export type AgentEffect =

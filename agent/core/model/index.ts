@@ -11,6 +11,7 @@ export {
   type Assignments,
   CHANGE,
   type Change,
+  type ChangeOf,
   type CloneInput,
   COMMAND,
   type Command,
@@ -251,7 +252,6 @@ export {
 export { type Coverage, WITHOUT_END_MS } from "./status/coverage.ts";
 export type { DeepFinding, DeepQuestion } from "./status/deep-check.ts";
 export {
-  COMPARED_KINDS,
   explainDriftEntry,
   fitsDriftEntry,
   splitDriftEntries,

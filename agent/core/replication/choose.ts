@@ -1,15 +1,10 @@
-import { type CibStamp, compareCibVersion, type ResourceId } from "../model/index.ts";
+import { compareCibVersion, type ResourceId } from "../model/index.ts";
 import type { ActiveResource, Hello } from "./peer-message.ts";
 
 /** One side of a new ring, as both sides know it from the two hellos. */
 export interface Side {
   readonly nodeId: number;
   readonly hello: Pick<Hello, "stamp" | "memberForMs" | "active" | "ancestors">;
-}
-
-/** Positive when the first stamp names the configuration to keep; 0 when both are the same. */
-function compareStamps(a: CibStamp, b: CibStamp): number {
-  return compareCibVersion(a.version, b.version);
 }
 
 /**
@@ -33,7 +28,7 @@ export function areStrangers({ hello: a }: Side, { hello: b }: Side): boolean {
 export function electDc(a: Side, b: Side): number {
   const [runsA, runsB] = [a, b].map(({ hello }) => hello.active.length > 0);
   if (runsA !== runsB && areStrangers(a, b)) return runsA ? a.nodeId : b.nodeId;
-  const byCib = compareStamps(a.hello.stamp, b.hello.stamp);
+  const byCib = compareCibVersion(a.hello.stamp.version, b.hello.stamp.version);
   if (byCib !== 0) return byCib > 0 ? a.nodeId : b.nodeId;
   const byAge = a.hello.memberForMs - b.hello.memberForMs;
   if (byAge !== 0) return byAge > 0 ? a.nodeId : b.nodeId;

@@ -1,89 +1,86 @@
-/** Changes of alerts and their recipients. */
-import type { Alert, AlertRecipient, Change, Cib, Problem } from "../../model/index.ts";
+/** Changes of alerts and their recipients; `checkCib` checks the result. */
+import type { Alert, AlertRecipient, ChangeOf, Cib, Problem } from "../../model/index.ts";
 import { checkGivenId } from "../change/constraint-words.ts";
-import { type Edit, edited, refuse } from "../change/edit.ts";
+import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "../change/edit.ts";
 import { freeId } from "../listed-ids.ts";
 import { assignValues, checkAssignments } from "../named-values.ts";
-import { quote, renderNearNames } from "../near-names.ts";
+import { quote } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
-
-/** The changes that `changeAlerts` carries out. */
-export type AlertChange = Change & {
-  readonly kind:
-    | "createAlert"
-    | "updateAlert"
-    | "deleteAlerts"
-    | "addRecipient"
-    | "updateRecipient"
-    | "deleteRecipients";
-};
 
 type Settings = Pick<AlertRecipient, "description" | "options" | "meta">;
 
 const NO_SETTINGS: Settings = { options: {}, meta: {} };
 
-/** Carries out one change; the result is checked with the whole configuration. */
-export function changeAlerts(cib: Cib, change: AlertChange): Edit {
+const ALERT = { code: "no-such-alert", noun: "alert" };
+const RECIPIENT = { code: "no-such-recipient", noun: "recipient" };
+
+/** Adds an alert without recipients. */
+export function createAlert(cib: Cib, change: ChangeOf<"createAlert">): Edit {
+  const id = change.id ?? freeId(cib, "alert");
+  const path = `alert ${quote(id)}`;
+  const settings = assignSettings(path, NO_SETTINGS, change);
+  const alert: Alert = { id, path: change.path, ...settings.next, recipients: [] };
+  const problems = [...checkGivenId(cib, path, change.id), ...settings.problems];
+  return finish(cib, [...(cib.alerts ?? []), alert], problems);
+}
+
+/** Changes the path and the settings of an alert. */
+export function updateAlert(cib: Cib, change: ChangeOf<"updateAlert">): Edit {
   const { alerts = [] } = cib;
-  const recipients = alerts.flatMap((alert) => alert.recipients);
-  switch (change.kind) {
-    case "createAlert": {
-      const id = change.id ?? freeId(cib, "alert");
-      const settings = assignSettings(`alert ${quote(id)}`, NO_SETTINGS, change);
-      const alert: Alert = { id, path: change.path, ...settings.next, recipients: [] };
-      const taken = change.id === null ? [] : checkGivenId(cib, `alert ${quote(id)}`, id);
-      return finish(cib, [...alerts, alert], [...taken, ...settings.problems]);
-    }
-    case "updateAlert": {
-      const alert = alerts.find(({ id }) => id === change.id);
-      if (alert === undefined) return refuse(cib, missingAlert(change.id, alerts));
-      const settings = assignSettings(`alert ${quote(alert.id)}`, alert, change);
-      const { description: _, ...rest } = alert;
-      const next = { ...rest, path: change.path ?? alert.path, ...settings.next };
-      return finish(cib, replaceIn(alerts, next), settings.problems);
-    }
-    case "deleteAlerts": {
-      const unknown = withoutOnes(change.ids, alerts).map((id) => missingAlert(id, alerts));
-      return finish(
-        cib,
-        alerts.filter(({ id }) => !change.ids.includes(id)),
-        unknown,
-      );
-    }
-    case "addRecipient": {
-      const alert = alerts.find(({ id }) => id === change.alert);
-      if (alert === undefined) return refuse(cib, missingAlert(change.alert, alerts));
-      const id = change.id ?? freeId(cib, `${alert.id}-recipient`);
-      const taken = change.id === null ? [] : checkGivenId(cib, `recipient ${quote(id)}`, id);
-      const added = { id, value: change.value, ...NO_SETTINGS };
-      return setRecipient(cib, { alert, recipient: added, change, problems: taken });
-    }
-    case "updateRecipient": {
-      const alert = alerts.find((each) => each.recipients.some(({ id }) => id === change.id));
-      const recipient = alert?.recipients.find(({ id }) => id === change.id);
-      if (alert === undefined || recipient === undefined) {
-        return refuse(cib, missingRecipient(change.id, recipients));
-      }
-      const value = change.value ?? recipient.value;
-      const updated = { ...recipient, value };
-      return setRecipient(cib, { alert, recipient: updated, change, problems: [] });
-    }
-    case "deleteRecipients": {
-      const { ids } = change;
-      const unknown = withoutOnes(ids, recipients).map((id) => missingRecipient(id, recipients));
-      const left = alerts.map((alert) => ({
-        ...alert,
-        recipients: alert.recipients.filter(({ id }) => !ids.includes(id)),
-      }));
-      return finish(cib, left, unknown);
-    }
+  const alert = alerts.find(({ id }) => id === change.id);
+  if (alert === undefined) return refuse(cib, missingId(ALERT, change.id, alerts));
+  const settings = assignSettings(`alert ${quote(alert.id)}`, alert, change);
+  const { description: _, ...rest } = alert;
+  const next = { ...rest, path: change.path ?? alert.path, ...settings.next };
+  return finish(cib, replaceIn(alerts, next), settings.problems);
+}
+
+/** Removes alerts with their recipients. */
+export function deleteAlerts(cib: Cib, { ids }: ChangeOf<"deleteAlerts">): Edit {
+  const { alerts = [] } = cib;
+  const left = alerts.filter(({ id }) => !ids.includes(id));
+  return finish(cib, left, checkIdsExist(ALERT, ids, alerts));
+}
+
+/** Adds a recipient to an alert. */
+export function addRecipient(cib: Cib, change: ChangeOf<"addRecipient">): Edit {
+  const { alerts = [] } = cib;
+  const alert = alerts.find(({ id }) => id === change.alert);
+  if (alert === undefined) return refuse(cib, missingId(ALERT, change.alert, alerts));
+  const id = change.id ?? freeId(cib, `${alert.id}-recipient`);
+  const problems = checkGivenId(cib, `recipient ${quote(id)}`, change.id);
+  const recipient = { id, value: change.value, ...NO_SETTINGS };
+  return setRecipient(cib, { alert, recipient, change, problems });
+}
+
+/** Changes the value and the settings of a recipient. */
+export function updateRecipient(cib: Cib, change: ChangeOf<"updateRecipient">): Edit {
+  const alert = cib.alerts?.find((each) => each.recipients.some(({ id }) => id === change.id));
+  const old = alert?.recipients.find(({ id }) => id === change.id);
+  if (alert === undefined || old === undefined) {
+    return refuse(cib, missingId(RECIPIENT, change.id, listRecipients(cib)));
   }
+  const recipient = { ...old, value: change.value ?? old.value };
+  return setRecipient(cib, { alert, recipient, change, problems: [] });
+}
+
+/** Removes recipients from their alerts. */
+export function deleteRecipients(cib: Cib, { ids }: ChangeOf<"deleteRecipients">): Edit {
+  const left = (cib.alerts ?? []).map((alert) => ({
+    ...alert,
+    recipients: alert.recipients.filter(({ id }) => !ids.includes(id)),
+  }));
+  return finish(cib, left, checkIdsExist(RECIPIENT, ids, listRecipients(cib)));
+}
+
+function listRecipients({ alerts = [] }: Cib): readonly AlertRecipient[] {
+  return alerts.flatMap(({ recipients }) => recipients);
 }
 
 interface RecipientEdit {
   readonly alert: Alert;
   readonly recipient: AlertRecipient;
-  readonly change: AlertChange & { readonly kind: "addRecipient" | "updateRecipient" };
+  readonly change: ChangeOf<"addRecipient" | "updateRecipient">;
   readonly problems: readonly Problem[];
 }
 
@@ -125,9 +122,7 @@ function assignSettings(
 }
 
 function finish(cib: Cib, alerts: readonly Alert[], problems: readonly Problem[]): Edit {
-  if (problems.length > 0) return refuse(cib, ...problems);
-  const { alerts: _, ...rest } = cib;
-  return edited(alerts.length === 0 ? rest : { ...rest, alerts });
+  return problems.length > 0 ? refuse(cib, ...problems) : edited(withList(cib, "alerts", alerts));
 }
 
 function replaceIn<Named extends { readonly id: string }>(
@@ -135,25 +130,4 @@ function replaceIn<Named extends { readonly id: string }>(
   next: Named,
 ): readonly Named[] {
   return all.map((each) => (each.id === next.id ? next : each));
-}
-
-function withoutOnes(ids: readonly string[], known: Named): readonly string[] {
-  return ids.filter((wanted) => !known.some(({ id }) => id === wanted));
-}
-
-type Named = readonly { readonly id: string }[];
-
-function missingAlert(wanted: string, all: Named): Problem {
-  const expected = `does not exist; ${tellKnown(wanted, all)}`;
-  return { code: "no-such-alert", path: `alert ${quote(wanted)}`, found: "", expected };
-}
-
-function missingRecipient(wanted: string, all: Named): Problem {
-  const expected = `does not exist; ${tellKnown(wanted, all)}`;
-  return { code: "no-such-recipient", path: `recipient ${quote(wanted)}`, found: "", expected };
-}
-
-function tellKnown(wanted: string, all: Named): string {
-  const ids = all.map(({ id }) => id);
-  return ids.length === 0 ? "there are none" : `there are ${renderNearNames(wanted, ids)}`;
 }

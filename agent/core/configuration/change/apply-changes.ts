@@ -1,13 +1,20 @@
-import { assertNever } from "../../base/index.ts";
 import {
   type Change,
+  type ChangeOf,
   type Cib,
   type LastChange,
   type NodeName,
   type Problem,
   renderProblem,
 } from "../../model/index.ts";
-import { type AlertChange, changeAlerts } from "../alerts/change-alerts.ts";
+import {
+  addRecipient,
+  createAlert,
+  deleteAlerts,
+  deleteRecipients,
+  updateAlert,
+  updateRecipient,
+} from "../alerts/change-alerts.ts";
 import { checkCib } from "../check/check-cib.ts";
 import { hasSameContent, nextVersion } from "../cib-stamp.ts";
 import { parseCib } from "../parse-cib.ts";
@@ -55,37 +62,61 @@ export type ChangeResult =
   | { readonly kind: "changed"; readonly cib: Cib; readonly notes: readonly string[] }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
-type SettingChange =
-  | "setProperties"
-  | "setResourceDefaults"
-  | "setOperationDefaults"
-  | "createDefaultSet"
-  | "updateDefaultSet"
-  | "deleteDefaultSets"
-  | "setNodeAttributes"
-  | "setNodeUtilization"
-  | "createTag"
-  | "updateTag"
-  | "deleteTags"
-  | "addFencingLevel"
-  | "removeFencingLevels"
-  | AlertChange["kind"]
-  | "replaceConfiguration"
-  | "awaitConfirmation"
-  | "confirmChanges";
-type ConstraintChange = Change & {
-  readonly kind:
-    | "addLocation"
-    | "addLocationRule"
-    | "addRule"
-    | "addColocation"
-    | "addColocationSets"
-    | "addOrder"
-    | "addOrderSets"
-    | "removeFromOrders"
-    | "deleteConstraints";
+type Apply<Kind extends Change["kind"]> = (
+  cib: Cib,
+  change: ChangeOf<Kind>,
+  nodes: readonly NodeName[],
+) => Edit;
+
+/** The function that applies each kind of change. */
+const APPLY: { readonly [Kind in Change["kind"]]: Apply<Kind> } = {
+  setProperties,
+  setResourceDefaults,
+  setOperationDefaults,
+  createDefaultSet,
+  updateDefaultSet,
+  deleteDefaultSets,
+  setNodeAttributes,
+  setNodeUtilization,
+  createResource,
+  updateResource,
+  deleteResource,
+  setResourceMeta,
+  setResourceUtilization,
+  addOperation,
+  removeOperation,
+  groupResources,
+  ungroupResources,
+  cloneResource,
+  uncloneResource,
+  moveResource,
+  banResource,
+  clearResource,
+  addLocation,
+  addLocationRule,
+  addRule,
+  addColocation,
+  addColocationSets,
+  addOrder,
+  addOrderSets,
+  removeFromOrders,
+  deleteConstraints,
+  createTag,
+  updateTag,
+  deleteTags,
+  addFencingLevel,
+  removeFencingLevels,
+  createAlert,
+  updateAlert,
+  deleteAlerts,
+  addRecipient,
+  updateRecipient,
+  deleteRecipients,
+  replaceConfiguration,
+  // These two only say how long the other changes last.
+  awaitConfirmation: (cib) => edited(cib),
+  confirmChanges: (cib) => edited(cib),
 };
-type ResourceChange = Exclude<Change, { readonly kind: SettingChange }>;
 
 /** The note of changes that change nothing; then the CIB, its version too, stays as it was. */
 export const NOTHING_CHANGED = "Nothing changed: the configuration is already like that";
@@ -132,7 +163,7 @@ export function applyChanges(
  */
 export function editCib(cib: Cib, changes: readonly Change[], nodes: readonly NodeName[]): Edit {
   return changes.reduce<Edit>((before, change) => {
-    const after = applyChange(before.cib, change, nodes);
+    const after = applierOf(change.kind)(before.cib, change, nodes);
     return {
       cib: after.cib,
       notes: [...before.notes, ...after.notes],
@@ -141,113 +172,12 @@ export function editCib(cib: Cib, changes: readonly Change[], nodes: readonly No
   }, edited(cib));
 }
 
-function applyChange(cib: Cib, change: Change, nodes: readonly NodeName[]): Edit {
-  switch (change.kind) {
-    case "setProperties":
-      return setProperties(cib, change.values);
-    case "setResourceDefaults":
-      return setResourceDefaults(cib, change.values);
-    case "setOperationDefaults":
-      return setOperationDefaults(cib, change.values);
-    case "createDefaultSet":
-      return createDefaultSet(cib, change);
-    case "updateDefaultSet":
-      return updateDefaultSet(cib, change);
-    case "deleteDefaultSets":
-      return deleteDefaultSets(cib, change);
-    case "setNodeAttributes":
-      return setNodeAttributes(cib, change, nodes);
-    case "setNodeUtilization":
-      return setNodeUtilization(cib, change, nodes);
-    case "createTag":
-      return createTag(cib, change);
-    case "updateTag":
-      return updateTag(cib, change);
-    case "deleteTags":
-      return deleteTags(cib, change.ids);
-    case "addFencingLevel":
-      return addFencingLevel(cib, change);
-    case "removeFencingLevels":
-      return removeFencingLevels(cib, change);
-    case "createAlert":
-    case "updateAlert":
-    case "deleteAlerts":
-    case "addRecipient":
-    case "updateRecipient":
-    case "deleteRecipients":
-      return changeAlerts(cib, change);
-    case "replaceConfiguration":
-      return replaceConfiguration(cib, change.cib);
-    case "awaitConfirmation":
-    case "confirmChanges":
-      return edited(cib); // They say how long the other changes last.
-    default:
-      return changeResources(cib, change, nodes);
-  }
-}
-
-function changeResources(cib: Cib, change: ResourceChange, nodes: readonly NodeName[]): Edit {
-  switch (change.kind) {
-    case "createResource":
-      return createResource(cib, change);
-    case "updateResource":
-      return updateResource(cib, change);
-    case "deleteResource":
-      return deleteResource(cib, change.id);
-    case "setResourceMeta":
-      return setResourceMeta(cib, change);
-    case "setResourceUtilization":
-      return setResourceUtilization(cib, change);
-    case "addOperation":
-      return addOperation(cib, change);
-    case "removeOperation":
-      return removeOperation(cib, change);
-    case "groupResources":
-      return groupResources(cib, change);
-    case "ungroupResources":
-      return ungroupResources(cib, change);
-    case "cloneResource":
-      return cloneResource(cib, change);
-    case "uncloneResource":
-      return uncloneResource(cib, change);
-    case "moveResource":
-      return moveResource(cib, change, nodes);
-    case "banResource":
-      return banResource(cib, change, nodes);
-    case "clearResource":
-      return clearResource(cib, change, nodes);
-    default:
-      return changeConstraints(cib, change);
-  }
-}
-
-function changeConstraints(cib: Cib, change: ConstraintChange): Edit {
-  switch (change.kind) {
-    case "addLocation":
-      return addLocation(cib, change);
-    case "addLocationRule":
-      return addLocationRule(cib, change);
-    case "addRule":
-      return addRule(cib, change);
-    case "addColocation":
-      return addColocation(cib, change);
-    case "addColocationSets":
-      return addColocationSets(cib, change);
-    case "addOrder":
-      return addOrder(cib, change);
-    case "addOrderSets":
-      return addOrderSets(cib, change);
-    case "removeFromOrders":
-      return removeFromOrders(cib, change);
-    case "deleteConstraints":
-      return deleteConstraints(cib, change.ids);
-    default:
-      return assertNever(change);
-  }
+function applierOf<Kind extends Change["kind"]>(kind: Kind): Apply<Kind> {
+  return APPLY[kind];
 }
 
 // It comes from outside in one piece, so its shape is checked before its meaning.
-function replaceConfiguration(cib: Cib, given: Cib): Edit {
+function replaceConfiguration(cib: Cib, { cib: given }: ChangeOf<"replaceConfiguration">): Edit {
   const parsed = parseCib(given);
   if (parsed.kind === "damaged") return refuse(cib, ...parsed.problems);
   const isSame = hasSameContent(cib, parsed.cib);

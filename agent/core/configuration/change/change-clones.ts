@@ -1,5 +1,5 @@
 import type {
-  Change,
+  ChangeOf,
   Cib,
   Clone,
   CloneInput,
@@ -16,7 +16,7 @@ import { type Edit, edited, missingResource, refuse, removeConstraints } from ".
 import { forgetInTags, needsPromotion, renameMentions } from "./forget-mentions.ts";
 
 /** Runs a resource or group as a clone. Constraints that name it then name the clone. */
-export function cloneResource(cib: Cib, change: Change & { readonly kind: "cloneResource" }): Edit {
+export function cloneResource(cib: Cib, change: ChangeOf<"cloneResource">): Edit {
   const { id } = change;
   const resource = findResource(cib, id);
   if (resource === null) return refuse(cib, missingResource(cib, id));
@@ -60,10 +60,7 @@ export function makeClone(
  * Puts the resource in a clone back in the place of the clone. Constraints that name the clone then
  * name that resource, but those that ask for a promotion go: outside of clones nothing is promoted.
  */
-export function uncloneResource(
-  cib: Cib,
-  change: Change & { readonly kind: "uncloneResource" },
-): Edit {
+export function uncloneResource(cib: Cib, change: ChangeOf<"uncloneResource">): Edit {
   const resource = findResource(cib, change.id);
   if (resource === null) return refuse(cib, missingResource(cib, change.id));
   const clone = resource.kind === "clone" ? resource : findCloneOf(cib, change.id);

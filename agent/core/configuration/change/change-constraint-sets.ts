@@ -1,5 +1,5 @@
 import {
-  type Change,
+  type ChangeOf,
   type Cib,
   CONSTRAINT_OPTIONS,
   type ColocationSets,
@@ -7,6 +7,7 @@ import {
   type Problem,
   type ResourceSet,
   type ResourceSetInput,
+  SET_ORDERINGS,
 } from "../../model/index.ts";
 import { freeId, type IdMaker, idMaker } from "../listed-ids.ts";
 import { quote, renderNearNames } from "../near-names.ts";
@@ -27,10 +28,7 @@ import type { Edit } from "./edit.ts";
 const SET_OPTIONS = ["sequential", "require-all", "action", "role", "score", "ordering", "kind"];
 
 /** Places sets of resources: each relative to the one after it. */
-export function addColocationSets(
-  cib: Cib,
-  change: Change & { readonly kind: "addColocationSets" },
-): Edit {
+export function addColocationSets(cib: Cib, change: ChangeOf<"addColocationSets">): Edit {
   const path = "colocation of sets";
   const id = change.id ?? freeId(cib, wantedId("colocation", change.sets));
   const score = readScoreWord(path, change.score);
@@ -53,7 +51,7 @@ export function addColocationSets(
 }
 
 /** Orders sets of resources: each waits for the one before it. */
-export function addOrderSets(cib: Cib, change: Change & { readonly kind: "addOrderSets" }): Edit {
+export function addOrderSets(cib: Cib, change: ChangeOf<"addOrderSets">): Edit {
   const path = "order of sets";
   const id = change.id ?? freeId(cib, wantedId("order", change.sets));
   const strength = readStrength(path, change.strength);
@@ -140,9 +138,7 @@ function readSet(
     action: option("action", readActionWord),
     role: option("role", readRoleWord),
     score: option("score", readScoreWord),
-    ordering: option("ordering", (_, text) =>
-      readWord(`${at} ordering`, text, ["group", "listed"]),
-    ),
+    ordering: option("ordering", (_, text) => readWord(`${at} ordering`, text, SET_ORDERINGS)),
     strength: option("kind", readStrength),
   };
   return { set, problems };

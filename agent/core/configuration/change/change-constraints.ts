@@ -1,5 +1,5 @@
 import {
-  type Change,
+  type ChangeOf,
   type Cib,
   CONSTRAINT_OPTIONS,
   type ColocationConstraint,
@@ -12,11 +12,12 @@ import {
 } from "../../model/index.ts";
 import { freeId } from "../listed-ids.ts";
 import { optionWords } from "../named-members.ts";
-import { quote, renderNearNames } from "../near-names.ts";
+import { quote } from "../near-names.ts";
 import { findResource } from "../resource-tree.ts";
 import {
   checkGivenId,
   checkOutsideClones,
+  isPromotableAction,
   isPromotableRole,
   readOptions,
   readRoleWord,
@@ -24,9 +25,9 @@ import {
   readStrength,
   warnOfPromotion,
 } from "./constraint-words.ts";
-import { type Edit, edited, namesResource, refuse, removeConstraints } from "./edit.ts";
+import { type Edit, edited, missingId, namesResource, refuse, removeConstraints } from "./edit.ts";
 import { forgetInTags, shrinkSets } from "./forget-mentions.ts";
-import { setsOf } from "./named-in-constraint.ts";
+import { rulesOf, setsOf } from "./named-in-constraint.ts";
 
 /** Ids that `move` and `ban` give to their constraints begin like this. */
 export const COMMAND_PREFIX = "cli-";
@@ -35,7 +36,7 @@ export const COMMAND_PREFIX = "cli-";
  * Sets the score of a resource, or of all that fit a pattern, on a node. An earlier preference for
  * the same is replaced, with a note; constraints of `move` and `ban` stay.
  */
-export function addLocation(cib: Cib, change: Change & { readonly kind: "addLocation" }): Edit {
+export function addLocation(cib: Cib, change: ChangeOf<"addLocation">): Edit {
   const { resource, node, isPattern = false } = change;
   const path = `location of ${quote(resource)} on ${quote(node)}`;
   const score = readScoreWord(path, change.score);
@@ -74,7 +75,7 @@ export function addLocation(cib: Cib, change: Change & { readonly kind: "addLoca
  * Places a resource relative to another one. A second colocation of the same two in the same roles
  * is refused.
  */
-export function addColocation(cib: Cib, change: Change & { readonly kind: "addColocation" }): Edit {
+export function addColocation(cib: Cib, change: ChangeOf<"addColocation">): Edit {
   const { resource, withResource } = change;
   const path = `colocation of ${quote(resource)} with ${quote(withResource)}`;
   const score = readScoreWord(path, change.score);
@@ -117,7 +118,7 @@ export function addColocation(cib: Cib, change: Change & { readonly kind: "addCo
  * Makes an action of one resource wait for one of another. A second order of the same two actions
  * is refused.
  */
-export function addOrder(cib: Cib, change: Change & { readonly kind: "addOrder" }): Edit {
+export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
   const { first, firstAction, then, thenAction, isSymmetrical } = change;
   const path = `order of ${quote(first)} then ${quote(then)}`;
   const strength = readStrength(path, change.strength);
@@ -156,10 +157,9 @@ export function addOrder(cib: Cib, change: Change & { readonly kind: "addOrder" 
   const note =
     `Adding ${first} ${then} (kind: ${strength.value}) ` +
     `(Options: first-action=${firstAction} then-action=${thenAction}${symmetry}${more.join("")})`;
-  const isAsked = (action: string): boolean => action === "promote" || action === "demote";
   const warnings = [
-    ...warnOfPromotion(cib, first, isAsked(firstAction)),
-    ...warnOfPromotion(cib, then, isAsked(thenAction)),
+    ...warnOfPromotion(cib, first, isPromotableAction(firstAction)),
+    ...warnOfPromotion(cib, then, isPromotableAction(thenAction)),
   ];
   return addUnlessRefused(cib, problems, { constraint, notes: [note, ...warnings] });
 }
@@ -168,10 +168,10 @@ export function addOrder(cib: Cib, change: Change & { readonly kind: "addOrder" 
  * Removes constraints by their ids, rules by theirs (a constraint with its last rule), and by a
  * resource id every constraint that names it.
  */
-export function deleteConstraints(cib: Cib, ids: readonly string[]): Edit {
+export function deleteConstraints(cib: Cib, { ids }: ChangeOf<"deleteConstraints">): Edit {
   const named = (constraint: Constraint, id: string): boolean =>
     constraint.id === id || namesResource(constraint, id);
-  const ofRules = cib.constraints.flatMap(ruleIdsOf);
+  const ofRules = cib.constraints.flatMap(rulesOf).map(({ rule }) => rule.id);
   const missing = ids.filter(
     (id) => !cib.constraints.some((each) => named(each, id)) && !ofRules.includes(id),
   );
@@ -192,10 +192,7 @@ export function deleteConstraints(cib: Cib, ids: readonly string[]): Edit {
 /**
  * Takes resources out of the orders that name them: out of sets; single orders are removed whole.
  */
-export function removeFromOrders(
-  cib: Cib,
-  change: Change & { readonly kind: "removeFromOrders" },
-): Edit {
+export function removeFromOrders(cib: Cib, change: ChangeOf<"removeFromOrders">): Edit {
   const { resources: ids } = change;
   const isOrder = ({ kind }: Constraint): boolean => kind === "order" || kind === "orderSets";
   const names = (constraint: Constraint, id: string): boolean =>
@@ -234,14 +231,13 @@ export function addUnlessRefused(
 
 /** The problem of a constraint that does not exist. */
 export function missingConstraint(cib: Cib, id: string): Problem {
-  const path = `constraint ${quote(id)}`;
-  if (findResource(cib, id) !== null) {
-    const expected = "is a resource, and no constraint names it";
-    return { code: "no-such-constraint", path, found: "", expected };
-  }
-  const known = cib.constraints.map((constraint) => constraint.id);
-  const rest = known.length === 0 ? "there are none" : `there are ${renderNearNames(id, known)}`;
-  return { code: "no-such-constraint", path, found: "", expected: `does not exist; ${rest}` };
+  const problem = missingId(
+    { code: "no-such-constraint", noun: "constraint" },
+    id,
+    cib.constraints,
+  );
+  if (findResource(cib, id) === null) return problem;
+  return { ...problem, expected: "is a resource, and no constraint names it" };
 }
 
 function isSameLocation(
@@ -271,11 +267,6 @@ function isSameColocation(a: ColocationConstraint, b: ColocationConstraint): boo
     (a.role ?? "Started") === (b.role ?? "Started") &&
     (a.withRole ?? "Started") === (b.withRole ?? "Started")
   );
-}
-
-function ruleIdsOf(constraint: Constraint): readonly string[] {
-  if (constraint.kind !== "locationRules" || constraint.nodes.kind !== "rules") return [];
-  return constraint.nodes.rules.map(({ rule }) => rule.id);
 }
 
 /** Null when no rule is left. */

@@ -1,19 +1,12 @@
-import type {
-  Change,
-  Cib,
-  DefaultsOwner,
-  NameValues,
-  Problem,
-  ValueSet,
-} from "../../model/index.ts";
+import type { ChangeOf, Cib, DefaultsOwner, ValueSet } from "../../model/index.ts";
 import { idMaker } from "../listed-ids.ts";
-import { quote, renderNearNames } from "../near-names.ts";
+import { quote } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
 import type { ValueTable } from "../value-types.ts";
 import { withRuleIds } from "./change-location-rules.ts";
 import { assign, DEFAULTS_WARNING } from "./change-values.ts";
 import { checkGivenId, readScoreWord } from "./constraint-words.ts";
-import { type Edit, edited } from "./edit.ts";
+import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "./edit.ts";
 import { forgetInTags } from "./forget-mentions.ts";
 
 interface Owner {
@@ -39,10 +32,7 @@ const OWNERS: Readonly<Record<DefaultsOwner, Owner>> = {
 };
 
 /** Adds defaults that hold while a rule does, or by their score before or after the others. */
-export function createDefaultSet(
-  cib: Cib,
-  change: Change & { readonly kind: "createDefaultSet" },
-): Edit {
+export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">): Edit {
   const { member, path, table, id: wanted } = OWNERS[change.owner];
   const make = idMaker(cib);
   // The plain defaults bear the id itself when they are exported to Pacemaker.
@@ -66,51 +56,27 @@ export function createDefaultSet(
 }
 
 /** Sets and removes values of one set of defaults. */
-export function updateDefaultSet(
-  cib: Cib,
-  change: Change & { readonly kind: "updateDefaultSet" },
-): Edit {
+export function updateDefaultSet(cib: Cib, change: ChangeOf<"updateDefaultSet">): Edit {
   const { member, path, table } = OWNERS[change.owner];
   const sets = cib[member] ?? [];
   const found = sets.find(({ id }) => id === change.id);
-  if (found === undefined) {
-    return { cib, notes: [], problems: [missingSet(path, sets, change.id)] };
-  }
+  if (found === undefined) return refuse(cib, missingId(soughtSet(path), change.id, sets));
   const at = { path: `${path} set ${quote(found.id)}`, current: found.values, table };
   const edit = assign(at, change.values);
-  const next = sets.map((set) => (set === found ? withValues(set, edit.values) : set));
-  return {
-    cib: { ...cib, [member]: next },
-    notes: [DEFAULTS_WARNING],
-    problems: edit.problems,
-  };
+  const next = sets.map((set) => (set === found ? { ...set, values: edit.values } : set));
+  return { cib: withList(cib, member, next), notes: [DEFAULTS_WARNING], problems: edit.problems };
 }
 
 /** Removes sets of defaults. */
-export function deleteDefaultSets(
-  cib: Cib,
-  change: Change & { readonly kind: "deleteDefaultSets" },
-): Edit {
+export function deleteDefaultSets(cib: Cib, change: ChangeOf<"deleteDefaultSets">): Edit {
   const { member, path } = OWNERS[change.owner];
-  const { [member]: sets = [], ...rest } = cib;
-  const missing = change.ids.filter((id) => !sets.some((set) => set.id === id));
-  if (missing.length > 0) {
-    return { cib, notes: [], problems: missing.map((id) => missingSet(path, sets, id)) };
-  }
+  const sets = cib[member] ?? [];
+  const problems = checkIdsExist(soughtSet(path), change.ids, sets);
+  if (problems.length > 0) return refuse(cib, ...problems);
   const left = sets.filter(({ id }) => !change.ids.includes(id));
-  const next: Cib = left.length === 0 ? rest : { ...rest, [member]: left };
-  return edited(forgetInTags(next).cib);
+  return edited(forgetInTags(withList(cib, member, left)).cib);
 }
 
-function withValues(set: ValueSet, values: NameValues): ValueSet {
-  return { ...set, values };
-}
-
-function missingSet(path: string, sets: readonly ValueSet[], id: string): Problem {
-  const known = renderNearNames(
-    id,
-    sets.map((set) => set.id),
-  );
-  const expected = `does not exist; ${known === "" ? "there are none" : `there are ${known}`}`;
-  return { code: "no-such-set", path: `${path} set ${quote(id)}`, found: "", expected };
+function soughtSet(path: string) {
+  return { code: "no-such-set", noun: `${path} set` };
 }

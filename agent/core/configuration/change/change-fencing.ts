@@ -1,16 +1,13 @@
-import type { Change, Cib, FencingLevel, Problem } from "../../model/index.ts";
-import { FENCING_INDEX_MAX, renderLevelTarget } from "../check/check-fencing.ts";
+import type { ChangeOf, Cib, FencingLevel, Problem } from "../../model/index.ts";
+import { FENCING_INDEX_MAX, isSameTarget, renderLevelTarget } from "../check/check-fencing.ts";
 import { freeId } from "../listed-ids.ts";
 import { quote } from "../near-names.ts";
 import { parseInteger } from "../value-types.ts";
-import { type Edit, edited, refuse } from "./edit.ts";
+import { type Edit, edited, refuse, withList } from "./edit.ts";
 import { forgetInTags } from "./forget-mentions.ts";
 
 /** Adds the devices that are tried together at one level of a target. */
-export function addFencingLevel(
-  cib: Cib,
-  change: Change & { readonly kind: "addFencingLevel" },
-): Edit {
+export function addFencingLevel(cib: Cib, change: ChangeOf<"addFencingLevel">): Edit {
   const { target, devices } = change;
   const index = parseInteger(change.index);
   if (index === null) return refuse(cib, badIndex(change.index));
@@ -20,13 +17,10 @@ export function addFencingLevel(
 }
 
 /** Removes the levels that match; naming a level that does not exist is refused. */
-export function removeFencingLevels(
-  cib: Cib,
-  change: Change & { readonly kind: "removeFencingLevels" },
-): Edit {
+export function removeFencingLevels(cib: Cib, change: ChangeOf<"removeFencingLevels">): Edit {
   const index = change.index === null ? null : parseInteger(change.index);
   if (index === null && change.index !== null) return refuse(cib, badIndex(change.index));
-  const { fencingLevels = [], ...rest } = cib;
+  const { fencingLevels = [] } = cib;
   const isWanted = (level: FencingLevel): boolean =>
     (index === null || level.index === index) &&
     (change.target === null || isSameTarget(level.target, change.target)) &&
@@ -34,15 +28,8 @@ export function removeFencingLevels(
   const gone = fencingLevels.filter(isWanted);
   if (gone.length === 0 && index !== null) return refuse(cib, missingLevel(index, change));
   const left = fencingLevels.filter((level) => !isWanted(level));
-  const next: Cib = left.length === 0 ? rest : { ...rest, fencingLevels: left };
-  return edited(
-    forgetInTags(next).cib,
-    gone.map(({ id }) => `Removing fencing level: ${id}`),
-  );
-}
-
-function isSameTarget(a: FencingLevel["target"], b: FencingLevel["target"]): boolean {
-  return a.kind === b.kind && renderLevelTarget(a) === renderLevelTarget(b);
+  const notes = gone.map(({ id }) => `Removing fencing level: ${id}`);
+  return edited(forgetInTags(withList(cib, "fencingLevels", left)).cib, notes);
 }
 
 function badIndex(text: string): Problem {
@@ -52,7 +39,7 @@ function badIndex(text: string): Problem {
 
 function missingLevel(
   index: number,
-  { target, devices }: Change & { readonly kind: "removeFencingLevels" },
+  { target, devices }: ChangeOf<"removeFencingLevels">,
 ): Problem {
   const ofTarget = target === null ? "" : ` for ${quote(renderLevelTarget(target))}`;
   const ofDevices = devices.length === 0 ? "" : ` with ${devices.join(", ")}`;

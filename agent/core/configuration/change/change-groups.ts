@@ -1,5 +1,5 @@
 import type {
-  Change,
+  ChangeOf,
   Cib,
   Clone,
   Group,
@@ -19,7 +19,7 @@ import {
   mapGroup,
   withoutResources,
 } from "../resource-tree.ts";
-import { type Edit, edited, missingResource, refuse } from "./edit.ts";
+import { type Edit, edited, missingResource, namedTwice, refuse } from "./edit.ts";
 import { forgetIds } from "./forget-mentions.ts";
 
 /** Place in a group where something is put; both null: at its end. */
@@ -33,10 +33,7 @@ export interface Place {
  * resource leaves the group that it was in; a group left empty is removed with its constraints.
  * Members that are there already stay where they are unless a place is given.
  */
-export function groupResources(
-  cib: Cib,
-  change: Change & { readonly kind: "groupResources" },
-): Edit {
+export function groupResources(cib: Cib, change: ChangeOf<"groupResources">): Edit {
   const { group, members } = change;
   const problems = [
     ...checkMembers(cib, members, `group ${quote(group)}`),
@@ -60,10 +57,7 @@ export function groupResources(
  * Takes members out of a group (all when none is named); they follow it in the list of resources. A
  * group left empty is removed with the constraints that name it.
  */
-export function ungroupResources(
-  cib: Cib,
-  change: Change & { readonly kind: "ungroupResources" },
-): Edit {
+export function ungroupResources(cib: Cib, change: ChangeOf<"ungroupResources">): Edit {
   const group = findGroup(cib, change.group);
   if (group === null) return refuse(cib, missingGroup(cib, change.group));
   const ids = change.members.length === 0 ? group.members.map(({ id }) => id) : change.members;
@@ -192,8 +186,7 @@ function checkMembers(cib: Cib, members: readonly ResourceId[], path: string): r
       const expected = `is in clone ${quote(clone.id)}; unclone it first`;
       return [{ code: "cannot-group", path: `resource ${quote(id)}`, found: "", expected }];
     }
-    if (members.indexOf(id) === index) return [];
-    return [{ code: "named-twice", path, found: "", expected: `${quote(id)} is named twice` }];
+    return members.indexOf(id) === index ? [] : [namedTwice(path, id)];
   });
 }
 

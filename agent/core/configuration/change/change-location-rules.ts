@@ -1,5 +1,5 @@
 import {
-  type Change,
+  type ChangeOf,
   type Cib,
   CONSTRAINT_OPTIONS,
   INFINITY_SCORE,
@@ -24,10 +24,7 @@ import {
 import { type Edit, edited, refuse } from "./edit.ts";
 
 /** Gives a score to the nodes that fulfil a rule. */
-export function addLocationRule(
-  cib: Cib,
-  change: Change & { readonly kind: "addLocationRule" },
-): Edit {
+export function addLocationRule(cib: Cib, change: ChangeOf<"addLocationRule">): Edit {
   const { resource, isPattern } = change;
   const path = `location of ${quote(resource)}`;
   const id = change.id ?? freeId(cib, `location-${resource}`);
@@ -56,7 +53,7 @@ export function addLocationRule(
 }
 
 /** Adds a rule to a location constraint that has rules. */
-export function addRule(cib: Cib, change: Change & { readonly kind: "addRule" }): Edit {
+export function addRule(cib: Cib, change: ChangeOf<"addRule">): Edit {
   const path = `constraint ${quote(change.constraint)}`;
   const found = cib.constraints.find(({ id }) => id === change.constraint);
   if (found === undefined) return refuse(cib, missingConstraint(cib, change.constraint));
@@ -91,17 +88,8 @@ function readRuleInput(
   const rule = withRuleIds(input.rule, base, idMaker(cib));
   const plain = score?.value ?? INFINITY_SCORE;
   const { scoreAttribute } = input;
-  const both =
-    score === null || scoreAttribute === null
-      ? []
-      : [
-          {
-            code: "bad-score",
-            path,
-            found: "",
-            expected: "either score or score-attribute may be given, not both",
-          },
-        ];
+  const hasBoth = score !== null && scoreAttribute !== null;
+  const expected = "either score or score-attribute may be given, not both";
   return {
     rule: {
       rule,
@@ -112,7 +100,7 @@ function readRuleInput(
       ...(input.rule.id === "" ? [] : checkGivenId(cib, path, input.rule.id)),
       ...(score?.problems ?? []),
       ...(role?.problems ?? []),
-      ...both,
+      ...(hasBoth ? [{ code: "bad-score", path, found: "", expected }] : []),
     ],
   };
 }

@@ -1,5 +1,5 @@
 import {
-  type Change,
+  type ChangeOf,
   type Cib,
   type Constraint,
   INFINITY_SCORE,
@@ -12,8 +12,7 @@ import {
 } from "../../model/index.ts";
 import { freeId } from "../listed-ids.ts";
 import { quote } from "../near-names.ts";
-import { findResource, outermostId } from "../resource-tree.ts";
-import { readBoolean } from "../value-types.ts";
+import { findResource, isPromotable, outermostId } from "../resource-tree.ts";
 import { checkOutsideClones } from "./constraint-words.ts";
 import {
   type Edit,
@@ -23,6 +22,7 @@ import {
   refuse,
   removeConstraints,
 } from "./edit.ts";
+import { rulesOf } from "./named-in-constraint.ts";
 
 /**
  * Sends a resource to a node by a constraint `cli-prefer-…`, or away from where it is active by
@@ -31,7 +31,7 @@ import {
  */
 export function moveResource(
   cib: Cib,
-  change: Change & { readonly kind: "moveResource" },
+  change: ChangeOf<"moveResource">,
   nodes: readonly NodeName[],
 ): Edit {
   const { id, node, activeOn } = change;
@@ -59,7 +59,7 @@ export function moveResource(
 /** Keeps a resource off a node (off the one where it is active when none is named). */
 export function banResource(
   cib: Cib,
-  change: Change & { readonly kind: "banResource" },
+  change: ChangeOf<"banResource">,
   nodes: readonly NodeName[],
 ): Edit {
   const problems = [...checkNames(cib, change, nodes), ...checkMovable(cib, change)];
@@ -69,7 +69,7 @@ export function banResource(
 /** Removes what `move` and `ban` made for the resource, on one node or on all. */
 export function clearResource(
   cib: Cib,
-  change: Change & { readonly kind: "clearResource" },
+  change: ChangeOf<"clearResource">,
   nodes: readonly NodeName[],
 ): Edit {
   const problems = checkNames(cib, change, nodes);
@@ -81,7 +81,7 @@ export function clearResource(
   );
 }
 
-type Placement = Change & { readonly kind: "moveResource" | "banResource" };
+type Placement = ChangeOf<"moveResource" | "banResource">;
 
 function ban(cib: Cib, change: Placement, nodes: readonly NodeName[]): Edit {
   const { id, activeOn } = change;
@@ -197,13 +197,11 @@ function isCommanded(constraint: Constraint, resource: ResourceId, node: NodeNam
     return constraint.resource === resource && (node === null || constraint.node === node);
   }
   if (constraint.kind !== "locationRules" || constraint.target.kind !== "resource") return false;
-  const { target, nodes } = constraint;
-  const rules = nodes.kind === "rules" ? nodes.rules : [];
-  const conditions = rules.flatMap(({ rule }) => rule.conditions);
+  const conditions = rulesOf(constraint).flatMap(({ rule }) => rule.conditions);
   const isOfNode = conditions.some(
     (each) => each.kind === "attribute" && each.attribute === "#uname" && each.value === node,
   );
-  return target.resource === resource && (node === null || isOfNode);
+  return constraint.target.resource === resource && (node === null || isOfNode);
 }
 
 function checkNames(
@@ -225,7 +223,7 @@ function checkMovable(cib: Cib, { id, isPromoted }: Placement): readonly Problem
   const resource = findResource(cib, id);
   const outside = checkOutsideClones(cib, [id]);
   if (isPromoted !== true || resource === null) return outside;
-  if (resource.kind === "clone" && readBoolean(resource.meta, "promotable", false)) return [];
+  if (isPromotable(resource)) return [];
   const path = `resource ${quote(id)}`;
   return [{ code: "not-a-clone", path, found: "", expected: "is not a promotable clone" }];
 }

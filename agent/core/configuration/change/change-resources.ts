@@ -1,6 +1,6 @@
 import {
   type Assignments,
-  type Change,
+  type ChangeOf,
   type Cib,
   type NameValues,
   type OperationDefinition,
@@ -41,10 +41,7 @@ import { forgetIds } from "./forget-mentions.ts";
  * Adds a primitive, on its own, in a group or in a clone. Given operations win over recommended
  * ones.
  */
-export function createResource(
-  cib: Cib,
-  change: Change & { readonly kind: "createResource" },
-): Edit {
+export function createResource(cib: Cib, change: ChangeOf<"createResource">): Edit {
   const { id, group } = change;
   const defined = change.operations.map((input) => defineOperation(id, input));
   const meta = assignMeta(id, {}, change.meta);
@@ -86,10 +83,7 @@ function notBoth(id: ResourceId): Problem {
  * Sets and removes parameters and meta attributes. Each operation takes the place of the first one
  * of its name, whose options are then forgotten, or is added.
  */
-export function updateResource(
-  cib: Cib,
-  change: Change & { readonly kind: "updateResource" },
-): Edit {
+export function updateResource(cib: Cib, change: ChangeOf<"updateResource">): Edit {
   const { id, operations } = change;
   const resource = findResource(cib, id);
   if (resource === null) return refuse(cib, missingResource(cib, id));
@@ -129,7 +123,7 @@ function notesOnMeta(resource: Resource, values: Assignments): readonly string[]
  * Removes a resource with everything in it, and every mention of one of them. A clone goes with
  * what it holds, whichever of the two is named.
  */
-export function deleteResource(cib: Cib, id: ResourceId): Edit {
+export function deleteResource(cib: Cib, { id }: ChangeOf<"deleteResource">): Edit {
   const resource = findResource(cib, id);
   if (resource === null) return refuse(cib, missingResource(cib, id));
   const clone = findCloneOf(cib, id);
@@ -148,10 +142,7 @@ export function deleteResource(cib: Cib, id: ResourceId): Edit {
  * Sets meta attributes of several resources, groups or clones, or of all that a tag names: of all
  * of them, or of none when one is missing.
  */
-export function setResourceMeta(
-  cib: Cib,
-  change: Change & { readonly kind: "setResourceMeta" },
-): Edit {
+export function setResourceMeta(cib: Cib, change: ChangeOf<"setResourceMeta">): Edit {
   const tags = new Map(cib.tags?.map(({ id, members }) => [id, members]));
   const ids = [...new Set(change.ids.flatMap((id) => tags.get(id) ?? [id]))];
   const missing = ids.filter((id) => findResource(cib, id) === null);
@@ -170,27 +161,24 @@ export function setResourceMeta(
 }
 
 /** Adds an operation; one of the same name and interval is refused. */
-export function addOperation(cib: Cib, change: Change & { readonly kind: "addOperation" }): Edit {
-  const found = findPrimitive(cib, change.id);
-  if (found.kind === "refused") return refuse(cib, found.problem);
+export function addOperation(cib: Cib, change: ChangeOf<"addOperation">): Edit {
+  const found = findResource(cib, change.id);
+  if (found?.kind !== "primitive") return refuse(cib, withoutOperations(cib, change.id));
   const { operation, problems } = defineOperation(change.id, change.operation);
-  const operations = [...found.primitive.operations, operation];
+  const operations = [...found.operations, operation];
   const next = mapPrimitive(cib, change.id, (primitive) => ({ ...primitive, operations }));
   return { cib: next, notes: [], problems };
 }
 
 /** Removes the one operation that is described; an ambiguous description is refused. */
-export function removeOperation(
-  cib: Cib,
-  change: Change & { readonly kind: "removeOperation" },
-): Edit {
-  const found = findPrimitive(cib, change.id);
-  if (found.kind === "refused") return refuse(cib, found.problem);
-  const { operations } = found.primitive;
+export function removeOperation(cib: Cib, change: ChangeOf<"removeOperation">): Edit {
+  const found = findResource(cib, change.id);
+  if (found?.kind !== "primitive") return refuse(cib, withoutOperations(cib, change.id));
+  const { operations } = found;
   const matching = operations.filter((operation) => matchesInput(operation, change.operation));
   const [match, ...others] = matching;
   if (match === undefined || others.length > 0) {
-    return refuse(cib, notOneOperation(found.primitive, change.operation, matching));
+    return refuse(cib, notOneOperation(found, change.operation, matching));
   }
   const next = mapPrimitive(cib, change.id, (primitive) => ({
     ...primitive,
@@ -214,21 +202,14 @@ function withMeta(cib: Cib, id: ResourceId, meta: NameValues): Cib {
   return mapPrimitive(grouped, id, (primitive) => ({ ...primitive, meta }));
 }
 
-type FoundPrimitive =
-  | { readonly kind: "found"; readonly primitive: Primitive }
-  | { readonly kind: "refused"; readonly problem: Problem };
-
-function findPrimitive(cib: Cib, id: ResourceId): FoundPrimitive {
+/** The refusal to change the operations of something that is not a primitive. */
+function withoutOperations(cib: Cib, id: ResourceId): Problem {
   const resource = findResource(cib, id);
-  if (resource === null) return { kind: "refused", problem: missingResource(cib, id) };
-  if (resource.kind === "primitive") return { kind: "found", primitive: resource };
-  return { kind: "refused", problem: notPrimitive(resource, "has no operations of its own") };
+  if (resource === null) return missingResource(cib, id);
+  return notPrimitive(resource, "has no operations of its own");
 }
 
-function checkNewId(
-  cib: Cib,
-  { id, group }: Change & { readonly kind: "createResource" },
-): readonly Problem[] {
+function checkNewId(cib: Cib, { id, group }: ChangeOf<"createResource">): readonly Problem[] {
   const path = `resource ${quote(id)}`;
   const existing = findResource(cib, id);
   if (existing !== null) {
@@ -244,7 +225,7 @@ function checkNewId(
   return [{ code: "already-exists", path, found: "", expected }];
 }
 
-function checkNoPlace(change: Change & { readonly kind: "createResource" }): readonly Problem[] {
+function checkNoPlace(change: ChangeOf<"createResource">): readonly Problem[] {
   if (change.before === null && change.after === null) return [];
   const expected = "before and after need a group to be placed in";
   return [{ code: "bad-place", path: `resource ${quote(change.id)}`, found: "", expected }];

@@ -1,11 +1,13 @@
-import type { Change, Cib, Problem, Tag } from "../../model/index.ts";
-import { quote, renderNearNames } from "../near-names.ts";
+import type { ChangeOf, Cib, Problem, Tag } from "../../model/index.ts";
+import { quote } from "../near-names.ts";
 import { checkGivenId } from "./constraint-words.ts";
-import { type Edit, edited, refuse } from "./edit.ts";
+import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "./edit.ts";
 import { forgetIds } from "./forget-mentions.ts";
 
+const TAG = { code: "no-such-tag", noun: "tag" };
+
 /** Makes a tag; what it names is checked with the whole configuration. */
-export function createTag(cib: Cib, change: Change & { readonly kind: "createTag" }): Edit {
+export function createTag(cib: Cib, change: ChangeOf<"createTag">): Edit {
   const { id, members } = change;
   const taken = checkGivenId(cib, `tag ${quote(id)}`, id);
   if (taken.length > 0) return refuse(cib, ...taken);
@@ -13,11 +15,11 @@ export function createTag(cib: Cib, change: Change & { readonly kind: "createTag
 }
 
 /** Adds members to a tag, at a place if one is given, and removes others. */
-export function updateTag(cib: Cib, change: Change & { readonly kind: "updateTag" }): Edit {
+export function updateTag(cib: Cib, change: ChangeOf<"updateTag">): Edit {
   const { id, add, remove, before, after } = change;
   const { tags = [] } = cib;
   const tag = tags.find((each) => each.id === id);
-  if (tag === undefined) return refuse(cib, missingTag(tags, id));
+  if (tag === undefined) return refuse(cib, missingId(TAG, id, tags));
   const problems = checkUpdate(tag, change);
   if (problems.length > 0) return refuse(cib, ...problems);
   const left = tag.members.filter((member) => !remove.includes(member) && !add.includes(member));
@@ -32,17 +34,17 @@ export function updateTag(cib: Cib, change: Change & { readonly kind: "updateTag
 }
 
 /** Removes tags and the constraints that name them. */
-export function deleteTags(cib: Cib, ids: readonly string[]): Edit {
-  const { tags = [], ...rest } = cib;
-  const missing = ids.filter((id) => !tags.some((tag) => tag.id === id));
-  if (missing.length > 0) return refuse(cib, ...missing.map((id) => missingTag(tags, id)));
+export function deleteTags(cib: Cib, { ids }: ChangeOf<"deleteTags">): Edit {
+  const { tags = [] } = cib;
+  const problems = checkIdsExist(TAG, ids, tags);
+  if (problems.length > 0) return refuse(cib, ...problems);
   const left = tags.filter(({ id }) => !ids.includes(id));
-  return forgetIds(left.length === 0 ? rest : { ...rest, tags: left }, ids);
+  return forgetIds(withList(cib, "tags", left), ids);
 }
 
 function checkUpdate(
   { id, members }: Tag,
-  { add, remove, before, after }: Change & { readonly kind: "updateTag" },
+  { add, remove, before, after }: ChangeOf<"updateTag">,
 ): readonly Problem[] {
   const path = `tag ${quote(id)}`;
   const problem = (code: string, expected: string): Problem => ({
@@ -70,13 +72,4 @@ function checkUpdate(
       ? [problem("bad-place", `${quote(anchor)} is not another member of the tag`)]
       : []),
   ];
-}
-
-function missingTag(tags: readonly Tag[], id: string): Problem {
-  const known = renderNearNames(
-    id,
-    tags.map((tag) => tag.id),
-  );
-  const expected = `does not exist; ${known === "" ? "there are none" : `there are ${known}`}`;
-  return { code: "no-such-tag", path: `tag ${quote(id)}`, found: "", expected };
 }

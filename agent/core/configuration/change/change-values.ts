@@ -1,7 +1,7 @@
 import { parseBoolean } from "../../base/index.ts";
 import {
   type Assignments,
-  type Change,
+  type ChangeOf,
   type Cib,
   type CibNode,
   explainDriftEntry,
@@ -18,17 +18,14 @@ import { TABLES } from "../value-tables.ts";
 import type { ValueTable } from "../value-types.ts";
 import { type Edit, edited, missingNode, missingResource, refuse } from "./edit.ts";
 
-// The text of pcs, letter by letter, because scripts look for it.
-/** Warning that pcs gives to everyone who sets defaults. */
+/** The warning of pcs when defaults are set; the exact text, because scripts look for it. */
 export const DEFAULTS_WARNING =
   "Warning: Defaults do not apply to resources which override them with their own defined values";
 
 /** Sets cluster properties. */
-export function setProperties(cib: Cib, values: Assignments): Edit {
-  const edit = assign(
-    { path: "property", current: cib.properties, table: TABLES.property },
-    values,
-  );
+export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): Edit {
+  const at = { path: "property", current: cib.properties, table: TABLES.property };
+  const edit = assign(at, values);
   const problems = [...edit.problems, ...checkDriftEntries(values)];
   return { problems, cib: { ...cib, properties: edit.values }, notes: [] };
 }
@@ -47,7 +44,7 @@ function checkDriftEntries(values: Assignments): readonly Problem[] {
 }
 
 /** Sets meta attributes that count for every resource without its own. */
-export function setResourceDefaults(cib: Cib, values: Assignments): Edit {
+export function setResourceDefaults(cib: Cib, { values }: ChangeOf<"setResourceDefaults">): Edit {
   const at = { path: "resource defaults", current: cib.resourceDefaults, table: TABLES.meta };
   const edit = assign(at, values);
   const notes = isSetting(values) ? [DEFAULTS_WARNING] : [];
@@ -55,15 +52,10 @@ export function setResourceDefaults(cib: Cib, values: Assignments): Edit {
 }
 
 /** Sets options that count for every operation without its own. */
-export function setOperationDefaults(cib: Cib, values: Assignments): Edit {
-  const edit = assign(
-    {
-      path: "operation defaults",
-      current: cib.operationDefaults,
-      table: TABLES.operationDefault,
-    },
-    values,
-  );
+export function setOperationDefaults(cib: Cib, { values }: ChangeOf<"setOperationDefaults">): Edit {
+  const current = cib.operationDefaults;
+  const at = { path: "operation defaults", current, table: TABLES.operationDefault };
+  const edit = assign(at, values);
   const notes = isSetting(values) ? [DEFAULTS_WARNING] : [];
   return { ...edit, cib: { ...cib, operationDefaults: edit.values }, notes };
 }
@@ -74,7 +66,7 @@ export function setOperationDefaults(cib: Cib, values: Assignments): Edit {
  */
 export function setNodeAttributes(
   cib: Cib,
-  change: Change & { readonly kind: "setNodeAttributes" },
+  change: ChangeOf<"setNodeAttributes">,
   nodes: readonly NodeName[],
 ): Edit {
   const { node: name, values } = change;
@@ -94,10 +86,7 @@ export function setNodeAttributes(
 }
 
 /** Sets what a primitive needs of each capacity. */
-export function setResourceUtilization(
-  cib: Cib,
-  change: Change & { readonly kind: "setResourceUtilization" },
-): Edit {
+export function setResourceUtilization(cib: Cib, change: ChangeOf<"setResourceUtilization">): Edit {
   const resource = findResource(cib, change.id);
   if (resource === null) return refuse(cib, missingResource(cib, change.id));
   if (resource.kind !== "primitive") {
@@ -115,7 +104,7 @@ export function setResourceUtilization(
 /** Sets the capacities of a node, which gets an entry in the CIB when it has none. */
 export function setNodeUtilization(
   cib: Cib,
-  { node: name, values }: Change & { readonly kind: "setNodeUtilization" },
+  { node: name, values }: ChangeOf<"setNodeUtilization">,
   nodes: readonly NodeName[],
 ): Edit {
   if (!nodes.includes(name)) return refuse(cib, missingNode(nodes, name));

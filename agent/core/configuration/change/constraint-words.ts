@@ -18,8 +18,8 @@ import {
 import { listIds } from "../listed-ids.ts";
 import { parseOptions, textsOf } from "../named-members.ts";
 import { quote } from "../near-names.ts";
-import { findCloneOf, findResource } from "../resource-tree.ts";
-import { parseScore, readBoolean, renderValueType } from "../value-types.ts";
+import { findCloneOf, findResource, isPromotable } from "../resource-tree.ts";
+import { parseScore, renderValueType } from "../value-types.ts";
 
 /** Meaning of a word, or the problem of one that has no meaning. */
 export interface Word<Value> {
@@ -123,12 +123,16 @@ export function checkOutsideClones(cib: Cib, ids: readonly ResourceId[]): readon
 /** A warning for a constraint that asks for a promotion of a resource that is never promoted. */
 export function warnOfPromotion(cib: Cib, id: ResourceId, isAsked: boolean): readonly string[] {
   const resource = findResource(cib, id);
-  if (!isAsked || resource === null) return [];
-  if (resource.kind === "clone" && readBoolean(resource.meta, "promotable", false)) return [];
+  if (!isAsked || resource === null || isPromotable(resource)) return [];
   return [`Warning: ${id} is never promoted: it is not a promotable clone`];
 }
 
 /** True for the roles that only instances of promotable clones take. */
 export function isPromotableRole(role: ConstraintRole | null | undefined): boolean {
   return role === "Promoted" || role === "Unpromoted";
+}
+
+/** True for the actions that only instances of promotable clones have. */
+export function isPromotableAction(action: OrderAction | null): boolean {
+  return action === "promote" || action === "demote";
 }

@@ -23,6 +23,24 @@ export function edited(cib: Cib, notes: readonly string[] = []): Edit {
   return { cib, notes, problems: [] };
 }
 
+type OptionalList =
+  | "alerts"
+  | "fencingLevels"
+  | "operationDefaultSets"
+  | "resourceDefaultSets"
+  | "tags";
+
+/** The CIB with one of its optional lists replaced; an empty list is left out. */
+export function withList<Name extends OptionalList>(
+  cib: Cib,
+  name: Name,
+  list: NonNullable<Cib[Name]>,
+): Cib {
+  const next = { ...cib, [name]: list };
+  if (list.length === 0) delete next[name];
+  return next;
+}
+
 /** True when the constraint names the resource. */
 export function namesResource(constraint: Constraint, id: ResourceId): boolean {
   return resourcesNamedIn(constraint).includes(id);
@@ -35,6 +53,36 @@ export function removeConstraints(cib: Cib, matches: (constraint: Constraint) =>
   const constraints = cib.constraints.filter((constraint) => !matches(constraint));
   const notes = removed.map(({ id }) => `Removing constraint: ${id}`);
   return edited({ ...cib, constraints }, notes);
+}
+
+/** The code of a refusal, and the word for the thing that is missing. */
+interface Sought {
+  readonly code: string;
+  readonly noun: string;
+}
+
+type Known = readonly { readonly id: string }[];
+
+/** The problem of an id that nothing in `known` has. */
+export function missingId({ code, noun }: Sought, wanted: string, known: Known): Problem {
+  const ids = known.map(({ id }) => id);
+  const expected = `does not exist; there are ${renderNearNames(wanted, ids) || "none"}`;
+  return { code, path: `${noun} ${quote(wanted)}`, found: "", expected };
+}
+
+/** One such problem for each id that nothing in `known` has. */
+export function checkIdsExist(
+  sought: Sought,
+  ids: readonly string[],
+  known: Known,
+): readonly Problem[] {
+  const missing = ids.filter((wanted) => !known.some(({ id }) => id === wanted));
+  return missing.map((id) => missingId(sought, id, known));
+}
+
+/** The problem of an id that stands twice in one list. */
+export function namedTwice(path: string, id: string): Problem {
+  return { code: "named-twice", path, found: "", expected: `${quote(id)} is named twice` };
 }
 
 /** The problem of a resource that does not exist; `wanting` names the use for it, or is "". */

@@ -1,18 +1,9 @@
 /** Removes or renames the mentions of resources in constraints, tags and fencing levels. */
-import type {
-  Cib,
-  Constraint,
-  ConstraintRole,
-  OrderAction,
-  ResourceId,
-  ResourceSet,
-} from "../../model/index.ts";
+import type { Cib, Constraint, ResourceId, ResourceSet } from "../../model/index.ts";
 import { listIds } from "../listed-ids.ts";
-import { type Edit, edited, namesResource, removeConstraints } from "./edit.ts";
-import { setsOf, withSets } from "./named-in-constraint.ts";
-
-const ROLES_OF_CLONES: readonly (ConstraintRole | null | undefined)[] = ["Promoted", "Unpromoted"];
-const ACTIONS_OF_CLONES: readonly (OrderAction | null)[] = ["promote", "demote"];
+import { isPromotableAction, isPromotableRole } from "./constraint-words.ts";
+import { type Edit, edited, namesResource, removeConstraints, withList } from "./edit.ts";
+import { rulesOf, setsOf, withSets } from "./named-in-constraint.ts";
 
 /**
  * Removes every mention of the ids: constraints between single resources go whole, sets lose the
@@ -42,8 +33,7 @@ export function forgetInTags(cib: Cib): Edit {
   if (removed.length === 0) return edited(cib);
   const left = kept.filter(({ members }) => members.length > 0);
   const empty = kept.filter(({ members }) => members.length === 0).map(({ id }) => id);
-  const { tags: _, ...rest } = cib;
-  const next = forgetIds(left.length === 0 ? rest : { ...rest, tags: left }, empty);
+  const next = forgetIds(withList(cib, "tags", left), empty);
   return edited(next.cib, [
     ...removed.map(({ id, member }) => `Removing ${member} from tag: ${id}`),
     ...empty.map((id) => `Removing tag: ${id}`),
@@ -68,28 +58,26 @@ export function renameMentions(cib: Cib, from: ResourceId, to: ResourceId): Edit
 export function needsPromotion(constraint: Constraint, id: ResourceId): boolean {
   switch (constraint.kind) {
     case "location":
-      return constraint.resource === id && ROLES_OF_CLONES.includes(constraint.role);
+      return constraint.resource === id && isPromotableRole(constraint.role);
     case "locationRules": {
-      const rules = constraint.nodes.kind === "rules" ? constraint.nodes.rules : [];
-      const roles = [constraint.role, ...rules.map(({ role }) => role)];
-      return namesResource(constraint, id) && roles.some((role) => ROLES_OF_CLONES.includes(role));
+      const roles = [constraint.role, ...rulesOf(constraint).map(({ role }) => role)];
+      return namesResource(constraint, id) && roles.some(isPromotableRole);
     }
     case "colocation":
       return (
-        (constraint.resource === id && ROLES_OF_CLONES.includes(constraint.role)) ||
-        (constraint.withResource === id && ROLES_OF_CLONES.includes(constraint.withRole))
+        (constraint.resource === id && isPromotableRole(constraint.role)) ||
+        (constraint.withResource === id && isPromotableRole(constraint.withRole))
       );
     case "order":
       return (
-        (constraint.first === id && ACTIONS_OF_CLONES.includes(constraint.firstAction)) ||
-        (constraint.then === id && ACTIONS_OF_CLONES.includes(constraint.thenAction))
+        (constraint.first === id && isPromotableAction(constraint.firstAction)) ||
+        (constraint.then === id && isPromotableAction(constraint.thenAction))
       );
     case "colocationSets":
     case "orderSets":
       return constraint.sets.some(
         ({ resources, role, action }) =>
-          resources.includes(id) &&
-          (ROLES_OF_CLONES.includes(role) || ACTIONS_OF_CLONES.includes(action)),
+          resources.includes(id) && (isPromotableRole(role) || isPromotableAction(action)),
       );
   }
 }
@@ -158,9 +146,6 @@ function forgetDevices(cib: Cib, ids: readonly ResourceId[]): Edit {
   }));
   const empty = shrunk.filter(({ devices }) => devices.length === 0).map(({ id }) => id);
   const left = shrunk.filter(({ devices }) => devices.length > 0);
-  const { fencingLevels: _, ...rest } = cib;
-  return edited(
-    left.length === 0 ? rest : { ...rest, fencingLevels: left },
-    empty.map((id) => `Removing fencing level: ${id}`),
-  );
+  const notes = empty.map((id) => `Removing fencing level: ${id}`);
+  return edited(withList(cib, "fencingLevels", left), notes);
 }

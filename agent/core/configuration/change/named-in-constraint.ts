@@ -1,4 +1,4 @@
-import type { Constraint, ResourceId, ResourceSet } from "../../model/index.ts";
+import type { Constraint, LocationRule, ResourceId, ResourceSet } from "../../model/index.ts";
 
 /** The resources (or tags) that a constraint names, in its order, repeated where repeated. */
 export function resourcesNamedIn(constraint: Constraint): readonly ResourceId[] {
@@ -29,6 +29,12 @@ export function setsOf(constraint: Constraint): readonly ResourceSet[] | null {
     default:
       return null;
   }
+}
+
+/** The rules of a location constraint; empty for any constraint without rules. */
+export function rulesOf(constraint: Constraint): readonly LocationRule[] {
+  if (constraint.kind !== "locationRules" || constraint.nodes.kind !== "rules") return [];
+  return constraint.nodes.rules;
 }
 
 /** The constraint with other sets; itself when it is not about sets. */

@@ -109,15 +109,7 @@ function checkIds(cib: Cib): readonly Problem[] {
   }
   const repeated = listRepeatedMistakes(cib);
   const own = [...bearers].filter(([id]) => !repeated.has(id));
-  return own.flatMap(([id, all]) => [
-    ...checkIdSyntax(id),
-    ...(isShared(all)
-      ? []
-      : checkIdUse(
-          id,
-          all.map(({ bearer }) => bearer),
-        )),
-  ]);
+  return own.flatMap(([id, all]) => [...checkIdSyntax(id), ...checkIdUse(id, all)]);
 }
 
 /**
@@ -153,8 +145,9 @@ function checkIdSyntax(id: string): readonly Problem[] {
   return [{ code: "bad-id", path: `id ${quote(id)}`, found: "", expected }];
 }
 
-function checkIdUse(id: string, bearers: readonly string[]): readonly Problem[] {
-  if (bearers.length < 2) return [];
+function checkIdUse(id: string, all: readonly BorneId[]): readonly Problem[] {
+  if (all.length < 2 || isShared(all)) return [];
+  const bearers = all.map(({ bearer }) => bearer);
   const found = bearers.slice(0, 3).join(", ");
   const expected = "have the same id; every id must be unique";
   return [{ code: "duplicate-id", path: `id ${quote(id)}`, found, expected }];

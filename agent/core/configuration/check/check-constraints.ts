@@ -8,9 +8,9 @@ import {
   type ResourceSet,
   withContents,
 } from "../../model/index.ts";
-import { missingNode, missingResource } from "../change/edit.ts";
+import { missingNode, missingResource, namedTwice } from "../change/edit.ts";
 import { resourcesNamedIn, setsOf } from "../change/named-in-constraint.ts";
-import { isAttributeName } from "../named-values.ts";
+import { checkAttributeName } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource, listResources, outermostId } from "../resource-tree.ts";
 import { PRIMITIVES_MAX } from "./check-resources.ts";
@@ -128,12 +128,6 @@ function checkPlaceAttribute(constraint: Constraint): readonly Problem[] {
   return checkAttributeName(`${pathOf(constraint)} node-attribute`, constraint.nodeAttribute);
 }
 
-function checkAttributeName(path: string, name: string): readonly Problem[] {
-  if (isAttributeName(name)) return [];
-  const expected = "is not the name of a node attribute";
-  return [{ code: "bad-name", path, found: quote(name), expected }];
-}
-
 function checkSets(constraint: Constraint): readonly Problem[] {
   const sets = setsOf(constraint);
   if (sets === null) return [];
@@ -146,9 +140,7 @@ function checkSets(constraint: Constraint): readonly Problem[] {
   return [
     ...checkCount(`${path} sets`, sets.length, RESOURCE_SETS_MAX),
     ...sets.flatMap((set) => checkSet(path, set)),
-    ...repeated.map((id) => {
-      return { code: "named-twice", path, found: "", expected: `${quote(id)} is named twice` };
-    }),
+    ...repeated.map((id) => namedTwice(path, id)),
   ];
 }
 

@@ -1,8 +1,8 @@
 /** Problems of tags and of fencing levels. */
 import type { Cib, FencingLevel, NodeName, Problem } from "../../model/index.ts";
-import { missingNode, missingResource } from "../change/edit.ts";
+import { missingNode, missingResource, namedTwice } from "../change/edit.ts";
 import { listIds } from "../listed-ids.ts";
-import { isAttributeName } from "../named-values.ts";
+import { checkAttributeName } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource } from "../resource-tree.ts";
 import { checkCount, checkPattern } from "./check-scores.ts";
@@ -62,6 +62,11 @@ export function renderLevelTarget(target: FencingLevel["target"]): string {
   }
 }
 
+/** True when two levels are for the same target. */
+export function isSameTarget(a: FencingLevel["target"], b: FencingLevel["target"]): boolean {
+  return a.kind === b.kind && renderLevelTarget(a) === renderLevelTarget(b);
+}
+
 function checkLevelIndex({ id, index }: FencingLevel): readonly Problem[] {
   if (Number.isInteger(index) && index >= 1 && index <= FENCING_INDEX_MAX) return [];
   const expected = `must be a whole number from 1 to ${FENCING_INDEX_MAX}`;
@@ -76,12 +81,8 @@ function checkTarget({ id, target }: FencingLevel, nodes: readonly NodeName[]): 
         : [missingNode(nodes, target.node, `, but fencing level ${id} names it`)];
     case "pattern":
       return checkPattern(`${levelPath(id)} target`, target.pattern);
-    case "attribute": {
-      if (isAttributeName(target.attribute)) return [];
-      const expected = "is not the name of a node attribute";
-      const found = quote(target.attribute);
-      return [{ code: "bad-name", path: `${levelPath(id)} target`, found, expected }];
-    }
+    case "attribute":
+      return checkAttributeName(`${levelPath(id)} target`, target.attribute);
   }
 }
 
@@ -107,19 +108,10 @@ function checkRepeated(
   earlier: readonly FencingLevel[],
 ): readonly Problem[] {
   const text = renderLevelTarget(target);
-  const same = earlier.find(
-    (other) =>
-      other.index === index &&
-      other.target.kind === target.kind &&
-      renderLevelTarget(other.target) === text,
-  );
+  const same = earlier.find((other) => other.index === index && isSameTarget(other.target, target));
   if (same === undefined) return [];
   const expected = `already covers ${text} at level ${index}; add its devices to that one`;
   return [{ code: "already-exists", path: levelPath(id), found: same.id, expected }];
-}
-
-function namedTwice(path: string, id: string): Problem {
-  return { code: "named-twice", path, found: "", expected: `${quote(id)} is named twice` };
 }
 
 function levelPath(id: string): string {

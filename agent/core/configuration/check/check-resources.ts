@@ -94,11 +94,8 @@ function checkTemplate(cib: Cib, { id, agent, template }: Primitive): readonly P
   const known = cib.templates ?? [];
   const found = known.find((each) => each.id === template);
   if (found === undefined) {
-    const near =
-      renderNearNames(
-        template,
-        known.map((each) => each.id),
-      ) || "none";
+    const ids = known.map((each) => each.id);
+    const near = renderNearNames(template, ids) || "none";
     const expected = `does not exist; the templates are ${near}`;
     return [{ code: "no-such-template", path: `${path} ${quote(template)}`, found: "", expected }];
   }
@@ -109,16 +106,8 @@ function checkTemplate(cib: Cib, { id, agent, template }: Primitive): readonly P
 }
 
 function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): readonly Problem[] {
-  const {
-    agent,
-    parameters,
-    parameterSets,
-    meta,
-    metaSets,
-    operations,
-    utilization,
-    utilizationSets,
-  } = runnable;
+  const { agent, parameters, parameterSets, meta, metaSets } = runnable;
+  const { operations, utilization, utilizationSets } = runnable;
   return [
     ...checkResourceAgent(path, agent),
     ...checkFreeValues(`${path} parameter`, parameters),

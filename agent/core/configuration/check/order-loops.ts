@@ -17,14 +17,12 @@ import { findGroup, outermostId } from "../resource-tree.ts";
  */
 export const LOOPS_REPORTED_MAX = 5;
 
-type Verb = OrderAction;
-
 const INVERSE = {
   start: "stop",
   stop: "start",
   promote: "demote",
   demote: "promote",
-} as const satisfies Record<Verb, Verb>;
+} as const satisfies Record<OrderAction, OrderAction>;
 
 /**
  * A moment in the life of a resource that an order can name. A group has a first and a last one.
@@ -198,8 +196,8 @@ function addPair(graph: Graph, cib: Cib, pair: Pair): void {
         ...says,
       });
       if (!isSymmetrical) continue;
-      addEdge(graph, lastMoment(cib, inverse(thenAction), then), {
-        to: firstMoment(inverse(firstAction), first),
+      addEdge(graph, lastMoment(cib, INVERSE[thenAction], then), {
+        to: firstMoment(INVERSE[firstAction], first),
         ...says,
       });
     }
@@ -214,7 +212,7 @@ function bearersOf(cib: Cib, id: ResourceId): readonly ResourceId[] {
   return [...new Set((named.length > 0 ? named : [id]).map((each) => outermostId(cib, each)))];
 }
 
-function addGroup(graph: Graph, group: Group, verb: Verb): void {
+function addGroup(graph: Graph, group: Group, verb: OrderAction): void {
   const members = verb === "start" ? group.members : group.members.toReversed();
   let before = firstMoment(verb, group.id);
   const moments = members.map((member) => firstMoment(verb, member.id));
@@ -237,20 +235,16 @@ function addEdge(graph: Graph, from: Moment, edge: Edge): void {
   else edges.push(edge);
 }
 
-function firstMoment(verb: Verb, id: ResourceId): Moment {
+function firstMoment(verb: OrderAction, id: ResourceId): Moment {
   return { key: `${verb} ${id}`, text: `${verb} ${id}` };
 }
 
-function lastMoment(cib: Cib, verb: Verb, id: ResourceId): Moment {
+function lastMoment(cib: Cib, verb: OrderAction, id: ResourceId): Moment {
   const hasEnd = findGroup(cib, id) !== null && (verb === "start" || verb === "stop");
   return hasEnd ? groupDone(verb, id) : firstMoment(verb, id);
 }
 
-function groupDone(verb: Verb, id: ResourceId): Moment {
+function groupDone(verb: OrderAction, id: ResourceId): Moment {
   const word = verb === "start" ? "started" : "stopped";
   return { key: `${verb} ${id} done`, text: `all of ${id} ${word}` };
-}
-
-function inverse(verb: Verb): Verb {
-  return INVERSE[verb];
 }

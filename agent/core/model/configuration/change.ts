@@ -236,6 +236,9 @@ export const CHANGE = oneOf(
  */
 export type Change = ValueOf<typeof CHANGE>;
 
+/** A change of one of these kinds. */
+export type ChangeOf<Kind extends Change["kind"]> = Extract<Change, { readonly kind: Kind }>;
+
 /** Null: all resources, or both nodes. */
 const SCOPE = { resource: nullable(TEXT), node: nullable(TEXT) };
 

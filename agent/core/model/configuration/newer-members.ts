@@ -4,7 +4,7 @@
  */
 import type { Alert } from "./alert.ts";
 import type { Cib } from "./cib.ts";
-import type { Group, Primitive, Resource } from "./resource.ts";
+import type { Group, Primitive } from "./resource.ts";
 import type { NameValues } from "./shape.ts";
 
 /** The newer members of one configuration. */
@@ -48,34 +48,26 @@ interface Described {
 type Describe = (one: Described) => string | undefined;
 
 function describeAll(cib: Cib, describe: Describe): Cib {
-  const resources = cib.resources.map((resource) => describeResource(resource, describe));
-  const templates = cib.templates?.map((template) => {
-    const { description: _, ...rest } = template;
-    return { ...rest, ...textOf(template, describe) };
-  });
+  const resources = cib.resources.map((resource) =>
+    resource.kind === "clone"
+      ? { ...described(resource, describe), child: describeSingle(resource.child, describe) }
+      : describeSingle(resource, describe),
+  );
+  const templates = cib.templates?.map((template) => described(template, describe));
   return { ...cib, resources, ...(templates === undefined ? {} : { templates }) };
 }
 
-function describeResource(resource: Resource, describe: Describe): Resource {
-  if (resource.kind !== "clone") return describeSingle(resource, describe);
-  const { description: _, ...rest } = resource;
-  const child = describeSingle(resource.child, describe);
-  return { ...rest, ...textOf(resource, describe), child };
-}
-
 function describeSingle(resource: Primitive | Group, describe: Describe): Primitive | Group {
-  if (resource.kind === "primitive") return describePrimitive(resource, describe);
-  const { description: _, ...rest } = resource;
-  const members = resource.members.map((member) => describePrimitive(member, describe));
-  return { ...rest, ...textOf(resource, describe), members };
+  if (resource.kind === "primitive") return described(resource, describe);
+  const members = resource.members.map((member) => described(member, describe));
+  return { ...described(resource, describe), members };
 }
 
-function describePrimitive(primitive: Primitive, describe: Describe): Primitive {
-  const { description: _, ...rest } = primitive;
-  return { ...rest, ...textOf(primitive, describe) };
-}
-
-function textOf(one: Described, describe: Describe): Pick<Described, "description"> {
+/** A copy with the description that `describe` gives; undefined removes it. */
+function described<One extends Described>(one: One, describe: Describe): One {
   const description = describe(one);
-  return description === undefined ? {} : { description };
+  if (description !== undefined) return { ...one, description };
+  const copy: One & { description?: string } = { ...one };
+  delete copy.description;
+  return copy;
 }

@@ -1,75 +1,24 @@
-import type { LogEventName } from "../event.ts";
+import { LOG_EVENT_NAMES } from "../event.ts";
 import type { NodeName } from "../names.ts";
 
 /** Names of the shell's own events that are kept beside those of the core. */
-type HostEventName =
-  | "agentStarted"
-  | "agentFailed"
-  | "addressAnnounced"
-  | "heartbeatExited"
-  | "linkChanged"
-  | "operationAbandoned";
+const HOST_EVENT_NAMES = [
+  "agentStarted",
+  "agentFailed",
+  "addressAnnounced",
+  "heartbeatExited",
+  "linkChanged",
+  "operationAbandoned",
+] as const;
 
 /** Codes of all events that a node keeps; the closed list. */
-export type EventCode = LogEventName | HostEventName;
+export type EventCode = (typeof LOG_EVENT_NAMES | typeof HOST_EVENT_NAMES)[number];
 
-const EVENT_CODES: Readonly<Record<EventCode, true>> = {
-  addressAnnounced: true,
-  agentFailed: true,
-  agentStarted: true,
-  attributeChanged: true,
-  changeMadeAgain: true,
-  changeSetAside: true,
-  channelBroken: true,
-  cibAdopted: true,
-  cibCommitted: true,
-  cibSetAside: true,
-  cibWriteFailed: true,
-  commandGiven: true,
-  commandRefused: true,
-  dcChanged: true,
-  deepCheckJudged: true,
-  drillBegun: true,
-  drillEnded: true,
-  driftChanged: true,
-  fencingBegun: true,
-  fencingEnded: true,
-  heartbeatExited: true,
-  heartbeatWarning: true,
-  hostResets: true,
-  leaseLost: true,
-  linkChanged: true,
-  meetingStalled: true,
-  messageRefused: true,
-  operationAbandoned: true,
-  operationFinished: true,
-  operationRepaired: true,
-  paused: true,
-  peerHeld: true,
-  quorumChanged: true,
-  readinessChanged: true,
-  readinessWarned: true,
-  resourcesDropped: true,
-  resourcesLeftActive: true,
-  restarting: true,
-  ringChanged: true,
-  serverSlow: true,
-  serverTakesConnections: true,
-  stopping: true,
-  strayAddress: true,
-  takeoverAllowed: true,
-  takeoverWithheld: true,
-  transitionAborted: true,
-  transitionFinished: true,
-  transitionStarted: true,
-  versionRefused: true,
-  watchdogChanged: true,
-  witnessChanged: true,
-};
+const EVENT_CODES: ReadonlySet<string> = new Set([...LOG_EVENT_NAMES, ...HOST_EVENT_NAMES]);
 
 /** True for the name of an event that is kept. */
 export function isEventCode(name: string): name is EventCode {
-  return Object.hasOwn(EVENT_CODES, name);
+  return EVENT_CODES.has(name);
 }
 
 /** Something that has happened on a node, as it is kept there and on the other one. */

@@ -1,18 +1,5 @@
 /** Entries of the property `drift-ignore`: separated by blanks, each a name or `KIND:NAME`. */
-import type { ComparedFact } from "./inspection.ts";
-
-/** The kinds of things that are compared. */
-export const COMPARED_KINDS: readonly ComparedFact["kind"][] = [
-  "file",
-  "link",
-  "certificate",
-  "key",
-  "modules",
-  "version",
-  "sysctl",
-  "unit",
-  "hosts",
-];
+import { COMPARED_KINDS, type ComparedFact } from "./inspection.ts";
 
 /** Kinds whose names are paths, mostly. */
 const KINDS_OF_PATHS: ReadonlySet<string> = new Set(["file", "link", "certificate", "key"]);

@@ -9,21 +9,25 @@ export interface ReadinessFinding {
   readonly remedy: string;
 }
 
+/** The kinds of things that are compared between the nodes. */
+export const COMPARED_KINDS = [
+  "file",
+  "link",
+  "certificate",
+  "key",
+  "modules",
+  "version",
+  "sysctl",
+  "unit",
+  "hosts",
+] as const;
+
 /**
  * Something that should be the same on both nodes. `name` means the same on both: a path, a
  * setting. `value` is what is compared: a digest, or a short text; never a secret.
  */
 export interface ComparedFact {
-  readonly kind:
-    | "file"
-    | "link"
-    | "certificate"
-    | "key"
-    | "modules"
-    | "version"
-    | "sysctl"
-    | "unit"
-    | "hosts";
+  readonly kind: (typeof COMPARED_KINDS)[number];
   readonly name: string;
   readonly value: string;
 }
