@@ -62,6 +62,13 @@ suite("what is covered", () => {
     );
   });
 
+  test("the wait for a watchdog gives no end to an outage that has none", () => {
+    const witness = { ...WITNESS, isSilent: true };
+    const all = describeCoverage({ ...FACTS, witness, resetWaitMs: 10_000 });
+    const crash = all.find(({ failure }) => failure === "host crash");
+    assert.deepEqual([crash?.isCovered, crash?.outageMs], [false, WITHOUT_END_MS]);
+  });
+
   test("all tell of the same failures", () => {
     const kinds = [{}, { isFenced: true }, { witness: WITNESS }];
     const names = kinds.map((kind) =>

@@ -72,7 +72,7 @@ function withWatchdogs(one: Coverage, waitMs: number): Coverage {
   }
   if (failure === STUCK)
     return covered(STUCK, "its watchdog resets the host", { outageMs: waitMs });
-  return { ...one, outageMs: outageMs + waitMs };
+  return outageMs === WITHOUT_END_MS ? one : { ...one, outageMs: outageMs + waitMs };
 }
 
 /** Anything that waits for an impossible fencing waits forever. */
