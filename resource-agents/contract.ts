@@ -3,7 +3,7 @@
  * module imports nothing of the daemon but `agent/core/base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
-import { OCF_STATUS, oneLine, parseBoolean } from "../agent/core/base/index.ts";
+import { OCF_STATUS, oneLine, parseBoolean, parseMs } from "../agent/core/base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -135,6 +135,13 @@ export function parseInteger(text: string): number | null {
   return /^-?[0-9]{1,9}$/.test(text) ? Number(text) : null;
 }
 
+/** A duration as in OCF metadata: seconds, or a number with ms, s, m, min or h. Else null. */
+export function parseDurationMs(text: string): number | null {
+  const [, count, unit = ""] =
+    /^\s*([0-9]{1,9})\s*(ms|msec|s|sec|m|min|h|hr)?\s*$/i.exec(text) ?? [];
+  return count === undefined ? null : parseMs(`${count}${unit}`);
+}
+
 /** The end of a child process. `timedOut` and `notSpawned` say nothing about what it did. */
 export type CommandResult =
   | {
@@ -145,6 +152,28 @@ export type CommandResult =
     }
   | { readonly kind: "timedOut"; readonly stdout: string; readonly stderr: string }
   | { readonly kind: "notSpawned"; readonly reason: string };
+
+/** True for a command that exited with status 0. */
+export function isDone(
+  result: CommandResult,
+): result is Extract<CommandResult, { kind: "exited" }> & { readonly status: 0 } {
+  return result.kind === "exited" && result.status === 0;
+}
+
+/** The objects in a JSON array, as `ip -json` prints it; null when the text is not an array. */
+export function parseJsonRecords(text: string): Record<string, unknown>[] | null {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    return Array.isArray(parsed) ? parsed.filter(isRecord) : null;
+  } catch {
+    return null;
+  }
+}
+
+/** True for an object or an array. */
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
+}
 
 /** An address as the kernel shows it. `remainingMs` is null when it does not expire. */
 export interface KernelAddress {
@@ -325,6 +354,16 @@ export interface ReadinessFinding {
   readonly remedy: string;
 }
 
+/** A finding that would make a start on this node fail. */
+export function blocks(problem: string, remedy = ""): ReadinessFinding {
+  return { severity: "blocks", problem, remedy };
+}
+
+/** A finding that would let the resource start, but needs attention. */
+export function warns(problem: string, remedy = ""): ReadinessFinding {
+  return { severity: "warns", problem, remedy };
+}
+
 /** The value of a compared item that could not be found out now: it differs from nothing. */
 export const NOT_KNOWN = "?";
 
@@ -351,37 +390,40 @@ export type ComparedItem =
       readonly value: string;
     };
 
+/** The function that performs one action of an agent. */
+export type ResourceAgentAction = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+
 /** A resource agent: metadata and one function for each action. */
 export interface ResourceAgent {
   readonly metadata: ResourceAgentMetadata;
-  readonly start: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly start: ResourceAgentAction;
   /**
    * True where a start takes effect by `addresses.hold` alone. Such starts may run at the same time
    * although one is to follow the other: `hold` keeps their order.
    */
   readonly startsByHold?: true;
-  readonly stop: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly monitor: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly validate: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly reload?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly stop: ResourceAgentAction;
+  readonly monitor: ResourceAgentAction;
+  readonly validate: ResourceAgentAction;
+  readonly reload?: ResourceAgentAction;
   /**
    * Makes the running resource read its configuration again, when a person asks for it, where that
    * is another action than `reload` (which takes changed parameters); absent: they are the same.
    */
-  readonly reloadService?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly reloadService?: ResourceAgentAction;
   /** Parameters whose new value a running resource takes by `reload`; all others need a restart. */
   readonly reloadableParameters?: readonly string[];
-  readonly promote?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly demote?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly notify?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly migrateTo?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
-  readonly migrateFrom?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly promote?: ResourceAgentAction;
+  readonly demote?: ResourceAgentAction;
+  readonly notify?: ResourceAgentAction;
+  readonly migrateTo?: ResourceAgentAction;
+  readonly migrateFrom?: ResourceAgentAction;
   /**
    * Puts back in place, in milliseconds, what somebody else removed (a deleted address). Tried
    * once before a failed recurring monitor counts as a failure; success counts as a repair, not a
    * failure.
    */
-  readonly repair?: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
+  readonly repair?: ResourceAgentAction;
   /**
    * The things to watch while started; asked for after each good start and monitor. Cheap, no
    * forks.

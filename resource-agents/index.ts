@@ -15,33 +15,20 @@ import { NGINX_AGENT } from "./nginx/index.ts";
 import { PING_AGENT } from "./ping/index.ts";
 import { SYS_INFO_AGENT } from "./sysinfo/index.ts";
 
-export type { CommandOptions } from "./child-process.ts";
-export { runCommand, startDetached, waitMs } from "./child-process.ts";
-export type {
-  FenceResult,
-  FenceWish,
-  ResourceAgentFolders,
-  RunResourceAgentCommand,
-} from "./external/index.ts";
+export { runCommand, waitMs } from "./child-process.ts";
+export type { FenceWish, ResourceAgentFolders } from "./external/index.ts";
 export { fenceNode, loadExternalResourceAgent } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/own-macs.ts";
-export type {
-  KnownResourceAgents,
-  ResourceAgentFilter,
-  ResourceAgentSummary,
-} from "./known-agents.ts";
+export type { KnownResourceAgents, ResourceAgentSummary } from "./known-agents.ts";
 export { isResourceAgentStandard, metadataName } from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
 export { nearestName, nearestResourceAgent } from "./nearest-name.ts";
 export type { Announcement } from "./network/announce-address.ts";
 export { announceAddress } from "./network/announce-address.ts";
-export type { Announcer } from "./network/announcer.ts";
 export { openAnnouncer } from "./network/announcer.ts";
-export type { IpCommandOptions } from "./network/ip-command.ts";
-export { addressWords, ipCommandTable } from "./network/ip-command.ts";
-export type { Neighbour, NeighbourTable, WhoHasQuestion } from "./network/neighbours.ts";
+export { ipCommandTable } from "./network/ip-command.ts";
+export type { Neighbour, NeighbourTable } from "./network/neighbours.ts";
 export { parseNeighbours, whoHas } from "./network/neighbours.ts";
-export type { ShownNic } from "./network/shown-nics.ts";
 export { parseShownNics } from "./network/shown-nics.ts";
 export { makeUrgent } from "./network/urgent.ts";
 

@@ -1,7 +1,9 @@
 /** Attributes of the node that agents keep for rules; they last until the node leaves. */
+
 import { join } from "node:path";
 import { PATH_DEFAULT } from "./child-process.ts";
 import type { CommandResult, ResourceAgentContext } from "./contract.ts";
+import { isDone } from "./contract.ts";
 
 /** The tool that keeps attributes of a node. */
 const TOOL = "attrd_updater";
@@ -42,11 +44,6 @@ export function callAttributeTool(
 /** A PATH in which the tools of this folder are found first. */
 export function pathWith(toolsFolder: string): string {
   return `${toolsFolder}:${process.env["PATH"] ?? PATH_DEFAULT}`;
-}
-
-/** True for a command that ended with status 0. */
-export function isDone(result: CommandResult): boolean {
-  return result.kind === "exited" && result.status === 0;
 }
 
 /** Describes the end of a command, in a few words of its own if it has some. */

@@ -50,31 +50,19 @@ function perform(
   action: string,
   context: ResourceAgentContext,
 ): Promise<ResourceAgentResult> | ResourceAgentResult {
-  switch (action) {
-    case "start":
-      return agent.start(context);
-    case "stop":
-      return agent.stop(context);
-    case "monitor":
-    case "status":
-      return agent.monitor(context);
-    case "validate-all":
-      return agent.validate(context);
-    case "reload": {
-      const reload = agent.reloadService ?? agent.reload;
-      if (reload !== undefined) return reload(context);
-      break;
-    }
-    case "reload-agent":
-      if (agent.reload !== undefined) return agent.reload(context);
-      break;
-    case "migrate_to":
-      if (agent.migrateTo !== undefined) return agent.migrateTo(context);
-      break;
-    case "migrate_from":
-      if (agent.migrateFrom !== undefined) return agent.migrateFrom(context);
-      break;
-  }
+  const actions = new Map([
+    ["start", agent.start],
+    ["stop", agent.stop],
+    ["monitor", agent.monitor],
+    ["status", agent.monitor],
+    ["validate-all", agent.validate],
+    ["reload", agent.reloadService ?? agent.reload],
+    ["reload-agent", agent.reload],
+    ["migrate_to", agent.migrateTo],
+    ["migrate_from", agent.migrateFrom],
+  ]);
+  const act = actions.get(action);
+  if (act !== undefined) return act(context);
   const expected = `expected one of ${actionNames(agent).join(", ")}`;
   return failed(OCF_STATUS.unimplemented, `action "${action}": not supported, ${expected}`);
 }

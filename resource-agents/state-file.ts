@@ -1,10 +1,18 @@
 /** The file of an agent that runs no process: it is there while the resource is started. */
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { dirname, isAbsolute, join } from "node:path";
+import { dirname, join } from "node:path";
 import { OCF_STATUS } from "../agent/core/base/index.ts";
 import type { ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
-import { failed, SUCCEEDED, textParameter } from "./contract.ts";
+import {
+  describeParameter,
+  failed,
+  type ResourceAgentActionMetadata,
+  type ResourceAgentParameter,
+  SUCCEEDED,
+  textParameter,
+} from "./contract.ts";
+import { hasCode } from "./host-checks/index.ts";
 
 /** A state file, and what it holds. */
 export interface StateFile {
@@ -42,8 +50,7 @@ export function stateFile(
       try {
         return await readFile(path, "utf8");
       } catch (error) {
-        const isAbsent = error instanceof Error && "code" in error && error.code === "ENOENT";
-        return isAbsent
+        return hasCode(error, "ENOENT")
           ? failed(OCF_STATUS.notRunning, `state file "${path}": not there`)
           : unusable(path, error);
       }
@@ -59,14 +66,26 @@ export function stateFile(
   };
 }
 
-/** Explains what is wrong with the parameter that names the file; null: nothing. */
-export function explainStatePath(
-  context: Pick<ResourceAgentContext, "parameters">,
-  parameter: string,
-): string | null {
-  const given = textParameter(context, parameter);
-  if (given === null || isAbsolute(given)) return null;
-  return `${parameter} "${given}": expected an absolute path`;
+/** The metadata of the parameter that names the state file. */
+export function describeStateFile(name: string, defaultValue: "" | null): ResourceAgentParameter {
+  return describeParameter(name, "State file", {
+    isUnique: true,
+    defaultValue,
+    longDescription:
+      "The file that exists while the resource is started; by default one per resource.",
+  });
+}
+
+/** The actions of an agent that keeps a state file and needs little time for any of them. */
+export function describeQuickActions(monitorIntervalMs: number): ResourceAgentActionMetadata[] {
+  return [
+    { name: "start", timeoutMs: 20_000, intervalMs: 0 },
+    { name: "stop", timeoutMs: 20_000, intervalMs: 0 },
+    { name: "monitor", timeoutMs: 20_000, intervalMs: monitorIntervalMs, depth: 0 },
+    { name: "reload", timeoutMs: 20_000, intervalMs: 0 },
+    { name: "meta-data", timeoutMs: 5_000, intervalMs: 0 },
+    { name: "validate-all", timeoutMs: 20_000, intervalMs: 0 },
+  ];
 }
 
 function unusable(path: string, error: unknown): ResourceAgentResult {

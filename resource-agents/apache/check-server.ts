@@ -1,20 +1,21 @@
-import { type DeepFinding, failed, type ResourceAgentResult } from "../contract.ts";
+import type { DeepFinding, ResourceAgentResult } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import {
+  checkPage,
   explainPage,
   type FetchOptions,
+  fetchOptions,
   fetchPage,
   findDeepHere,
+  REQUEST_TIMEOUT_MAX_MS,
   readWebChecks,
-  runWebChecks,
+  runChecksUntil,
   tryConnect,
   type WebChecksResult,
-  withGroups,
 } from "../web-checks/index.ts";
 import { describeServer, findParent, type Server } from "./server.ts";
 import { adviseOnStatus, findStatusPlace } from "./status-page.ts";
 
-const REQUEST_TIMEOUT_MAX_MS = 10_000;
 const PORT_DEFAULT = 80;
 const STATUS_REFUSED: readonly number[] = [401, 403, 404];
 const HTML_END = /<\/ *html *>/i;
@@ -32,11 +33,9 @@ export async function explainStatus(server: Server): Promise<string | null> {
   const { url, host } = findStatusPlace(server);
   // The same holds for one that listens only on addresses that are not here yet.
   if (!isReachedHere(url.hostname)) return null;
-  const options = { ...fetchOptions(server), ...(host === null ? {} : { host }) };
+  const options = { ...optionsOf(server), host };
+  if (settings.testRegex !== null) return checkPage(url, settings.testRegex, options);
   const page = await fetchPage(url, options);
-  if (settings.testRegex !== null) {
-    return explainPage(url, page, { statuses: null, text: settings.testRegex });
-  }
   if (page.kind === "answered") return null;
   // The kernel accepts connections for a server that hangs.
   if (page.isLate) return `port ${url.port || PORT_DEFAULT}: ${page.reason}`;
@@ -51,13 +50,13 @@ export async function explainStatus(server: Server): Promise<string | null> {
 export async function refusesStatus(server: Server): Promise<boolean> {
   const { statusUrl: url } = server.settings;
   if (url?.pathname.endsWith("/server-status") !== true) return false;
-  const page = await fetchPage(url, fetchOptions(server));
+  const page = await fetchPage(url, optionsOf(server));
   return page.kind === "answered" && STATUS_REFUSED.includes(page.status);
 }
 
 async function explainGivenPage(server: Server, url: URL): Promise<string | null> {
   const text = server.settings.testRegex ?? defaultRegex(url);
-  const page = await fetchPage(url, fetchOptions(server));
+  const page = await fetchPage(url, optionsOf(server));
   const problem = explainPage(url, page, { statuses: null, text });
   if (problem === null || page.kind === "failed") return problem;
   return `${problem}${adviseOnStatus(page.status)}`;
@@ -67,23 +66,9 @@ async function explainGivenPage(server: Server, url: URL): Promise<string | null
  * The monitor of check level 10, after the status page was found good. Ends at `endsAt` at the
  * latest.
  */
-export async function checkDeep(server: Server, endsAt: number): Promise<ResourceAgentResult> {
-  const result = readServerChecks(server);
-  if (result.kind === "refused") return failed(result.status, result.reason);
-  const leftMs = Math.max(Math.floor(endsAt - performance.now()), 1);
-  const options = fetchOptions(server);
-  const timeoutMs = Math.min(REQUEST_TIMEOUT_MAX_MS, leftMs);
-  return runWebChecks(result.checks, { ...options, timeoutMs });
-}
-
-/** The same, and names the groups of members that are down when the checks do not pass. */
-export async function checkDeepAndMembers(
-  server: Server,
-  endsAt: number,
-): Promise<ResourceAgentResult> {
-  const { context, config } = server;
-  const groups = config?.facts.memberGroups ?? null;
-  return withGroups(await checkDeep(server, endsAt), groups, { context, endsAt });
+export function checkDeep(server: Server, endsAt: number): Promise<ResourceAgentResult> {
+  const limits = { endsAt, maxMs: REQUEST_TIMEOUT_MAX_MS };
+  return runChecksUntil(readServerChecks(server), optionsOf(server), limits);
 }
 
 /** Finds the deep checks that fail on this host, whether the server runs here or not. */
@@ -91,7 +76,7 @@ export function findServerDeep(server: Server): Promise<DeepFinding> {
   const { context, settings } = server;
   const read = readServerChecks(server);
   return findDeepHere(context, {
-    isRunning: findParent(server) !== null,
+    isRunning: findParent(settings) !== null,
     checks: read.kind === "checks" ? read.checks : [],
     explainServing: () => explainStatus(server),
     runChecks: (endsAt) => checkDeep(server, endsAt),
@@ -104,22 +89,13 @@ export function findServerDeep(server: Server): Promise<DeepFinding> {
 
 /** The deep checks of the parameters and of the file that they name. */
 export function readServerChecks(server: Server): WebChecksResult {
-  const { testUrl, testRegex10, deepChecks, testConfigFile, testName } = server.settings;
-  return readWebChecks({
-    testUrl,
-    testRegex: testRegex10,
-    addresses: deepChecks,
-    file: testConfigFile,
-    name: testName,
-    base: findStatusPlace(server).url,
-  });
+  return readWebChecks({ ...server.settings.deepChecks, base: findStatusPlace(server).url });
 }
 
 function defaultRegex(url: URL): RegExp {
   return /^\?auto\b/.test(url.search) ? HTML_END_OR_AUTO : HTML_END;
 }
 
-function fetchOptions({ context, settings }: Server): FetchOptions {
-  const timeoutMs = Math.min(REQUEST_TIMEOUT_MAX_MS, Math.ceil(context.timeoutMs / 2));
-  return { timeoutMs, signal: context.signal, isIpv6First: settings.isIpv6First };
+function optionsOf({ context, settings }: Server): FetchOptions {
+  return fetchOptions(context, settings.isIpv6First);
 }

@@ -3,7 +3,7 @@
  * says which files it reads where, which modules it has and what is defined; here only the lines
  * are read. The effect of macros and of conditions on requests is not known.
  */
-import { readFileSync } from "node:fs";
+import { readText } from "../host-checks/index.ts";
 
 /** One file of a configuration: `line` is where the file above it in the list includes it. */
 export interface IncludedFile {
@@ -170,12 +170,4 @@ class DirectiveReader {
 /** `mod_ssl.c` and `ssl_module` are the same. */
 function moduleOf(word: string): string {
   return SOURCES.get(word) ?? word.replace(/^mod_(.+)\.c$/, "$1_module");
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

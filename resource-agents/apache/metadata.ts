@@ -3,6 +3,11 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import {
+  describeDeepChecks,
+  describeGracefulStop,
+  NOT_IN_SHELL_AGENT,
+} from "../server-process/server-parameters.ts";
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("configfile", "Main configuration file", {
@@ -35,30 +40,14 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("client", "Ignored", {
     longDescription: "Accepted and ignored: pages are fetched without another program.",
   }),
-  parameter("testurl", "Address of the deep check", {
-    longDescription:
-      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
-      "the server.",
-  }),
-  parameter("testregex10", "Expected at testurl", {
-    longDescription:
-      "Extended regular expression, case ignored; by default any page with status 200.",
-  }),
-  parameter("deep_checks", "Addresses of deep checks", {
-    longDescription:
-      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
-      "level 10 fetches all at once, and each must answer 200. The agent in the resource-agents " +
-      "package has no such parameter.",
-  }),
-  parameter("testconffile", "File of deep checks", {
-    longDescription:
+  ...describeDeepChecks({
+    relativeTo: "the server.",
+    hasShellAgent: true,
+    testconffile:
       "A file of named checks: test NAME, then lines of url, match, user, password, and here " +
       "also host, status (200, 2xx, 200-206) and tlsname, then end. Without match, any page " +
       "passes.",
-  }),
-  parameter("testname", "Name in testconffile", {
-    longDescription:
-      "Name of the check in testconffile to run at check level 10; when left out, all.",
+    testname: "Name of the check in testconffile to run at check level 10; when left out, all.",
   }),
   parameter("options", "More command line options", {
     longDescription:
@@ -76,14 +65,10 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     defaultValue: "false",
     longDescription: "With localhost in an address, ::1 is tried before 127.0.0.1.",
   }),
-  parameter("graceful_stop_timeout", "Time for requests at a stop", {
-    defaultValue: "100ms",
-    longDescription:
-      "How long requests under way may take to end when the server is stopped, such as 500ms or " +
-      "5s; 0 cuts them off at once. Idle connections do not delay a stop; parked requests do. At " +
-      "most half of the stop's timeout. The agent in the resource-agents package has no such " +
-      "parameter.",
-  }),
+  describeGracefulStop(
+    "Idle connections do not delay a stop; parked requests do. At most half of the stop's " +
+      `timeout. ${NOT_IN_SHELL_AGENT}`,
+  ),
 ];
 
 /** Metadata of ocf:heartbeat:apache; names are those of resource-agents. */

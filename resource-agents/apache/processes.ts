@@ -37,7 +37,9 @@ export function readServerProcess(pid: number, identity: ServerIdentity): Server
 export function findServerProcesses(identity: ServerIdentity): ServerProcesses {
   const all = listProcesses(identity.binary);
   const own = all.filter(({ args }) => isOfServer(args, identity.configFile));
-  return sortOut(own.filter((each) => purposeOf(each.args) === "serves" || hasServed(each, own)));
+  return sortOut(
+    own.filter((each) => purposeOf(each.args) === "serves" || hasBecomeServer(each, own)),
+  );
 }
 
 /** True when the words may be those of the server of this configuration. */
@@ -69,7 +71,7 @@ export function isOfConfig(args: readonly string[], configFile: string): boolean
 }
 
 /** A process that only tells the server something has no workers, and was left by no parent. */
-function hasServed(
+function hasBecomeServer(
   { pid, parentPid, groupId }: RunningProcess,
   own: readonly RunningProcess[],
 ): boolean {

@@ -6,6 +6,7 @@ import {
   type ListeningSocket,
   plainAddress,
   readListening,
+  showHostPort,
 } from "../host-checks/index.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
@@ -45,7 +46,7 @@ export async function reloadServer(
   const before = new Set(workersOf(server, parent));
   const log = markLog(server.config?.errorLog ?? null);
   process.kill(parent.pid, "SIGUSR1");
-  return untilTaken(server, { parent, before, log });
+  return untilReloaded(server, { parent, before, log });
 }
 
 /** A reload under way: the workers and the log as they were before it. */
@@ -56,7 +57,7 @@ interface Reload {
 }
 
 /** A new worker is made only after the new configuration was taken. */
-async function untilTaken(
+async function untilReloaded(
   server: Server,
   { parent, before, log }: Reload,
 ): Promise<ResourceAgentResult> {
@@ -86,6 +87,7 @@ function explainListens({ settings }: Server, config: RunConfig): string | null 
   const faults = explainListenFaults(config, settings);
   if (faults !== null) return faults;
   const sockets = readListening();
+  const isOwn = (pid: number): boolean => readServerProcess(pid, settings) !== null;
   const held = config.facts.listens.flatMap((listen) =>
     sockets
       .filter((socket) => isInTheWay(socket, toWantedPort(listen)))
@@ -97,10 +99,6 @@ function explainListens({ settings }: Server, config: RunConfig): string | null 
       ),
   );
   return held[0] ?? null;
-
-  function isOwn(pid: number): boolean {
-    return readServerProcess(pid, settings) !== null;
-  }
 }
 
 function isSame(socket: ListeningSocket, host: string | null): boolean {
@@ -109,6 +107,5 @@ function isSame(socket: ListeningSocket, host: string | null): boolean {
 }
 
 function showListen({ host, port }: Pick<Listen, "host" | "port">): string {
-  if (host === null) return String(port);
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return host === null ? String(port) : showHostPort(host, port);
 }

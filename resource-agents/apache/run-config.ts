@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import type { CommandResult, ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import {
   areUnchanged,
   type FileStamps,
@@ -94,7 +95,7 @@ export async function readRunConfig(
     environment: variables,
     timeoutMs: DUMP_TIMEOUT_MS,
   });
-  if (ran.kind !== "exited" || ran.status !== 0) {
+  if (!isDone(ran)) {
     const reason = explainRefusal(ran);
     const paths = [settings.configFile, ...(lastRunConfig(settings)?.files ?? [])];
     const named = [...reason.matchAll(/\/[^\s'":;]+/g)].map(([path]) => path);
@@ -114,7 +115,7 @@ export async function readRunConfig(
   const config = { ...dump, files, facts };
   const keyFiles = facts.certificatePairs.flatMap((pair) => [
     pair.certificateFile,
-    ...(pair.keyFile === null ? [] : [pair.keyFile]),
+    pair.keyFile ?? pair.certificateFile,
   ]);
   const watched = [settings.binary, ...files, ...keyFiles, ...facts.includedFolders];
   keep(key, { kind: "config", config }, { paths: watched, before });
@@ -149,14 +150,14 @@ export function explainRefusal(result: CommandResult): string {
   if (result.kind !== "exited")
     return result.kind === "notSpawned" ? result.reason : "did not finish in time";
   // Standard output has the answer; a complaint is there only if it is nowhere else.
-  const toldOn = (text: string): string[] =>
+  const linesOf = (text: string): string[] =>
     text
       .split("\n")
       .map((line) => line.trim())
       .filter((line) => line !== "" && !/AH00558|:warn\]|^Action '/.test(line));
-  const complaint = toldOn(result.stderr);
-  const told = complaint.length > 0 ? complaint : toldOn(result.stdout);
-  return placeFirst(told.join("; ")) || `exit status ${result.status}`;
+  const complaint = linesOf(result.stderr);
+  const lines = complaint.length > 0 ? complaint : linesOf(result.stdout);
+  return placeFirst(lines.join("; ")) || `exit status ${result.status}`;
 }
 
 /** Parses what the server prints of itself. */

@@ -1,4 +1,5 @@
 import type { ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { splitWords } from "../server-process/read-parameters.ts";
 import { readUnitEnvironment, type UnitEnvironment } from "../server-process/unit-environment.ts";
@@ -104,9 +105,7 @@ async function sourceFiles(
   const script = 'set -a; for file in "$@"; do . "$file" || exit 1; done; exec env -0';
   const args = ["-c", script, "sh", ...files];
   const result = await context.run("/bin/sh", args, { environment, timeoutMs: SHELL_TIMEOUT_MS });
-  if (result.kind === "exited" && result.status === 0) {
-    return parseVariables(result.stdout);
-  }
+  if (isDone(result)) return parseVariables(result.stdout);
   const found = result.kind === "exited" ? result.stderr : result.kind;
   return `envfiles "${files.join(" ")}": ${found}`;
 }

@@ -58,12 +58,12 @@ export function describeKnownServer(
 }
 
 /** The live parent process, or null. */
-export function findParent(server: Pick<Server, "settings">): ServerProcess | null {
-  return findParentOrLeft(server).parent;
+export function findParent(settings: ApacheSettings): ServerProcess | null {
+  return findParentOrLeft(settings).parent;
 }
 
 /** The live parent process alone, or without one the workers that it left behind. */
-export function findParentOrLeft({ settings }: Pick<Server, "settings">): ServerProcesses {
+export function findParentOrLeft(settings: ApacheSettings): ServerProcesses {
   return findKnownParent({
     key: serverKey(settings),
     binary: settings.binary,

@@ -1,16 +1,21 @@
 import { existsSync } from "node:fs";
-import { textParameter } from "../contract.ts";
 import type { NeededFiles } from "../server-process/installed.ts";
 import {
   type ParameterSource,
+  type Reading,
+  readDeepChecks,
   readDuration,
   readFlag,
   readPath,
   readPort,
   readRegex,
   readUrl,
-  splitWords,
+  readWords,
+  type SettingsResult,
+  settingsUnlessRefused,
 } from "../server-process/read-parameters.ts";
+import { GRACEFUL_STOP_DEFAULT_MS } from "../server-process/server-parameters.ts";
+import type { DeepChecks } from "../web-checks/index.ts";
 
 /** Places of the main configuration file in distributions, in the order of search. */
 export const CONFIG_FILES_DEFAULT: readonly string[] = [
@@ -19,7 +24,6 @@ export const CONFIG_FILES_DEFAULT: readonly string[] = [
   "/etc/httpd/conf/httpd.conf",
 ];
 const BINARIES_DEFAULT = ["/usr/sbin/httpd", "/usr/sbin/apache2", "/usr/sbin/httpd-prefork"];
-const GRACEFUL_STOP_DEFAULT_MS = 100;
 const ENVIRONMENT_FILE_DEFAULT = "/etc/apache2/envvars";
 
 /** The parameters, checked. */
@@ -29,11 +33,7 @@ export interface ApacheSettings {
   readonly port: number | null;
   readonly statusUrl: URL | null;
   readonly testRegex: RegExp | null;
-  readonly testUrl: string | null;
-  readonly testRegex10: RegExp | null;
-  readonly testConfigFile: string | null;
-  readonly testName: string | null;
-  readonly deepChecks: readonly string[];
+  readonly deepChecks: DeepChecks;
   readonly options: readonly string[];
   readonly environmentFiles: readonly string[];
   /** True when the parameter was given, empty or not. */
@@ -43,35 +43,24 @@ export interface ApacheSettings {
   readonly gracefulStopTimeoutMs: number;
 }
 
-/** Settings, or every problem of the parameters, each one line with value and expectation. */
-export type ApacheSettingsResult =
-  | { readonly kind: "settings"; readonly settings: ApacheSettings }
-  | { readonly kind: "refused"; readonly problems: readonly string[] };
-
 /** Reads the parameters; of the host only the places of the defaults are looked at. */
-export function readApacheSettings(context: ParameterSource): ApacheSettingsResult {
-  const problems: string[] = [];
-  const text = (name: string): string | null => textParameter(context, name);
-  const reading = { context, problems };
+export function readApacheSettings(context: ParameterSource): SettingsResult<ApacheSettings> {
+  const reading: Reading = { context, problems: [] };
   const settings: ApacheSettings = {
     configFile: readPath(reading, "configfile", CONFIG_FILES_DEFAULT),
     binary: readPath(reading, "httpd", BINARIES_DEFAULT),
     port: readPort(reading, "port"),
     statusUrl: readUrl(reading, "statusurl"),
     testRegex: readRegex(reading, "testregex"),
-    testUrl: text("testurl"),
-    testRegex10: readRegex(reading, "testregex10"),
-    testConfigFile: text("testconffile"),
-    testName: text("testname"),
-    deepChecks: splitWords(text("deep_checks") ?? ""),
-    options: splitWords(text("options") ?? ""),
+    deepChecks: readDeepChecks(reading),
+    options: readWords(reading, "options"),
     environmentFiles: readEnvironmentFiles(context.parameters["envfiles"]),
     hasOwnEnvironmentFiles: context.parameters["envfiles"] !== undefined,
     isIpv6First: readFlag(reading, "use_ipv6"),
     gracefulStopTimeoutMs:
       readDuration(reading, "graceful_stop_timeout") ?? GRACEFUL_STOP_DEFAULT_MS,
   };
-  return problems.length > 0 ? { kind: "refused", problems } : { kind: "settings", settings };
+  return settingsUnlessRefused(settings, reading);
 }
 
 /** The files without which the server cannot run. */

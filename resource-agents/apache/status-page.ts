@@ -1,4 +1,5 @@
-import { isReachedHere } from "../host-checks/index.ts";
+import { isReachedHere, withoutBrackets } from "../host-checks/index.ts";
+import { originOf } from "../web-checks/index.ts";
 import type { Listen, StatusPage } from "./config-facts.ts";
 import type { Server } from "./server.ts";
 
@@ -9,8 +10,6 @@ const PATH_DEFAULT = "/server-status";
 export interface StatusPlace {
   readonly url: URL;
   readonly host: string | null;
-  /** False: no file of the configuration names it, and this is only the usual place. */
-  readonly isConfigured: boolean;
 }
 
 /** The parts of a server that are needed to find its status page. */
@@ -27,7 +26,7 @@ export const STATUS_PAGE_ADVICE =
  */
 export function findStatusPlace({ settings, config }: StatusServer): StatusPlace {
   const { statusUrl, port, isIpv6First } = settings;
-  if (statusUrl !== null) return { url: statusUrl, host: null, isConfigured: true };
+  if (statusUrl !== null) return { url: statusUrl, host: null };
   const loopback = isIpv6First ? "::1" : "127.0.0.1";
   const all = config?.facts.listens ?? [];
   const here = all.filter(({ host }) => host === null || isReachedHere(host));
@@ -35,16 +34,16 @@ export function findStatusPlace({ settings, config }: StatusServer): StatusPlace
   const page = choosePage(config?.facts.statusPages ?? []);
   if (page === null) {
     const url = makeUrl({ listen: listens[0] ?? null, port, loopback }, PATH_DEFAULT);
-    return { url, host: null, isConfigured: false };
+    return { url, host: null };
   }
   const { path, vhost } = page;
   if (vhost === null) {
     const listen = listens.find(({ isTls }) => !isTls) ?? listens[0] ?? null;
-    return { url: makeUrl({ listen, port, loopback }, path), host: null, isConfigured: true };
+    return { url: makeUrl({ listen, port, loopback }, path), host: null };
   }
   const listen = listenOfVhost(vhost, listens);
   const host = vhost.serverName?.replace(/^https?:\/\//i, "") ?? null;
-  return { url: makeUrl({ listen, port, loopback }, path), host, isConfigured: true };
+  return { url: makeUrl({ listen, port, loopback }, path), host };
 }
 
 /** Advice for a request for a status page that got another answer. Empty: none is known. */
@@ -66,7 +65,7 @@ function listenOfVhost(
   listens: readonly Listen[],
 ): Listen | null {
   const match = /^(\[[^\]]+\]|[^:]*)(?::([0-9]+|\*))?$/.exec(address);
-  const name = (match?.[1] ?? "").replace(/^\[|\]$/g, "");
+  const name = withoutBrackets(match?.[1] ?? "");
   const isAny = name === "" || name === "*" || name === "_default_";
   const port = /^[0-9]+$/.test(match?.[2] ?? "") ? Number(match?.[2]) : (listens[0]?.port ?? null);
   if (port === null) return null;
@@ -79,8 +78,7 @@ function makeUrl(
   path: string,
 ): URL {
   const { listen, port, loopback } = at;
-  const host = listen?.host ?? loopback;
-  const protocol = listen?.isTls === true && port === null ? "https" : "http";
-  const shown = host.includes(":") ? `[${host}]` : host;
-  return new URL(path, `${protocol}://${shown}:${port ?? listen?.port ?? PORT_DEFAULT}`);
+  const isTls = listen?.isTls === true && port === null;
+  const place = { port: port ?? listen?.port ?? PORT_DEFAULT, isTls };
+  return new URL(path, originOf(listen?.host ?? loopback, place));
 }

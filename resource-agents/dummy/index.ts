@@ -5,74 +5,45 @@ import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,
-  ResourceAgentMetadata,
   ResourceAgentParameter,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
-import { type StateFile, stateFile } from "../state-file.ts";
+import { describeParameter, failed, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
+import {
+  describeQuickActions,
+  describeStateFile,
+  type StateFile,
+  stateFile,
+} from "../state-file.ts";
 
 const OP_SLEEP_MAX_SECONDS = 3600;
 
 const COMMON_PARAMETERS: readonly ResourceAgentParameter[] = [
-  {
-    name: "state",
-    type: "string",
-    isRequired: false,
-    isUnique: true,
-    defaultValue: null,
-    shortDescription: "State file",
-    longDescription:
-      "The file that exists while the resource is started; by default one per resource.",
-  },
-  {
-    name: "fake",
-    type: "string",
-    isRequired: false,
-    isUnique: false,
+  describeStateFile("state", null),
+  describeParameter("fake", "Has no effect", {
     defaultValue: "dummy",
-    shortDescription: "Has no effect",
     longDescription: "May be changed to cause a reload.",
-  },
+  }),
 ];
 
 const PACEMAKER_PARAMETERS: readonly ResourceAgentParameter[] = [
-  {
-    name: "op_sleep",
+  describeParameter("op_sleep", "Seconds that each action takes", {
     type: "integer",
-    isRequired: false,
-    isUnique: false,
     defaultValue: "0",
-    shortDescription: "Seconds that each action takes",
     longDescription: "Start, stop and monitor take this many seconds, to test timeouts.",
-  },
-  {
-    name: "fail_start_on",
-    type: "string",
-    isRequired: false,
-    isUnique: false,
+  }),
+  describeParameter("fail_start_on", "Host name where the start fails", {
     defaultValue: "",
-    shortDescription: "Host name where the start fails",
     longDescription: "A start fails on the host of this name.",
-  },
-  {
-    name: "passwd",
-    type: "string",
-    isRequired: false,
-    isUnique: false,
+  }),
+  describeParameter("passwd", "Has no effect", {
     defaultValue: "",
-    shortDescription: "Has no effect",
     longDescription: "A secret value, to test that secrets stay hidden. Never used.",
-  },
-  {
-    name: "envfile",
-    type: "string",
-    isRequired: false,
-    isUnique: false,
+  }),
+  describeParameter("envfile", "Ignored", {
     defaultValue: "",
-    shortDescription: "Ignored",
     longDescription: "Accepted and ignored: this agent has no environment of its own to record.",
-  },
+  }),
 ];
 
 /** ocf:heartbeat:Dummy: a file that stands for a service. */
@@ -89,36 +60,22 @@ function dummyAgent(
   parameters: readonly ResourceAgentParameter[],
 ): ResourceAgent {
   return {
-    metadata: metadata(provider, parameters),
+    metadata: {
+      standard: "ocf",
+      provider,
+      type: "Dummy",
+      version: "1.0",
+      shortDescription: "A resource that does nothing, for tests",
+      longDescription: "Starts by creating a file and stops by removing it.",
+      parameters,
+      actions: describeQuickActions(10_000),
+    },
     start: (context) => afterSleep(context, () => start(context)),
-    stop: (context) => afterSleep(context, () => stop(context)),
+    stop: (context) => afterSleep(context, () => fileOf(context).remove()),
     monitor: (context) => afterSleep(context, () => monitor(context)),
     validate: async (context) => checkParameters(context) ?? SUCCEEDED,
-    reload: async (context) => monitor(context),
+    reload: monitor,
     reloadableParameters: ["fake"],
-  };
-}
-
-function metadata(
-  provider: string,
-  parameters: readonly ResourceAgentParameter[],
-): ResourceAgentMetadata {
-  return {
-    standard: "ocf",
-    provider,
-    type: "Dummy",
-    version: "1.0",
-    shortDescription: "A resource that does nothing, for tests",
-    longDescription: "Starts by creating a file and stops by removing it.",
-    parameters,
-    actions: [
-      { name: "start", timeoutMs: 20_000, intervalMs: 0 },
-      { name: "stop", timeoutMs: 20_000, intervalMs: 0 },
-      { name: "monitor", timeoutMs: 20_000, intervalMs: 10_000, depth: 0 },
-      { name: "reload", timeoutMs: 20_000, intervalMs: 0 },
-      { name: "meta-data", timeoutMs: 5_000, intervalMs: 0 },
-      { name: "validate-all", timeoutMs: 20_000, intervalMs: 0 },
-    ],
   };
 }
 
@@ -148,10 +105,6 @@ async function start(context: ResourceAgentContext): Promise<ResourceAgentResult
     return failed(OCF_STATUS.error, `fail_start_on "${failsOn}": this is that host`);
   }
   return fileOf(context).write("");
-}
-
-function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
-  return fileOf(context).remove();
 }
 
 async function monitor(context: ResourceAgentContext): Promise<ResourceAgentResult> {

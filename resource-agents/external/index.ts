@@ -2,34 +2,26 @@
  * Agents that are not built in, by standard: OCF executables, systemd units, init scripts and fence
  * agents of this host.
  */
-import { access } from "node:fs/promises";
+
+import { existsSync } from "node:fs";
 import type { ResourceAgentMetadata } from "../contract.ts";
-import {
-  describeFenceAgent,
-  FENCE_FOLDER_DEFAULT,
-  findFenceAgent,
-} from "./fence/describe-agent.ts";
+import { findFenceAgent } from "./fence/describe-agent.ts";
 import { deviceAgent } from "./fence/device-agent.ts";
 import {
   type ExternalResourceAgent,
   OCF_ROOT_DEFAULT,
   type ResourceAgentFolders,
   type RunResourceAgentCommand,
+  unavailable,
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName, loadLsbScript } from "./lsb-script.ts";
 import { loadOcfAgent } from "./ocf-agent.ts";
 import { SYSTEMD_RUNS, showUnit } from "./systemctl.ts";
 import { isUnitName, systemdAgent } from "./systemd-unit.ts";
 
-export {
-  type FencePorts,
-  type FenceResult,
-  type FenceWish,
-  fenceNode,
-} from "./fence/fence-node.ts";
+export { type FenceWish, fenceNode } from "./fence/fence-node.ts";
 export { listExternalResourceAgents } from "./list-agents.ts";
 export type {
-  ExternalResourceAgent,
   ResourceAgentFolders,
   RunResourceAgentCommand,
 } from "./load-result.ts";
@@ -58,7 +50,7 @@ export async function loadExternalResourceAgent(
   }
   if (standard === "service" && isUnitName(rest)) return loadService(rest, { run, initFolder });
   if (standard === "stonith") {
-    const agent = await findFenceAgent(rest, run, folders.fenceFolder ?? FENCE_FOLDER_DEFAULT);
+    const agent = await findFenceAgent(rest, run, folders.fenceFolder);
     return typeof agent === "string"
       ? unavailable(agent)
       : { kind: "loaded", agent: deviceAgent(agent) };
@@ -78,10 +70,6 @@ export async function describeExternalResourceAgent(
   run: RunResourceAgentCommand,
   folders: ResourceAgentFolders = {},
 ): Promise<ResourceAgentMetadata | string> {
-  if (name.startsWith("stonith:")) {
-    const folder = folders.fenceFolder ?? FENCE_FOLDER_DEFAULT;
-    return describeFenceAgent(name.slice("stonith:".length), run, folder);
-  }
   const loaded = await loadExternalResourceAgent(name, run, folders);
   if (loaded.kind === "unavailable") return loaded.reason;
   const { metadata } = loaded.agent;
@@ -95,11 +83,7 @@ async function loadService(
   name: string,
   { run, initFolder }: { readonly run: RunResourceAgentCommand; readonly initFolder: string },
 ): Promise<ExternalResourceAgent> {
-  const isSystemdHere = await access(SYSTEMD_RUNS).then(
-    () => true,
-    () => false,
-  );
-  if (isSystemdHere) {
+  if (existsSync(SYSTEMD_RUNS)) {
     const state = await showUnit({ run }, unitOf(name));
     if (state.kind === "unit" && state.load === "loaded") {
       return { kind: "loaded", agent: systemdAgent(name, "service") };
@@ -112,8 +96,4 @@ async function loadService(
 
 function unitOf(name: string): string {
   return name.includes(".") ? name : `${name}.service`;
-}
-
-function unavailable(reason: string): ExternalResourceAgent {
-  return { kind: "unavailable", reason };
 }

@@ -1,7 +1,9 @@
 /** The agents of this host, by names of files and units: nothing is run but systemctl. */
+
 import { type Dirent, existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ResourceAgentStandard } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { FENCE_FOLDER_DEFAULT } from "./fence/describe-agent.ts";
 import {
   OCF_ROOT_DEFAULT,
@@ -91,7 +93,7 @@ async function unitNames(run: RunResourceAgentCommand): Promise<readonly string[
   if (!existsSync(SYSTEMD_RUNS)) return [];
   const words = ["list-unit-files", "--type=service", "--no-legend", "--no-pager", "--plain"];
   const result = await run("systemctl", words, { timeoutMs: SYSTEMCTL_TIMEOUT_MS });
-  if (result.kind !== "exited" || result.status !== 0) return [];
+  if (!isDone(result)) return [];
   return result.stdout
     .split("\n")
     .map((line) => line.split(/\s+/)[0] ?? "")

@@ -12,6 +12,11 @@ export type ExternalResourceAgent =
   | { readonly kind: "loaded"; readonly agent: ResourceAgent }
   | { readonly kind: "unavailable"; readonly reason: string };
 
+/** The result for an agent that this host does not have. */
+export function unavailable(reason: string): ExternalResourceAgent {
+  return { kind: "unavailable", reason };
+}
+
 /** Default of `$OCF_ROOT`. */
 export const OCF_ROOT_DEFAULT = "/usr/lib/ocf";
 

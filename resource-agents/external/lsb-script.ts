@@ -15,6 +15,7 @@ import type {
 } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
 import type { ExternalResourceAgent } from "./load-result.ts";
+import { unavailable } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
 
 /** Default folder of init scripts. */
@@ -44,7 +45,7 @@ export async function loadLsbScript(
     const text = (await readFile(path, "utf8")).slice(0, SCRIPT_MAX_BYTES);
     return { kind: "loaded", agent: scriptAgent(path, scriptMetadata(name, text, from.standard)) };
   } catch {
-    return { kind: "unavailable", reason: `agent "${path}": not found or not executable` };
+    return unavailable(`agent "${path}": not found or not executable`);
   }
 }
 

@@ -10,17 +10,18 @@ import type {
   ResourceAgentParameter,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { describeParameter, failed, isDone, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
 import type { ExternalResourceAgent, RunResourceAgentCommand } from "./load-result.ts";
+import { unavailable } from "./load-result.ts";
 
 const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
 const STATUS_MAX = OCF_STATUS.failedPromoted;
 const STATUSES_BEYOND: readonly number[] = [OCF_STATUS.degraded, OCF_STATUS.degradedPromoted];
 /** The interval that a recurring monitor is told when its own is not known. */
-const INTERVAL_TOLD_MS = 10_000;
+const INTERVAL_DEFAULT_MS = 10_000;
 /** Facts that the scheduler keeps for itself. */
 const INTERNAL_FACT = /^CRM_meta_notify_key_/;
 /**
@@ -42,26 +43,17 @@ const FEATURE_SET = "3.16.2";
  * includes; agents rarely say so themselves.
  */
 const TRACE_PARAMETERS: readonly ResourceAgentParameter[] = [
-  {
-    name: "trace_ra",
+  describeParameter("trace_ra", "Trace the agent", {
     type: "integer",
-    isRequired: false,
-    isUnique: false,
     isAdvanced: true,
     defaultValue: "0",
-    shortDescription: "Trace the agent",
     longDescription: "1 makes the agent log every command that it runs, in trace_dir.",
-  },
-  {
-    name: "trace_dir",
-    type: "string",
-    isRequired: false,
-    isUnique: false,
+  }),
+  describeParameter("trace_dir", "Folder of the traces", {
     isAdvanced: true,
     defaultValue: "",
-    shortDescription: "Folder of the traces",
     longDescription: "By default /var/lib/heartbeat/trace_ra; one file for each action.",
-  },
+  }),
 ];
 
 /** The executable of an agent. */
@@ -93,7 +85,7 @@ export async function loadOcfAgent(
   try {
     await access(path, constants.X_OK);
   } catch {
-    return { kind: "unavailable", reason: `agent "${path}": not found or not executable` };
+    return unavailable(`agent "${path}": not found or not executable`);
   }
   const stamp = stampFile(path) ?? "";
   const before = known.get(path);
@@ -105,17 +97,12 @@ export async function loadOcfAgent(
     OCF_RESOURCE_PROVIDER: provider,
   };
   const result = await run(path, ["meta-data"], { environment, timeoutMs: METADATA_TIMEOUT_MS });
-  if (result.kind !== "exited" || result.status !== 0) {
-    return { kind: "unavailable", reason: `agent "${path}" meta-data: ${describe(result)}` };
-  }
+  if (!isDone(result)) return unavailable(`agent "${path}" meta-data: ${describe(result)}`);
   // Imported here, so that a program sets up the XML parser only when it needs it.
   const { parseMetadata } = await import("./parse-metadata.ts");
   const metadata = parseMetadata(result.stdout, provider);
   if (metadata === null) {
-    return {
-      kind: "unavailable",
-      reason: `agent "${path}" meta-data: not metadata of the OCF API`,
-    };
+    return unavailable(`agent "${path}" meta-data: not metadata of the OCF API`);
   }
   const loaded = { kind: "loaded", agent: ocfAgent(executable, withTrace(metadata)) } as const;
   if (known.size >= KNOWN_MAX) known.clear();
@@ -214,8 +201,8 @@ function actionEnvironment(
     OCF_RESKEY_crm_feature_set: FEATURE_SET,
     OCF_RESKEY_CRM_meta_name: action,
     OCF_RESKEY_CRM_meta_timeout: String(context.timeoutMs),
+    OCF_RESKEY_CRM_meta_interval: String(intervalOf(action, context)),
   };
-  environment["OCF_RESKEY_CRM_meta_interval"] = String(intervalOf(action, context));
   for (const [name, value] of Object.entries(context.meta ?? {})) {
     if (!INTERNAL_FACT.test(name)) environment[`OCF_RESKEY_${name.replaceAll("-", "_")}`] = value;
   }
@@ -244,7 +231,7 @@ async function makeStateFolder(): Promise<void> {
 /** Agents tell a probe by its interval of 0. */
 function intervalOf(action: string, { isProbe, intervalMs }: ResourceAgentContext): number {
   if (action !== "monitor" || isProbe) return 0;
-  return intervalMs ?? INTERVAL_TOLD_MS;
+  return intervalMs ?? INTERVAL_DEFAULT_MS;
 }
 
 function describe(result: CommandResult): string {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseDurationMs } from "./parse-duration.ts";
+import { parseDurationMs } from "../contract.ts";
 import { parseMetadata } from "./parse-metadata.ts";
 
 suite("metadata of other agents", () => {

@@ -5,8 +5,8 @@ import type {
   ResourceAgentMetadata,
   ResourceAgentParameter,
 } from "../contract.ts";
+import { parseDurationMs } from "../contract.ts";
 import { describesSecret } from "./describes-secret.ts";
-import { parseDurationMs } from "./parse-duration.ts";
 
 const ACTION_TIMEOUT_DEFAULT_MS = 20_000;
 const ACTION_NAMES: readonly (ResourceAgentActionName | "meta-data")[] = [

@@ -81,7 +81,7 @@ suite("what systemd says and is told", () => {
   }
 
   test("the drop-in forbids systemd's own restarts, of services alone, and orders the unit", () => {
-    assert.equal(overridePath("x.service", "/f"), "/f/x.service.d/50-lb-cluster.conf");
+    assert.equal(overridePath("x.service"), "/run/systemd/system/x.service.d/50-lb-cluster.conf");
     assert.match(
       overrideText("x.service"),
       /\[Unit\]\nBefore=lb-agent.service\n\[Service\]\nRestart=no\n$/,

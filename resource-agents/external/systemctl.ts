@@ -1,6 +1,8 @@
 /** Questions about units and commands to systemd, through `systemctl`. */
+
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";
@@ -67,11 +69,8 @@ export function parseUnitState(text: string): UnitState {
 export async function showUnit({ run }: SystemctlContext, unit: string): Promise<UnitAnswer> {
   const result = await run("systemctl", ["show", `--property=${PROPERTIES.join(",")}`, "--", unit]);
   if (result.kind === "notSpawned") {
-    return {
-      kind: "unknown",
-      status: OCF_STATUS.notInstalled,
-      reason: `systemctl: ${result.reason}`,
-    };
+    const reason = `systemctl: ${result.reason}`;
+    return { kind: "unknown", status: OCF_STATUS.notInstalled, reason };
   }
   if (result.kind === "timedOut") {
     const reason = `unit "${unit}": systemctl show gave no answer in time`;
@@ -89,7 +88,7 @@ export async function tellSystemd(
   words: readonly string[],
 ): Promise<string | null> {
   const result = await run("systemctl", words);
-  if (result.kind === "exited" && result.status === 0) return null;
+  if (isDone(result)) return null;
   const found = result.kind === "exited" ? result.stderr.trim() || `status ${result.status}` : "";
   const how =
     result.kind === "notSpawned" ? result.reason : found || "did not finish within its timeout";

@@ -10,7 +10,7 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { blocks, failed, SUCCEEDED, warns } from "../contract.ts";
 import {
   SYSTEMD_RUNS,
   showUnit,
@@ -139,21 +139,17 @@ async function checkReadiness(
   const state = await showUnit(context, unit);
   const problem = judgeLoaded(unit, state);
   const remedy = `systemctl status ${unit}`;
-  if (problem !== null) return [{ severity: "blocks", problem: problem.reason, remedy }];
+  if (problem !== null) return [blocks(problem.reason, remedy)];
   if (state.kind === "unknown") return [];
   const findings: ReadinessFinding[] = [];
   if (/^enabled/.test(state.fileState)) {
     const found = `unit "${unit}": ${state.fileState}, expected disabled`;
-    const problemText = `${found}: systemd starts it at boot on both nodes`;
-    findings.push({
-      severity: "warns",
-      problem: problemText,
-      remedy: `systemctl disable ${unit}`,
-    });
+    const harm = "systemd starts it at boot on both nodes";
+    findings.push(warns(`${found}: ${harm}`, `systemctl disable ${unit}`));
   }
   if (state.needsDaemonReload) {
     const found = `unit "${unit}": changed on disk since systemd read it`;
-    findings.push({ severity: "warns", problem: found, remedy: "systemctl daemon-reload" });
+    findings.push(warns(found, "systemctl daemon-reload"));
   }
   return findings;
 }

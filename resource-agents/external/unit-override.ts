@@ -5,10 +5,11 @@
  * the cluster runs the unit, and is gone after a boot.
  */
 
-import { mkdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { messageOf } from "../../agent/core/base/index.ts";
-import { overridePath } from "../host-checks/index.ts";
+import { overridePath, readText } from "../host-checks/index.ts";
 import { type SystemctlContext, tellSystemd } from "./systemctl.ts";
 
 /** The cluster's own unit, as its package names it. */
@@ -26,7 +27,7 @@ export async function putOverride(context: SystemctlContext, unit: string): Prom
   const path = overridePath(unit);
   const text = overrideText(unit);
   try {
-    if ((await readIfThere(path)) === text) return null;
+    if (readText(path) === text) return null;
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text);
   } catch (error) {
@@ -41,7 +42,7 @@ export async function removeOverride(
   unit: string,
 ): Promise<string | null> {
   const path = overridePath(unit);
-  if ((await readIfThere(path)) === null) return null;
+  if (!existsSync(path)) return null;
   try {
     await rm(path);
     await rmdir(dirname(path)).catch(() => {}); // Others may have drop-ins there.
@@ -49,12 +50,4 @@ export async function removeOverride(
     return `drop-in "${path}": ${messageOf(error)}`;
   }
   return tellSystemd(context, ["daemon-reload"]);
-}
-
-async function readIfThere(path: string): Promise<string | null> {
-  try {
-    return await readFile(path, "utf8");
-  } catch {
-    return null; // Not there, or not to be read: what follows says so.
-  }
 }

@@ -1,4 +1,4 @@
-import { type Answer, askSocket } from "../server-process/ask-socket.ts";
+import { type Answer, askSocket } from "../web-checks/index.ts";
 import { type HaproxyServer, masterSocket } from "./server.ts";
 
 const ANSWER_TIMEOUT_MAX_MS = 5000;

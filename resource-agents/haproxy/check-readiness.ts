@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import { blocks, warns } from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -19,7 +20,7 @@ export async function checkHaproxyReadiness(
   settings: HaproxySettings,
 ): Promise<readonly ReadinessFinding[]> {
   const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [{ severity: "blocks", problem: absence, remedy: "" }];
+  if (absence !== null) return [blocks(absence)];
   const server = describeHaproxy(context, settings);
   const { config } = server;
   const nowMs = Date.now();
@@ -39,12 +40,6 @@ async function checkConfig(server: HaproxyServer): Promise<ReadinessFinding[]> {
   const refusal = await testHaproxyConfig(server);
   if (refusal === null) return [];
   const files = server.settings.configPaths.flatMap((path) => ["-f", shellWord(path)]);
-  const severity = refusal.isLate ? "warns" : "blocks";
-  return [
-    {
-      severity,
-      problem: withFile("haproxy", refusal.reason),
-      remedy: verifyWith(["haproxy", "-c", ...files]),
-    },
-  ];
+  const finding = refusal.isLate ? warns : blocks;
+  return [finding(withFile("haproxy", refusal.reason), verifyWith(["haproxy", "-c", ...files]))];
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
+import { readText } from "../host-checks/index.ts";
 import { askBinary } from "../server-process/ask-binary.ts";
 import { compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { parseServerVersion } from "../server-process/server-version.ts";
@@ -18,12 +19,14 @@ export async function listHaproxyCompared(
   const { config } = describeHaproxy(context, settings);
   const paths = [...config.files, ...config.namedFiles, ...settings.environmentFiles];
   const files = [...new Set(paths)].filter((path) => existsSync(path));
-  const told = (await askBinary(context, settings.binary, "-vv")) ?? "";
+  const answer = (await askBinary(context, settings.binary, "-vv")) ?? "";
   return [
     ...files.map(compareFile),
     ...comparePairs(config.certificates),
-    { kind: "version", name: "haproxy", value: parseServerVersion(told)?.text ?? NOT_KNOWN },
-    ...parseFeatures(told).map((name): ComparedItem => ({ kind: "modules", name, value: "there" })),
+    { kind: "version", name: "haproxy", value: parseServerVersion(answer)?.text ?? NOT_KNOWN },
+    ...parseFeatures(answer).map(
+      (name): ComparedItem => ({ kind: "modules", name, value: "there" }),
+    ),
     ...compareHost([HAPROXY_UNIT]),
   ];
 }
@@ -31,7 +34,7 @@ export async function listHaproxyCompared(
 /**
  * The features that the binary was built with, sorted: the words with a plus sign of `haproxy -vv`.
  */
-export function parseFeatures(text: string): string[] {
+function parseFeatures(text: string): string[] {
   const line = /^Feature list\s*:(.*)$/m.exec(text)?.[1] ?? "";
   const words = line.split(/\s+/).filter((word) => word.startsWith("+"));
   return words.sort();
@@ -44,12 +47,4 @@ function compareFile(name: string): ComparedItem {
   if (blanked === text) return { kind: "file", name };
   const value = createHash("sha256").update(blanked).digest("hex");
   return { kind: "version", name: `${name} without the local peer`, value };
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

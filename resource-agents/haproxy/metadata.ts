@@ -3,8 +3,11 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
-
-const REGEX = "Extended regular expression, case ignored; by default any page with status 200.";
+import {
+  ABOUT_REGEX,
+  describeDeepChecks,
+  describeGracefulStop,
+} from "../server-process/server-parameters.ts";
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("binary", "Server binary", {
@@ -49,33 +52,11 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
       "When set, the page (such as that of monitor-uri or stats uri) must answer 200 and match " +
       "testregex, or the monitor fails; the socket is then not queried.",
   }),
-  parameter("testregex", "Expected on the status page", { longDescription: REGEX }),
-  parameter("testurl", "Address of the deep check", {
-    longDescription:
-      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
-      "the first bind.",
-  }),
-  parameter("testregex10", "Expected at testurl", { longDescription: REGEX }),
-  parameter("deep_checks", "Addresses of deep checks", {
-    longDescription:
-      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
-      "level 10 fetches all at once, and each must answer 200.",
-  }),
-  parameter("testconffile", "File of deep checks", {
-    longDescription:
-      "A file of named checks as for the apache agent. A monitor with check level 10 runs all of " +
-      "them, or the one named by testname.",
-  }),
-  parameter("testname", "Name in testconffile", {
-    longDescription: "Name of the check in testconffile to run at check level 10.",
-  }),
-  parameter("graceful_stop_timeout", "Time for requests at a stop", {
-    defaultValue: "100ms",
-    longDescription:
-      "How long requests under way may take to end when the server is stopped, such as 500ms or " +
-      "5s; 0 cuts them off at once. Parked requests delay a stop by that much. At most a third " +
-      "of the stop's timeout.",
-  }),
+  parameter("testregex", "Expected on the status page", { longDescription: ABOUT_REGEX }),
+  ...describeDeepChecks({ relativeTo: "the first bind.", hasShellAgent: false }),
+  describeGracefulStop(
+    "Parked requests delay a stop by that much. At most a third of the stop's timeout.",
+  ),
   parameter("peers_wait", "Time for peers before a reload", {
     defaultValue: "12s",
     longDescription:

@@ -27,11 +27,7 @@ export function findMasterOrLeft(identity: HaproxyIdentity): ServerProcesses {
 
 /** All processes of the server: the master, its worker, and workers of before a reload. */
 export function findHaproxyProcesses(identity: HaproxyIdentity): ServerProcesses {
-  return sortOut(
-    listProcesses(identity.binary)
-      .filter(({ args }) => isOfConfig(args, identity))
-      .map(({ pid, parentPid, groupId, startTicks }) => ({ pid, parentPid, groupId, startTicks })),
-  );
+  return sortOut(listProcesses(identity.binary).filter(({ args }) => isOfConfig(args, identity)));
 }
 
 /** Options of haproxy whose value is the next word. */

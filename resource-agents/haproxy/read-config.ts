@@ -1,23 +1,27 @@
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import {
   areUnchanged,
   type CertificatePair,
   type FileStamps,
+  readText,
   stampFiles,
+  withoutBrackets,
 } from "../host-checks/index.ts";
 import {
   type FoundMember,
   gatherGroups,
   type MemberGroup,
+  originOf,
   parseMember,
 } from "../web-checks/index.ts";
 import { type ConfigLine, parseHaproxyConfig } from "./parse-config.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
-/** Names of the files that are read in a folder, sorted; others are not. */
+/** The files that HAProxy reads in a folder of configurations, and in a folder of certificates. */
 const CONFIG_NAME = /^[^.].*\.cfg$/;
+const CERTIFICATE_NAME = /^(?!\.|.*\.(?:key|ocsp|sctl|issuer)$)/;
 
 /** A place where the server listens. `host` null: on all addresses of IPv4. */
 export interface Bind {
@@ -52,7 +56,7 @@ export function readHaproxyConfig(settings: HaproxySettings): HaproxyConfig {
   const key = JSON.stringify([settings.configPaths, settings.environment]);
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
-  const files = settings.configPaths.flatMap(listConfigFiles);
+  const files = settings.configPaths.flatMap((path) => listFiles(path, CONFIG_NAME));
   // Before they are read: what changes meanwhile is read again.
   const stamps = stampFiles([...settings.configPaths, ...files]);
   const lines = files.flatMap((path) => parseHaproxyConfig(readText(path), settings.environment));
@@ -62,11 +66,11 @@ export function readHaproxyConfig(settings: HaproxySettings): HaproxyConfig {
   return config;
 }
 
-/** A folder stands for its *.cfg files, sorted; anything else for itself. */
-export function listConfigFiles(path: string): string[] {
+/** The files of a folder whose names are wanted, sorted; any other path stands for itself. */
+function listFiles(path: string, wanted: RegExp): string[] {
   try {
     if (!statSync(path).isDirectory()) return [path];
-    const names = readdirSync(path).filter((name) => CONFIG_NAME.test(name));
+    const names = readdirSync(path).filter((name) => wanted.test(name));
     return names.sort().map((name) => join(path, name));
   } catch {
     return [path];
@@ -81,7 +85,7 @@ export function parseBind(words: readonly string[]): Bind[] {
   return places.split(",").flatMap((place) => {
     const match = /^(?:(?:ipv[46]|tcp[46]?)@)?(.*):([0-9]{1,5})(?:-([0-9]{1,5}))?$/.exec(place);
     if (match === null || match[1]?.startsWith("/")) return [];
-    const text = (match[1] ?? "").replace(/^\[|\]$/g, "");
+    const text = withoutBrackets(match[1] ?? "");
     const host = text === "" || text === "*" || text === "0.0.0.0" ? null : text;
     const first = Number(match[2]);
     const last = Math.min(Number(match[3] ?? first), 65_535);
@@ -138,9 +142,7 @@ function findMonitorUrl(lines: readonly ConfigLine[]): URL | null {
       .filter((line) => line.section === section && line.name === name && line.words[0] === "bind")
       .flatMap(bindsOf);
     if (bind === undefined) continue;
-    const { host, port, isTls } = bind;
-    const shown = host === null ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host;
-    const text = `${isTls ? "https" : "http"}://${shown}:${port}${path}`;
+    const text = `${originOf(bind.host ?? "127.0.0.1", bind)}${path}`;
     if (URL.canParse(text)) return new URL(text);
   }
   return null;
@@ -152,7 +154,8 @@ function findCertificates(lines: readonly ConfigLine[], base: string): Certifica
     .filter(({ words: [first] }) => first !== undefined && CRT_LINES.has(first))
     .flatMap(({ words }) => valuesOf(words, ["crt"]))
     .map((path) => resolve(base, path));
-  return [...new Set(paths)].flatMap(listCertificateFiles).map((certificateFile) => ({
+  const files = [...new Set(paths)].flatMap((path) => listFiles(path, CERTIFICATE_NAME));
+  return files.map((certificateFile) => ({
     certificateFile,
     keyFile: readText(certificateFile).includes("PRIVATE KEY-----")
       ? null
@@ -161,16 +164,6 @@ function findCertificates(lines: readonly ConfigLine[], base: string): Certifica
 }
 
 const CRT_LINES: ReadonlySet<string> = new Set(["bind", "server", "default-server"]);
-
-function listCertificateFiles(path: string): string[] {
-  try {
-    if (!statSync(path).isDirectory()) return [path];
-    const names = readdirSync(path).filter((name) => !/^\.|\.(?:key|ocsp|sctl|issuer)$/.test(name));
-    return names.sort().map((name) => join(path, name));
-  } catch {
-    return [path];
-  }
-}
 
 function findNamedFiles(lines: readonly ConfigLine[], caBase: string): string[] {
   const found = lines.flatMap(({ words }) => {
@@ -192,12 +185,4 @@ function valuesOf(words: readonly string[], names: readonly string[]): string[] 
     const value = names.includes(word) ? words[at + 1] : undefined;
     return value === undefined ? [] : [value];
   });
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return ""; // The server itself tells what it misses.
-  }
 }

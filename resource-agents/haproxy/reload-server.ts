@@ -2,18 +2,17 @@ import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
+import { deadlineOf } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
 import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
 import { explainServing } from "./check-server.ts";
-import { findHaproxyProcesses } from "./processes.ts";
-import { explainListening, type HaproxyServer, masterOf, testHaproxyConfig } from "./server.ts";
+import { findHaproxyProcesses, findMaster } from "./processes.ts";
+import { explainListening, type HaproxyServer, testHaproxyConfig } from "./server.ts";
 
 const NOT_RELOADED = "haproxy did not reload";
 const POLL_MS = 10;
 const PEERS_POLL_MS = 100;
-/** Part of the action's time that is kept for telling what was missing. */
-const RESERVE_MS = 500;
 /** Part of the action's time that is kept for the reload itself while peers are waited for. */
 const RELOAD_MS = 5000;
 /** Time in which a new worker answers as its monitor wants, also on a busy host. */
@@ -25,9 +24,8 @@ const SERVES_WITHIN_MS = 3000;
  * until the new worker serves. The old one finishes its requests, so that none is lost.
  */
 export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgentResult> {
-  const { context } = server;
-  const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
-  const master = masterOf(server);
+  const endsAt = deadlineOf(server.context);
+  const master = findMaster(server.settings);
   if (master === null)
     return failed(OCF_STATUS.notRunning, "haproxy: not running, nothing to reload");
   const refusal = await testHaproxyConfig(server);
@@ -76,8 +74,8 @@ async function keepState(server: HaproxyServer): Promise<void> {
     renameSync(temporary, stateFile);
   } catch (error) {
     rmSync(temporary, { force: true });
-    const words = messageOf(error);
-    server.context.log(`server-state-file "${stateFile}": ${words}`);
+
+    server.context.log(`server-state-file "${stateFile}": ${messageOf(error)}`);
   }
 }
 

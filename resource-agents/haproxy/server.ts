@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { messageOf } from "../../agent/core/base/index.ts";
 import type { CommandResult, ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
+import { readText } from "../host-checks/index.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
+import { makeFolder } from "../server-process/processes/run-files.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
 import { findHaproxyProcesses, findMaster, masterSocketOf } from "./processes.ts";
 import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
@@ -34,11 +35,6 @@ export function describeHaproxy(
   return { context, settings, config: readHaproxyConfig(settings) };
 }
 
-/** The live master process, or null. */
-export function masterOf({ settings }: Pick<HaproxyServer, "settings">) {
-  return findMaster(settings);
-}
-
 /**
  * The words that start the server, a master in the background with a socket of its own where this
  * release has such a one; with `-c` behind them they test the same.
@@ -51,7 +47,7 @@ export async function serverWords({ context, settings }: HaproxyServer): Promise
   const isMade = hasSocket && !options.includes("-S") && socket.length <= SOCKET_PATH_MAX;
   return [
     ...["-W", "-D"],
-    ...fileWords(settings),
+    ...settings.configPaths.flatMap((path) => ["-f", path]),
     ...["-p", pidFile],
     ...(isMade ? ["-S", `${socket},mode,600`] : []),
     ...options.filter((word) => !MODES.has(word)),
@@ -60,25 +56,15 @@ export async function serverWords({ context, settings }: HaproxyServer): Promise
 
 /** The socket of the running master, as its own command line says; null when it has none. */
 export function masterSocket(server: HaproxyServer): string | null {
-  const master = masterOf(server);
+  const master = findMaster(server.settings);
   if (master === null) return null;
-  try {
-    return masterSocketOf(readFileSync(`/proc/${master.pid}/cmdline`, "utf8").split("\0"));
-  } catch {
-    return null; // It has ended meanwhile.
-  }
+  return masterSocketOf(readText(`/proc/${master.pid}/cmdline`).split("\0"));
 }
 
 /** Makes the folders that a boot empties and that the distribution's unit would have made. */
 export function makeRunFolders({ context, settings, config }: HaproxyServer): void {
   const paths = [settings.pidFile, ...config.statsSockets, masterSocketPath(context, settings)];
-  for (const folder of new Set(paths.map((path) => dirname(path)))) {
-    try {
-      mkdirSync(folder, { recursive: true, mode: 0o755 });
-    } catch (error) {
-      context.log(`folder "${folder}": ${messageOf(error)}`);
-    }
-  }
+  for (const folder of new Set(paths.map((path) => dirname(path)))) makeFolder(context, folder);
 }
 
 /** The server's refusal of its configuration; `isLate`: it gave no answer in time. */
@@ -99,15 +85,13 @@ export async function testHaproxyConfig(server: HaproxyServer): Promise<Refusal 
   const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);
   const { environment } = settings;
   const result = await context.run(settings.binary, words, { timeoutMs, environment });
-  if (result.kind === "exited" && result.status === 0) return null;
+  if (isDone(result)) return null;
   return { reason: explainOutput(result), isLate: result.kind === "timedOut" };
 }
 
-/** The server's words about a start or a reload, behind the reasons why it cannot listen here. */
-export function explainListening({ settings, config }: HaproxyServer, told: string): string {
-  const { parent, others } = findHaproxyProcesses(settings);
-  const own = new Set([parent, ...others].map((each) => each?.pid));
-  return explainPlaces(config.binds, (pid) => own.has(pid), told);
+/** Puts the reasons why the server cannot listen here in front of its own complaint. */
+export function explainListening({ settings, config }: HaproxyServer, complaint: string): string {
+  return explainPlaces(config.binds, findHaproxyProcesses(settings), complaint);
 }
 
 /** The server's complaints in one line, each once. */
@@ -118,13 +102,9 @@ export function explainOutput(result: CommandResult): string {
   const alerts = lines
     .filter((line) => line.startsWith("[ALERT]"))
     .map((line) => line.replace(/^\[ALERT\]\s*(?:\([0-9]+\)\s*:\s*)?/, ""));
-  const told = alerts.filter((line) => !/(?:Fatal errors|Error\(s\)) found in config/.test(line));
-  const all = told.length > 0 ? told : alerts.length > 0 ? alerts : lines.filter((line) => line);
+  const causes = alerts.filter((line) => !/(?:Fatal errors|Error\(s\)) found in config/.test(line));
+  const all = [causes, alerts].find((some) => some.length > 0) ?? lines.filter((line) => line);
   return [...new Set(all.map(placeFirst))].join("; ") || `exit status ${result.status}`;
-}
-
-function fileWords({ configPaths }: HaproxySettings): string[] {
-  return configPaths.flatMap((path) => ["-f", path]);
 }
 
 /** A socket of this server alone: two of them on one host have different files. */

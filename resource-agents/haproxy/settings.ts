@@ -5,13 +5,20 @@ import { readEnvironmentFile } from "../server-process/environment-file.ts";
 import type { NeededFiles } from "../server-process/installed.ts";
 import {
   type ParameterSource,
+  type Reading,
+  readDeepChecks,
   readDuration,
   readPath,
   readRegex,
   readUrl,
+  readWords,
+  type SettingsResult,
+  settingsUnlessRefused,
   splitWords,
 } from "../server-process/read-parameters.ts";
+import { GRACEFUL_STOP_DEFAULT_MS } from "../server-process/server-parameters.ts";
 import { readUnitEnvironment, type UnitEnvironment } from "../server-process/unit-environment.ts";
+import type { DeepChecks } from "../web-checks/index.ts";
 
 /** The unit of both distributions. */
 export const HAPROXY_UNIT = "haproxy.service";
@@ -24,8 +31,6 @@ const CONFIG_FILE_DEFAULT = "/etc/haproxy/haproxy.cfg";
 const CONFIG_FOLDER_REDHAT = "/etc/haproxy/conf.d";
 const RELEASE_REDHAT = "/etc/redhat-release";
 const PID_FILE_DEFAULT = "/run/haproxy.pid";
-/** Longest time for which parked connections hold up a planned move. */
-const GRACEFUL_DEFAULT_MS = 100;
 /** Longest time that peers need to learn from each other after a start. */
 const PEERS_DEFAULT_MS = 12_000;
 
@@ -41,26 +46,16 @@ export interface HaproxySettings {
   readonly statsSocket: string | null;
   readonly statusUrl: URL | null;
   readonly testRegex: RegExp | null;
-  readonly testUrl: string | null;
-  readonly testRegex10: RegExp | null;
-  readonly testConfigFile: string | null;
-  readonly testName: string | null;
-  readonly deepChecks: readonly string[];
+  readonly deepChecks: DeepChecks;
   readonly gracefulMs: number;
   readonly peersWaitMs: number;
 }
 
-/** Settings, or every problem of the parameters, each one line with value and expectation. */
-export type HaproxySettingsResult =
-  | { readonly kind: "settings"; readonly settings: HaproxySettings }
-  | { readonly kind: "refused"; readonly problems: readonly string[] };
-
 /** Reads the parameters; of the host only the places of the defaults are looked at. */
-export function readHaproxySettings(context: ParameterSource): HaproxySettingsResult {
-  const problems: string[] = [];
-  const reading = { context, problems };
+export function readHaproxySettings(context: ParameterSource): SettingsResult<HaproxySettings> {
+  const reading: Reading = { context, problems: [] };
   const text = (name: string): string | null => textParameter(context, name);
-  const words = (name: string): string[] => splitWords(text(name) ?? "");
+  const words = (name: string): string[] => readWords(reading, name);
   const { variables: environment, files: environmentFiles } = readEnvironment(context);
   // Words of the unit, such as -L with the name of the local peer, count unless others are given.
   const unitWords = splitWords(environment["EXTRAOPTS"] ?? environment["OPTIONS"] ?? "");
@@ -80,18 +75,14 @@ export function readHaproxySettings(context: ParameterSource): HaproxySettingsRe
     statsSocket: text("stats_socket"),
     statusUrl: readUrl(reading, "statusurl"),
     testRegex: readRegex(reading, "testregex"),
-    testUrl: text("testurl"),
-    testRegex10: readRegex(reading, "testregex10"),
-    testConfigFile: text("testconffile"),
-    testName: text("testname"),
-    deepChecks: words("deep_checks"),
-    gracefulMs: readDuration(reading, "graceful_stop_timeout") ?? GRACEFUL_DEFAULT_MS,
+    deepChecks: readDeepChecks(reading),
+    gracefulMs: readDuration(reading, "graceful_stop_timeout") ?? GRACEFUL_STOP_DEFAULT_MS,
     peersWaitMs: readDuration(reading, "peers_wait") ?? PEERS_DEFAULT_MS,
   };
   for (const path of settings.configPaths.filter((each) => !isAbsolute(each))) {
-    problems.push(`conffile "${path}": expected full paths of files or folders`);
+    reading.problems.push(`conffile "${path}": expected full paths of files or folders`);
   }
-  return problems.length > 0 ? { kind: "refused", problems } : { kind: "settings", settings };
+  return settingsUnlessRefused(settings, reading);
 }
 
 /** The files without which the server cannot run. */

@@ -1,12 +1,7 @@
-import { rmSync } from "node:fs";
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
-import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
-import {
-  endLeftovers,
-  endServer,
-  removeStalePidFile,
-} from "../server-process/processes/end-server.ts";
-import { readPidFile } from "../server-process/processes/find-processes.ts";
+import { failed, isDone, type ResourceAgentResult } from "../contract.ts";
+import { endMaster } from "../server-process/processes/end-server.ts";
+import { removeForeignPidFile } from "../server-process/processes/run-files.ts";
 import { startUntilServing } from "../server-process/start-until-serving.ts";
 import { explainServing } from "./check-server.ts";
 import { findHaproxyProcesses, findMasterOrLeft } from "./processes.ts";
@@ -25,43 +20,35 @@ export async function startHaproxy(server: HaproxyServer): Promise<ResourceAgent
   return startUntilServing({
     context,
     name: "haproxy",
+    parentWord: "master",
     find: () => findMasterOrLeft(settings),
-    launch: async (leftovers) =>
-      (await endLeftovers(context, leftovers, () => stopHaproxy(server))) ?? (await launch(server)),
+    stop: () => stopHaproxy(server),
+    launch: () => launch(server),
     explain: () => explainServing(server),
-    errorLog: null, // It tells the log service, not a file.
+    errorLog: null, // HAProxy logs to syslog, not to a file.
   });
 }
 
 /** Ends the server; success only when none of its processes is left. */
-export async function stopHaproxy({
-  context,
-  settings,
-}: HaproxyServer): Promise<ResourceAgentResult> {
-  const problem = await endServer({
-    context,
+export function stopHaproxy({ context, settings }: HaproxyServer): Promise<ResourceAgentResult> {
+  return endMaster(context, {
     find: () => findHaproxyProcesses(settings),
     gracefulSignal: "SIGUSR1",
     gracefulMs: settings.gracefulMs,
+    pidFile: settings.pidFile,
   });
-  if (problem !== null) return failed(OCF_STATUS.error, problem);
-  removeStalePidFile(settings.pidFile);
-  return SUCCEEDED;
 }
 
 async function launch(server: HaproxyServer): Promise<ResourceAgentResult | null> {
   const { context, settings } = server;
   makeRunFolders(server);
-  if (readPidFile(settings.pidFile) !== null) {
-    context.log(`pid file "${settings.pidFile}": names no process of this server, removed`);
-    rmSync(settings.pidFile, { force: true });
-  }
+  removeForeignPidFile(context, settings.pidFile);
   const { environment } = settings;
   const result = await context.run(settings.binary, await serverWords(server), { environment });
-  if (result.kind === "exited" && result.status === 0) return null;
+  if (isDone(result)) return null;
   // Only a failed start pays for the test; it tells a broken file from a port in use.
   const refusal = await testHaproxyConfig(server);
   if (refusal !== null && !refusal.isLate) return failed(OCF_STATUS.notInstalled, refusal.reason);
-  const told = `haproxy did not start: ${explainOutput(result)}`;
-  return failed(OCF_STATUS.error, explainListening(server, told));
+  const complaint = `haproxy did not start: ${explainOutput(result)}`;
+  return failed(OCF_STATUS.error, explainListening(server, complaint));
 }

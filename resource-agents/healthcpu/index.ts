@@ -4,10 +4,17 @@ import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
+import { failed, isRecord, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
-import { type Reading, readDuration } from "../server-process/read-parameters.ts";
-import { explainStatePath, type StateFile, stateFile } from "../state-file.ts";
+import {
+  checkStatePath,
+  type Reading,
+  readDuration,
+  type SettingsResult,
+  settingsUnlessRefused,
+  withSettings,
+} from "../server-process/read-parameters.ts";
+import { type StateFile, stateFile } from "../state-file.ts";
 import {
   type Colour,
   type CpuTime,
@@ -24,32 +31,26 @@ const COLOURS: readonly string[] = ["green", "yellow", "red"] satisfies readonly
 /** The resource agent that tells the cluster when a node's processors are overloaded. */
 export const HEALTH_CPU_AGENT: ResourceAgent = {
   metadata: HEALTH_CPU_METADATA,
-  start: (context) => withLimits(context, () => start(context)),
-  stop: (context) => withLimits(context, () => stop(context)),
-  monitor: (context) => withLimits(context, (limits) => monitor(context, limits)),
-  validate: (context) => withLimits(context, async () => SUCCEEDED),
-  reload: (context) => withLimits(context, (limits) => monitor(context, limits)),
+  start: withSettings(readLimits, start),
+  stop: withSettings(readLimits, stop),
+  monitor: withSettings(readLimits, monitor),
+  validate: withSettings(readLimits, async () => SUCCEEDED),
+  reload: withSettings(readLimits, monitor),
   reloadableParameters: HEALTH_CPU_RELOADABLE,
 };
 
-async function withLimits(
-  context: ResourceAgentContext,
-  action: (limits: LoadLimits) => Promise<ResourceAgentResult>,
-): Promise<ResourceAgentResult> {
-  const problems: string[] = [];
-  const path = explainStatePath(context, "state");
-  if (path !== null) problems.push(path);
-  const reading = { context, problems };
+function readLimits(context: ResourceAgentContext): SettingsResult<LoadLimits> {
+  const reading: Reading = { context, problems: [] };
+  checkStatePath(reading, "state");
   const limits = {
     yellowLimit: readPercent(reading, "yellow_limit", 50),
     redLimit: readPercent(reading, "red_limit", 10),
     dampeningMs: readDuration(reading, "dampening") ?? 30_000,
   };
   if (limits.redLimit > limits.yellowLimit) {
-    problems.push(`red_limit "${limits.redLimit}": expected at most yellow_limit`);
+    reading.problems.push(`red_limit "${limits.redLimit}": expected at most yellow_limit`);
   }
-  if (problems.length > 0) return failed(OCF_STATUS.notConfigured, problems.join("; "));
-  return await action(limits);
+  return settingsUnlessRefused(limits, reading);
 }
 
 function readPercent({ context, problems }: Reading, name: string, byDefault: number): number {
@@ -138,16 +139,10 @@ function parseState(text: string): LoadState | null {
 }
 
 function isState(value: unknown): value is LoadState {
-  if (typeof value !== "object" || value === null) return false;
-  if (!("time" in value && "colour" in value && "differsSinceSec" in value)) return false;
+  if (!isRecord(value)) return false;
   const { time, colour, differsSinceSec } = value;
   const isTime =
-    typeof time === "object" &&
-    time !== null &&
-    "idle" in time &&
-    "total" in time &&
-    typeof time.idle === "number" &&
-    typeof time.total === "number";
+    isRecord(time) && typeof time["idle"] === "number" && typeof time["total"] === "number";
   const isSince = differsSinceSec === null || typeof differsSinceSec === "number";
   return isTime && isSince && typeof colour === "string" && COLOURS.includes(colour);
 }

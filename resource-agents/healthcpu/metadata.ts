@@ -3,17 +3,13 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import { describeQuickActions, describeStateFile } from "../state-file.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const HEALTH_CPU_RELOADABLE: readonly string[] = ["yellow_limit", "red_limit", "dampening"];
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [
-  describeParameter("state", "State file", {
-    isUnique: true,
-    defaultValue: "",
-    longDescription:
-      "The file that exists while the resource is started; by default one per resource.",
-  }),
+  describeStateFile("state", ""),
   describeParameter("yellow_limit", "Idle percentage below which the node is yellow", {
     type: "integer",
     defaultValue: "50",
@@ -44,12 +40,5 @@ export const HEALTH_CPU_METADATA: ResourceAgentMetadata = {
     "idle time since the previous monitor. The property node-health-strategy decides what " +
     "happens to a red node.",
   parameters: PARAMETERS,
-  actions: [
-    { name: "start", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "stop", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "monitor", timeoutMs: 20_000, intervalMs: 10_000, depth: 0 },
-    { name: "reload", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "meta-data", timeoutMs: 5_000, intervalMs: 0 },
-    { name: "validate-all", timeoutMs: 20_000, intervalMs: 0 },
-  ],
+  actions: describeQuickActions(10_000),
 };

@@ -2,7 +2,9 @@ import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../agent/core/base/index.ts";
 import type { ReadinessFinding } from "../contract.ts";
+import { blocks, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
+import { hasCode } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 
 const EXPIRY_WARNED_DAYS = 14;
@@ -67,27 +69,22 @@ export function checkCertificatePair(pair: CertificatePair, nowMs: number): Read
   }
   if (key.kind === "unreadable") findings.push(unreadable("key", keyFile, key.reason));
   if (certificate.kind === "unreadable") return findings;
-  const { publicKeyDigest, validToMs, validFromMs } = certificate.facts;
+  const { publicKeyDigest } = certificate.facts;
   const ofKey = key.kind === "read" ? key.facts.publicKeyDigest : null;
   if (ofKey !== null && ofKey !== publicKeyDigest) {
-    findings.push({
-      severity: "blocks",
-      problem: `key "${keyFile}": does not belong to certificate "${certificateFile}"`,
-      remedy: `openssl x509 -noout -pubkey -in ${shellWord(certificateFile)}`,
-    });
+    const problem = `key "${keyFile}": does not belong to certificate "${certificateFile}"`;
+    findings.push(blocks(problem, `openssl x509 -noout -pubkey -in ${shellWord(certificateFile)}`));
   }
-  return [...findings, ...checkDates(certificateFile, { validFromMs, validToMs }, nowMs)];
+  return [...findings, ...checkDates(certificateFile, certificate.facts, nowMs)];
 }
 
 function checkDates(
   path: string,
-  { validFromMs, validToMs }: Pick<CertificateFacts, "validFromMs" | "validToMs">,
+  { validFromMs, validToMs }: CertificateFacts,
   nowMs: number,
 ): ReadinessFinding[] {
   const remedy = `openssl x509 -noout -dates -in ${shellWord(path)}`;
-  const warning = (problem: string): ReadinessFinding[] => [
-    { severity: "warns", problem: `certificate "${path}": ${problem}`, remedy },
-  ];
+  const warning = (problem: string) => [warns(`certificate "${path}": ${problem}`, remedy)];
   const until = new Date(validToMs).toISOString();
   if (validToMs <= nowMs) return warning(`EXPIRED at ${until}: clients refuse it`);
   const days = Math.floor((validToMs - nowMs) / DAY_MS);
@@ -99,11 +96,7 @@ function checkDates(
 }
 
 function unreadable(what: string, path: string, reason: string): ReadinessFinding {
-  return {
-    severity: "blocks",
-    problem: `${what} "${path}": ${reason}`,
-    remedy: `ls -lL ${shellWord(path)}`,
-  };
+  return blocks(`${what} "${path}": ${reason}`, `ls -lL ${shellWord(path)}`);
 }
 
 function remember<Facts>(
@@ -119,7 +112,10 @@ function remember<Facts>(
     if (known !== undefined) return known;
     text = readFileSync(path, "latin1");
   } catch (error) {
-    return { kind: "unreadable", reason: explain(error) };
+    return {
+      kind: "unreadable",
+      reason: hasCode(error, "ENOENT") ? "not found" : messageOf(error),
+    };
   }
   const result = parse(text);
   if (cached.size >= CACHED_MAX) cached.clear();
@@ -164,10 +160,4 @@ function parseKey(text: string): Read<KeyFacts> {
 
 function sha256(bytes: Buffer): string {
   return createHash("sha256").update(bytes).digest("hex");
-}
-
-function explain(error: unknown): string {
-  const code = error instanceof Error && "code" in error ? error.code : null;
-  if (code === "ENOENT") return "not found";
-  return messageOf(error);
 }

@@ -4,6 +4,6 @@ const FOLDER = "/run/systemd/system";
 const FILE_NAME = "50-lb-cluster.conf";
 
 /** The path of the drop-in that a unit has while the cluster runs it. */
-export function overridePath(unit: string, folder: string = FOLDER): string {
-  return join(folder, `${unit}.d`, FILE_NAME);
+export function overridePath(unit: string): string {
+  return join(FOLDER, `${unit}.d`, FILE_NAME);
 }

@@ -2,6 +2,7 @@ import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { ReadinessFinding } from "../contract.ts";
+import { hasCode } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 
 /** Free space below which a disk is full: a PID file has to fit. */
@@ -60,7 +61,7 @@ async function explainFolder(folder: string): Promise<string | null> {
   try {
     await access(await existingPart(folder), constants.W_OK);
   } catch (error) {
-    const isReadOnly = error instanceof Error && "code" in error && error.code === "EROFS";
+    const isReadOnly = hasCode(error, "EROFS");
     return isReadOnly ? "on a file system that is read-only" : "cannot be written to";
   }
   const space = await readDiskSpace(folder);

@@ -1,7 +1,9 @@
 import { lookup } from "node:dns/promises";
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import type { ReadinessFinding } from "../contract.ts";
+import { warns } from "../contract.ts";
+import { withoutBrackets } from "./plain-address.ts";
+import { readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 
 const HOSTS_FILE = "/etc/hosts";
@@ -21,7 +23,7 @@ export async function checkNames(
   names: Iterable<string>,
   { timeoutMs, what }: { readonly timeoutMs: number; readonly what: string },
 ): Promise<ReadinessFinding[]> {
-  const wanted = [...new Set(names)].filter((name) => isIP(name.replace(/^\[|\]$/g, "")) === 0);
+  const wanted = [...new Set(names)].filter((name) => isIP(withoutBrackets(name)) === 0);
   const inFile = new Set(readHostsLines().flatMap(({ names: each }) => each));
   const unknown = wanted.filter((name) => !inFile.has(name.toLowerCase()) && !isKnown(name));
   if (unknown.length === 0) return [];
@@ -39,7 +41,7 @@ export async function checkNames(
   return [...states].map(([name, state]) => {
     const found = state === "late" ? `no answer within ${timeoutMs} ms` : "does not resolve";
     const problem = `${what} "${name}": ${found}, expected an address`;
-    return { severity: "warns", problem, remedy: `getent ahosts ${shellWord(name)}` };
+    return warns(problem, `getent ahosts ${shellWord(name)}`);
   });
 }
 
@@ -52,11 +54,7 @@ export interface HostsLine {
 
 /** The lines of /etc/hosts without comments. */
 export function readHostsLines(): HostsLine[] {
-  try {
-    return parseHostsLines(readFileSync(HOSTS_FILE, "utf8"));
-  } catch {
-    return [];
-  }
+  return parseHostsLines(readText(HOSTS_FILE));
 }
 
 /** Parses a hosts file. */

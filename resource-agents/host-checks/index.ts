@@ -4,27 +4,22 @@
  */
 
 export {
-  type CertificateFacts,
   type CertificatePair,
   checkCertificatePair,
-  type KeyFacts,
-  type Read,
   readCertificates,
   readKey,
 } from "./certificates.ts";
 export { overridePath } from "./cluster-units.ts";
 export { checkFolders, type DiskSpace, readDiskSpace } from "./disk-space.ts";
 export { areUnchanged, type FileStamps, isOlder, stampFile, stampFiles } from "./file-stamps.ts";
-export { checkNames, type HostsLine, parseHostsLines, readHostsLines } from "./host-names.ts";
+export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {
   checkPorts,
   findSocketOwners,
   isInTheWay,
   isPortTaken,
   type ListeningSocket,
-  parseListening,
   readListening,
-  type SocketOwner,
   type WantedPort,
 } from "./listening.ts";
 export {
@@ -32,12 +27,12 @@ export {
   explainAbsentAddress,
   isAddressHere,
   isReachedHere,
-  type ListenAddress,
   NONLOCAL_BIND_SYSCTLS,
   readSysctl,
 } from "./local-addresses.ts";
-export { type MemoryFacts, readMemory } from "./memory.ts";
-export { plainAddress } from "./plain-address.ts";
+export { readMemory } from "./memory.ts";
+export { plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
+export { hasCode, listFolder, readLink, readText } from "./read-files.ts";
 export { shellWord } from "./shell-word.ts";
 export { readListenRows, socketsOf } from "./socket-tables.ts";
 export {

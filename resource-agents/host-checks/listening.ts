@@ -1,7 +1,10 @@
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readlinkSync } from "node:fs";
+import { endianness } from "node:os";
 import type { ReadinessFinding } from "../contract.ts";
+import { blocks } from "../contract.ts";
 import { overridePath } from "./cluster-units.ts";
-import { plainAddress } from "./plain-address.ts";
+import { plainAddress, showHostPort } from "./plain-address.ts";
+import { hasCode, readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 import { readListenRows, socketsOf } from "./socket-tables.ts";
 
@@ -79,7 +82,7 @@ export function findSocketOwners(inode: string): SocketOwner[] {
   return readdirSync("/proc")
     .filter((name) => /^[1-9][0-9]*$/.test(name))
     .filter((pid) => hasSocket(Number(pid), inode))
-    .map((pid) => ({ pid: Number(pid), name: readName(pid) }));
+    .map((pid) => ({ pid: Number(pid), name: readText(`/proc/${pid}/comm`).trim() || "process" }));
 }
 
 /** True for a problem of `checkPorts`, also in a longer text or from another node. */
@@ -103,11 +106,11 @@ export function checkPorts(
       if (owners.length === 0 ? !isListening(socket) : owners.every(isEnding)) continue;
       const [first] = owners;
       const holder = first === undefined ? "another process" : `${first.name} (${first.pid})`;
-      const place = each.ip === null ? `port ${each.port}` : `${showIp(each.ip)}:${each.port}`;
+      const place = each.ip === null ? `port ${each.port}` : showHostPort(each.ip, each.port);
       const problem = `${place}: taken by ${holder}, expected it to be free`;
       const look = `ss -ltnp 'sport = :${each.port}'`;
       const end = first === undefined ? null : endOf(first);
-      return [{ severity: "blocks", problem, remedy: end ?? look }];
+      return [blocks(problem, end ?? look)];
     }
     return [];
   });
@@ -118,21 +121,13 @@ export function checkPorts(
  * may be a server that the cluster runs, as a child of this agent or as a unit.
  */
 function endOf({ pid }: SocketOwner): string | null {
-  const group = readGroup(String(pid));
-  if (group === readGroup("self")) return null;
+  const group = readText(`/proc/${pid}/cgroup`);
+  if (group === readText("/proc/self/cgroup")) return null;
   const unit = /\/system\.slice\/(?:.*\/)?([^/\n]+)\.service/.exec(group)?.[1];
   if (unit === undefined) return `kill ${pid}`;
   return existsSync(overridePath(`${unit}.service`))
     ? null
     : `systemctl disable --now ${shellWord(unit)}`;
-}
-
-function readGroup(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/cgroup`, "utf8");
-  } catch {
-    return ""; // It has ended meanwhile.
-  }
 }
 
 function isListening({ inode }: ListeningSocket): boolean {
@@ -148,12 +143,8 @@ function isEnding({ pid }: SocketOwner): boolean {
     readlinkSync(`/proc/${pid}/exe`);
     return false;
   } catch (error) {
-    return error instanceof Error && "code" in error && error.code === "ENOENT";
+    return hasCode(error, "ENOENT");
   }
-}
-
-function showIp(ip: string): string {
-  return ip.includes(":") ? `[${ip}]` : ip;
 }
 
 function isV4(ip: string): boolean {
@@ -166,7 +157,7 @@ function parseHexAddress(text: string): string | null {
   if (!TABLES.some(({ wordsExpected }) => wordsExpected === words.length)) return null;
   const bytes = words.flatMap((word) => {
     const four = [...Buffer.from(word, "hex")];
-    return isLittleEndian() ? four.reverse() : four;
+    return endianness() === "LE" ? four.reverse() : four;
   });
   if (words.length === 1) return bytes.join(".");
   const groups = Array.from({ length: 8 }, (_, at) =>
@@ -175,19 +166,7 @@ function parseHexAddress(text: string): string | null {
   return plainAddress(groups.join(":"));
 }
 
-function isLittleEndian(): boolean {
-  return new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
-}
-
 function hasSocket(pid: number, inode: string): boolean {
   for (const each of socketsOf(pid)) if (each === inode) return true;
   return false;
-}
-
-function readName(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "utf8").trim();
-  } catch {
-    return "process";
-  }
 }

@@ -1,8 +1,9 @@
-import { readFileSync } from "node:fs";
 import { isIP, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import type { ReadinessFinding } from "../contract.ts";
+import { blocks, warns } from "../contract.ts";
 import { plainAddress } from "./plain-address.ts";
+import { readText } from "./read-files.ts";
 
 /** The kernel's switches by which a server may listen on an address that is not here yet. */
 export const NONLOCAL_BIND_SYSCTLS: readonly string[] = [
@@ -20,11 +21,7 @@ export interface ListenAddress {
 
 /** A setting of the kernel, such as `net.ipv4.ip_nonlocal_bind`; null when there is none. */
 export function readSysctl(name: string): string | null {
-  try {
-    return readFileSync(`/proc/sys/${name.replaceAll(".", "/")}`, "utf8").trim();
-  } catch {
-    return null;
-  }
+  return readText(`/proc/sys/${name.replaceAll(".", "/")}`).trim() || null;
 }
 
 /** True when the address is on this host now. All of 127.0.0.0/8 is on every host. */
@@ -68,16 +65,8 @@ export function checkListenAddress({
   if (comingAddresses?.some((each) => plainAddress(each) === wanted) === true) return null;
   const remedy = `sysctl -w ${sysctl}=1`;
   return comingAddresses === null
-    ? {
-        severity: "warns",
-        problem: `${problem}; it must be added before the server starts, or ${ways}`,
-        remedy,
-      }
-    : {
-        severity: "blocks",
-        problem: `${problem}, and no resource adds it before the server starts; ${ways}`,
-        remedy,
-      };
+    ? warns(`${problem}; it must be added before the server starts, or ${ways}`, remedy)
+    : blocks(`${problem}, and no resource adds it before the server starts; ${ways}`, remedy);
 }
 
 function findAbsence(ip: string, port: number) {

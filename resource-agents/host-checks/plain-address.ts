@@ -5,8 +5,18 @@ import { isIPv6, SocketAddress } from "node:net";
  * IPv4 address inside of IPv6 as the IPv4 one. Anything else is given back as it is.
  */
 export function plainAddress(text: string): string {
-  const [address = text] = text.replace(/^\[|\]$/g, "").split("%");
+  const [address = text] = withoutBrackets(text).split("%");
   if (!isIPv6(address)) return address;
   const plain = new SocketAddress({ address, family: "ipv6" }).address;
   return /^::ffff:([0-9]+\.[0-9.]+)$/i.exec(plain)?.[1] ?? plain;
+}
+
+/** A host without the brackets that enclose an IPv6 address in a URL. */
+export function withoutBrackets(host: string): string {
+  return host.replace(/^\[|\]$/g, "");
+}
+
+/** `host:port`, with brackets around an IPv6 address. */
+export function showHostPort(host: string, port: number): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

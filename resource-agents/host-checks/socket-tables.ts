@@ -2,7 +2,9 @@
  * Reads what /proc says of sockets, and no more of it than is needed: a load balancer has so many
  * connections that reading all of them would hold up this process for seconds.
  */
-import { type Dir, opendirSync, readlinkSync, readSync } from "node:fs";
+
+import { type Dir, opendirSync, readSync } from "node:fs";
+import { readLink } from "./read-files.ts";
 
 const CHUNK_BYTES = 4096;
 /** A remote port, and a state that is not 0A, LISTEN. */
@@ -36,20 +38,13 @@ export function* socketsOf(pid: number): Generator<string> {
     for (let count = 0; count < FILES_MAX; count++) {
       const entry = folder.readSync();
       if (entry === null) return;
-      const inode = /^socket:\[([0-9]+)\]$/.exec(targetOf(`${path}/${entry.name}`))?.[1];
+      const target = readLink(`${path}/${entry.name}`) ?? "";
+      const inode = /^socket:\[([0-9]+)\]$/.exec(target)?.[1];
       if (inode !== undefined) yield inode;
     }
   } catch {
     // It has ended meanwhile.
   } finally {
     folder?.closeSync();
-  }
-}
-
-function targetOf(link: string): string {
-  try {
-    return readlinkSync(link);
-  } catch {
-    return ""; // Closed meanwhile.
   }
 }

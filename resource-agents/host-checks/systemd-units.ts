@@ -1,6 +1,8 @@
-import { lstatSync, readdirSync, readlinkSync, statSync } from "node:fs";
+import { lstatSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ReadinessFinding } from "../contract.ts";
+import { warns } from "../contract.ts";
+import { listFolder, readLink } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, the strongest first. */
 export const UNIT_FOLDERS = [
@@ -33,7 +35,7 @@ export function checkUnitDisabled(unit: string, root = "/"): ReadinessFinding | 
   if (readUnitState(unit, root) !== "enabled") return null;
   const problem = `unit "${unit}": enabled in systemd, expected only the cluster to start it`;
   const name = unit.replace(/\.service$/, "");
-  return { severity: "warns", problem, remedy: `systemctl disable --now ${name}` };
+  return warns(problem, `systemctl disable --now ${name}`);
 }
 
 function isLinked(unit: string, root: string): boolean {
@@ -60,8 +62,8 @@ function readInitScriptState(unit: string, root: string): UnitState {
 
 /** True for a file that takes a unit or a drop-in away: a link to /dev/null, or an empty one. */
 export function isMask(path: string): boolean {
+  if (readLink(path) === "/dev/null") return true;
   try {
-    if (lstatSync(path).isSymbolicLink() && readlinkSync(path) === "/dev/null") return true;
     return statSync(path).size === 0;
   } catch {
     return false; // A link to nowhere is no mask.
@@ -70,12 +72,4 @@ export function isMask(path: string): boolean {
 
 function isThere(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-}
-
-function listFolder(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
 }

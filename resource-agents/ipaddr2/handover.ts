@@ -124,26 +124,16 @@ export async function clearHandover(
 }
 
 /**
- * The source will answer no more questions for the address as soon as the target announces it:
- * until its stop begins both would answer. Where that does not work, the stop says so.
+ * Makes the source stop answering for the address for `forMs`. With `isWithTarget`, the silence
+ * begins when the target announces the address; otherwise both nodes would answer until the stop
+ * begins. Null, or why it failed.
  */
-export async function fallSilentWithTarget(
+export function fallSilent(
   context: ResourceAgentContext,
-  { ip, forMs }: { readonly ip: string; readonly forMs: number },
-): Promise<void> {
-  await fallSilent(context, { ip, forMs, isWithTarget: true });
-}
-
-function fallSilent(
-  context: ResourceAgentContext,
-  {
-    ip,
-    forMs,
-    isWithTarget,
-  }: { readonly ip: string; readonly forMs: number; readonly isWithTarget: boolean },
+  silence: { readonly ip: string; readonly forMs: number; readonly isWithTarget: boolean },
 ): Promise<string | null> {
-  const how = { forMs: forMs + KEPT_AT_LEAST_MS, isWithOther: isWithTarget };
-  const { family, lines } = silenceTable(ip, how);
+  const how = { forMs: silence.forMs + KEPT_AT_LEAST_MS, isWithOther: silence.isWithTarget };
+  const { family, lines } = silenceTable(silence.ip, how);
   return load(context, `${family} ${tableName(context, "silent")}`, lines);
 }
 

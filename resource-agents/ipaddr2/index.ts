@@ -1,4 +1,5 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
+
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type {
   AddressRequest,
@@ -8,10 +9,11 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { blocks, failed, type ResourceAgentAction, SUCCEEDED } from "../contract.ts";
+import { type WithSettings, withSettings } from "../server-process/read-parameters.ts";
 import {
   clearHandover,
-  fallSilentWithTarget,
+  fallSilent,
   letConnectionsEnd,
   markHandover,
   noteHandedOver,
@@ -29,7 +31,7 @@ import {
   type Patience,
 } from "./other-owners.ts";
 import { findPlace, type Place } from "./place.ts";
-import { checkReadiness, listCompared, refusalFindings } from "./readiness.ts";
+import { checkReadiness, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
 
 /** Time that another owner of the address has to answer before a start. */
@@ -58,18 +60,18 @@ const MOVE_MS = 500;
 /** The resource agent for one virtual address. */
 export const IPADDR2_AGENT: ResourceAgent = {
   metadata: IPADDR2_METADATA,
-  start: (context) => withSettings(context, (settings) => start(context, settings)),
+  start: action(start),
   startsByHold: true,
-  stop: (context) => withSettings(context, (settings) => stop(context, settings)),
-  monitor: (context) => withSettings(context, (settings) => monitor(context, settings)),
-  validate: (context) => withSettings(context, (settings) => validate(context, settings)),
-  migrateTo: (context) => withSettings(context, (settings) => migrateTo(context, settings)),
-  migrateFrom: (context) => withSettings(context, (settings) => migrateFrom(context, settings)),
-  repair: (context) => withSettings(context, (settings) => repair(context, settings)),
+  stop: action(stop),
+  monitor: action(monitor),
+  validate: action(validate),
+  migrateTo: action(migrateTo),
+  migrateFrom: action(migrateFrom),
+  repair: action(repair),
   watches,
   checkReadiness: async (context) => {
     const result = readIpSettings(context);
-    if (result.kind === "refused") return refusalFindings(result.problems);
+    if (result.kind === "refused") return result.problems.map((problem) => blocks(problem));
     const { place, held } = await look(context, result.settings);
     const findings = checkReadiness(place, await context.addresses.nics(), context.resource);
     if (place.kind !== "place") return findings;
@@ -87,20 +89,16 @@ export const IPADDR2_AGENT: ResourceAgent = {
   },
 };
 
-async function withSettings(
-  context: ResourceAgentContext,
-  action: (settings: IpSettings) => Promise<ResourceAgentResult>,
-): Promise<ResourceAgentResult> {
-  const result = readIpSettings(context);
-  if (result.kind === "refused")
-    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
-  try {
-    return await action(result.settings);
-  } catch (error) {
-    // The address table could not be read: nothing is known, so nothing is claimed.
-    if (!(error instanceof Error)) throw error;
-    return failed(OCF_STATUS.error, `ip "${result.settings.ip}": ${error.message}`);
-  }
+function action(act: WithSettings<IpSettings>): ResourceAgentAction {
+  return withSettings(readIpSettings, async (context, settings) => {
+    try {
+      return await act(context, settings);
+    } catch (error) {
+      // The address table could not be read: nothing is known, so nothing is claimed.
+      if (!(error instanceof Error)) throw error;
+      return failed(OCF_STATUS.error, `ip "${settings.ip}": ${error.message}`);
+    }
+  });
 }
 
 async function start(
@@ -124,7 +122,8 @@ async function migrateTo(
   const found = await monitor(context, settings);
   if (found.status !== OCF_STATUS.ok || settings.handoverMs === 0) return found;
   markHandover(context);
-  await fallSilentWithTarget(context, { ip: settings.ip, forMs: settings.handoverMs });
+  // A failure is not reported here: the stop tries again, and logs it.
+  await fallSilent(context, { ip: settings.ip, forMs: settings.handoverMs, isWithTarget: true });
   return found;
 }
 

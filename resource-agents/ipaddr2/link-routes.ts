@@ -1,6 +1,8 @@
 /** The kernel's routes, which tell where an address belongs when its addresses do not. */
+
 import { isIPv6 } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";
+import { parseJsonRecords } from "../contract.ts";
 
 const ROUTES_TIMEOUT_MS = 2000;
 
@@ -28,14 +30,7 @@ export async function readLinkRoutes(
  * that the kernel itself made for the address.
  */
 export function parseLinkRoutes(text: string, ip: string): LinkRoute[] {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    return [];
-  }
-  if (!Array.isArray(parsed)) return [];
-  return parsed.filter(isRecord).flatMap((route) => {
+  return (parseJsonRecords(text) ?? []).flatMap((route) => {
     const { dst, dev: nic, gateway, via, protocol, metric } = route;
     if (typeof dst !== "string" || typeof nic !== "string" || dst === "default") return [];
     if (gateway !== undefined || via !== undefined) return [];
@@ -44,8 +39,4 @@ export function parseLinkRoutes(text: string, ip: string): LinkRoute[] {
     const prefixLength = length === undefined ? (isIPv6(ip) ? 128 : 32) : Number(length);
     return [{ nic, prefixLength, metric: typeof metric === "number" ? metric : 0 }];
   });
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
 }

@@ -1,6 +1,8 @@
 /** Finds others that answer for the address: the peer, or a machine outside of the cluster. */
+
 import { isIPv6 } from "node:net";
 import type { AddressRequest, ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import { blocks } from "../contract.ts";
 import { listOwnMacs } from "../host-checks/own-macs.ts";
 import { askTogether } from "./ask-by-arp.ts";
 
@@ -76,7 +78,7 @@ export async function findOtherOwners(
     const problem =
       `ip "${ip}": ${strangers.join(" and ")} on the link of ${nic} answers for it: ${who}, ` +
       `which is not a node of the cluster; ${harm}`;
-    return [{ severity: "blocks", problem, remedy }];
+    return [blocks(problem, remedy)];
   }
   const isTwice = isHeld ? macs.length > 0 : macs.length > 1 && context.peerMacs === undefined;
   if (!isTwice) return [];
@@ -86,7 +88,7 @@ export async function findOtherOwners(
   }
   const others = isHeld ? `this node and ${macs.join(" and ")}` : macs.join(" and ");
   const problem = `ip "${ip}": ${others} answer for it on the link of ${nic}, expected one`;
-  return [{ severity: "blocks", problem, remedy }];
+  return [blocks(problem, remedy)];
 }
 
 /** Hardware addresses of others that answer, in lower case. `isHeld`: this host has it, too. */

@@ -2,10 +2,12 @@
  * Readiness and drift: whether the address could be held here now, and what should be the same on
  * both nodes for it.
  */
-import { readFileSync } from "node:fs";
+
 import { isIPv6 } from "node:net";
 import type { ComparedItem, ReadinessFinding } from "../contract.ts";
+import { blocks, warns } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
+import { readText } from "../host-checks/index.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
@@ -16,11 +18,6 @@ const SWITCHES_IPV4: readonly string[] = [
   "arp_announce",
   "promote_secondaries",
 ];
-
-/** Findings for parameters that are refused in every action. */
-export function refusalFindings(problems: readonly string[]): ReadinessFinding[] {
-  return problems.map((problem) => blocks(problem, ""));
-}
 
 /** Finds what would make a start here fail, from the kernel's tables alone. */
 export function checkReadiness(
@@ -45,7 +42,7 @@ export function checkReadiness(
   if (problem !== null) {
     const length = Math.max(...place.networkLengths);
     const remedy = `lbctl resource update ${resource} cidr_netmask=${length}`;
-    findings.push({ severity: "warns", problem, remedy });
+    findings.push(warns(problem, remedy));
   }
   const program = isIPv6(ip) ? "ndptool" : "arping";
   if (nic !== "lo" && findProgram(program) === null) findings.push(missing(program));
@@ -79,11 +76,7 @@ function missing(program: "arping" | "ndptool"): ReadinessFinding {
     program === "arping"
       ? "a takeover is announced by plain ARP requests, which some devices ignore"
       : "a takeover is announced by setting the interface's own hardware address";
-  return { severity: "warns", problem: `${program}: not found in PATH, ${instead}`, remedy };
-}
-
-function blocks(problem: string, remedy: string): ReadinessFinding {
-  return { severity: "blocks", problem, remedy };
+  return warns(`${program}: not found in PATH, ${instead}`, remedy);
 }
 
 function sysctl(name: string, value: string | null): ComparedItem[] {
@@ -92,9 +85,5 @@ function sysctl(name: string, value: string | null): ComparedItem[] {
 
 /** Null where the kernel has no such switch. */
 function readSwitch(path: string): string | null {
-  try {
-    return readFileSync(`/proc/sys/${path}`, "utf8").trim();
-  } catch {
-    return null;
-  }
+  return readText(`/proc/sys/${path}`).trim() || null;
 }

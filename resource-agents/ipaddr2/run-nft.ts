@@ -1,5 +1,7 @@
 /** Changes of the packet filter; those that come together are one command. */
+
 import type { ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { inRounds } from "./in-rounds.ts";
 
 type Runner = Pick<ResourceAgentContext, "run">;
@@ -26,8 +28,8 @@ export async function runNft(context: Runner, lines: readonly string[]): Promise
 
 async function run(context: Runner, input: string): Promise<string | null> {
   const result = await context.run("nft", ["-f", "-"], { input });
+  if (isDone(result)) return null;
   if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "exited" && result.status === 0) return null;
   const said = result.stderr.trim().split("\n")[0] ?? "";
   return said === "" ? "nft did not end in time" : said;
 }

@@ -1,13 +1,20 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";
 import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
+import {
+  type Reading,
+  readFlag,
+  readInteger,
+  type SettingsResult,
+  settingsUnlessRefused,
+} from "../server-process/read-parameters.ts";
 
 /** Longest interface name with its label that the kernel takes, in characters. */
 const LABEL_MAX_LENGTH = 15;
 const ARP_COUNT_MAX = 100;
-const ARP_INTERVAL_MAX_MS = 60_000;
+const ARP_INTERVAL_BOUNDS_MS = { min: 1, max: 60_000 };
 const HANDOVER_DEFAULT_S = 2;
-const HANDOVER_MAX_S = 600;
+const HANDOVER_BOUNDS_S = { min: 0, max: 600 };
 /** The default of the shell agent, which says nothing without a clone. */
 const CLUSTERIP_HASH_DEFAULT = "sourceip-sourceport";
 const ARP_SENDERS: ReadonlySet<string> = new Set([
@@ -44,14 +51,11 @@ export interface IpSettings {
   readonly ignored: readonly string[];
 }
 
-/** Settings, or every problem of the parameters, each one line with value and expectation. */
-export type SettingsResult =
-  | { readonly kind: "settings"; readonly settings: IpSettings }
-  | { readonly kind: "refused"; readonly problems: readonly string[] };
-
 /** Reads the parameters of an address without looking at the host. */
-export function readIpSettings(context: ResourceAgentContext): SettingsResult {
+export function readIpSettings(context: ResourceAgentContext): SettingsResult<IpSettings> {
   const problems: string[] = [];
+  const reading = { context, problems };
+  const count = (name: string) => readInteger(reading, name, { min: 0, max: ARP_COUNT_MAX });
   const ip = readIp(textParameter(context, "ip"), problems);
   const isV6 = ip?.includes(":") ?? false;
   const [nic = null, nicLabel] = textParameter(context, "nic")?.split(":", 2) ?? [];
@@ -59,28 +63,21 @@ export function readIpSettings(context: ResourceAgentContext): SettingsResult {
   const settings: IpSettings = {
     ip: ip ?? "",
     nic,
-    prefixLength: readPrefixLength(context, problems, isV6),
+    prefixLength: readPrefixLength(reading, isV6),
     broadcast: readBroadcast(textParameter(context, "broadcast"), problems),
     label,
-    hasPrefixRoute: !readBoolean(context, problems, "noprefixroute"),
+    hasPrefixRoute: !readFlag(reading, "noprefixroute"),
     isPreferredSource: readPreferred(textParameter(context, "preferred_lft"), problems),
-    announceCount:
-      readInteger(context, problems, { name: "arp_count", min: 0, max: ARP_COUNT_MAX }) ?? 5,
-    announceIntervalMs:
-      readInteger(context, problems, { name: "arp_interval", min: 1, max: ARP_INTERVAL_MAX_MS }) ??
-      200,
-    announceCountRefresh:
-      readInteger(context, problems, { name: "arp_count_refresh", min: 0, max: ARP_COUNT_MAX }) ??
-      0,
+    announceCount: count("arp_count") ?? 5,
+    announceIntervalMs: readInteger(reading, "arp_interval", ARP_INTERVAL_BOUNDS_MS) ?? 200,
+    announceCountRefresh: count("arp_count_refresh") ?? 0,
     handoverMs:
-      1000 *
-      (readInteger(context, problems, { name: "handover_timeout", min: 0, max: HANDOVER_MAX_S }) ??
-        HANDOVER_DEFAULT_S),
+      1000 * (readInteger(reading, "handover_timeout", HANDOVER_BOUNDS_S) ?? HANDOVER_DEFAULT_S),
     ignored: ignoredWords(context),
   };
   problems.push(...labelProblems(nic, label), ...refusedProblems(context));
   problems.push(...ignoredProblems(context));
-  return problems.length > 0 ? { kind: "refused", problems } : { kind: "settings", settings };
+  return settingsUnlessRefused(settings, reading);
 }
 
 function readIp(text: string | null, problems: string[]): string | null {
@@ -94,14 +91,11 @@ function readIp(text: string | null, problems: string[]): string | null {
 }
 
 /** A number, or for IPv4 a mask such as 255.255.255.0. */
-function readPrefixLength(
-  context: ResourceAgentContext,
-  problems: string[],
-  isV6: boolean,
-): number | null {
+function readPrefixLength(reading: Reading, isV6: boolean): number | null {
+  const { context, problems } = reading;
   const text = textParameter(context, "cidr_netmask");
   if (text === null || isV6 || !isIPv4(text)) {
-    return readInteger(context, problems, { name: "cidr_netmask", min: 1, max: isV6 ? 128 : 32 });
+    return readInteger(reading, "cidr_netmask", { min: 1, max: isV6 ? 128 : 32 });
   }
   const bits = text
     .split(".")
@@ -113,8 +107,7 @@ function readPrefixLength(
 }
 
 function readBroadcast(text: string | null, problems: string[]): string | null {
-  if (text === null || text === "+") return text;
-  if (text === "-") return text;
+  if (text === null || text === "+" || text === "-") return text;
   if (!isIPv4(text)) problems.push(`broadcast "${text}": expected an IPv4 address, + or -`);
   return text;
 }
@@ -124,26 +117,6 @@ function readPreferred(text: string | null, problems: string[]): boolean {
   if (text === "0" || text === "0sec") return false;
   problems.push(`preferred_lft "${text}": expected forever or 0`);
   return true;
-}
-
-function readInteger(
-  context: ResourceAgentContext,
-  problems: string[],
-  { name, min, max }: { readonly name: string; readonly min: number; readonly max: number },
-): number | null {
-  const text = textParameter(context, name);
-  if (text === null) return null;
-  const value = parseInteger(text);
-  if (value !== null && value >= min && value <= max) return value;
-  problems.push(`${name} "${text}": expected a number from ${min} to ${max}`);
-  return null;
-}
-
-function readBoolean(context: ResourceAgentContext, problems: string[], name: string): boolean {
-  const text = textParameter(context, name);
-  const value = text === null ? false : parseOcfBoolean(text);
-  if (value === null) problems.push(`${name} "${text}": expected true or false`);
-  return value ?? false;
 }
 
 function labelProblems(nic: string | null, label: string | null): string[] {
@@ -166,7 +139,7 @@ function ignoredWords(context: ResourceAgentContext): string[] {
 function ignoredProblems(context: ResourceAgentContext): string[] {
   const problems: string[] = [];
   for (const name of ["arp_bg", "run_arping", "nodad", "flush_routes"]) {
-    readBoolean(context, problems, name);
+    readFlag({ context, problems }, name);
   }
   const sender = textParameter(context, "arp_sender");
   if (sender !== null && !ARP_SENDERS.has(sender)) {
@@ -190,7 +163,7 @@ function refusedProblems(context: ResourceAgentContext): string[] {
     problems.push(`${name} "${text}": not supported, expected it not to be set`);
   }
   for (const name of ["unique_clone_address", "lvs_support", "lvs_ipv6_addrlabel"]) {
-    if (readBoolean(context, problems, name)) {
+    if (readFlag({ context, problems }, name)) {
       problems.push(`${name} "true": not supported, expected false`);
     }
   }

@@ -8,7 +8,15 @@ import type {
   ResourceAgentMetadata,
   ResourceAgentResult,
 } from "../contract.ts";
-import { failed, SUCCEEDED, textParameter } from "../contract.ts";
+import {
+  blocks,
+  describeParameter,
+  failed,
+  isDone,
+  SUCCEEDED,
+  textParameter,
+  warns,
+} from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 
@@ -35,24 +43,15 @@ const MAILTO_METADATA: ResourceAgentMetadata = {
     "it into the group that it reports on. A mail that cannot be sent is logged, and is not a " +
     "failure.",
   parameters: [
-    {
-      name: "email",
-      type: "string",
+    describeParameter("email", "Recipients", {
       isRequired: true,
-      isUnique: false,
       defaultValue: "",
-      shortDescription: "Recipients",
       longDescription: "Users or mail addresses, with spaces or commas between them.",
-    },
-    {
-      name: "subject",
-      type: "string",
-      isRequired: false,
-      isUnique: false,
+    }),
+    describeParameter("subject", "Beginning of the subject", {
       defaultValue: SUBJECT_DEFAULT,
-      shortDescription: "Beginning of the subject",
       longDescription: "What happened, when and on which host is appended.",
-    },
+    }),
   ],
   actions: [
     { name: "start", timeoutMs: 10_000, intervalMs: 0 },
@@ -71,12 +70,14 @@ export const MAILTO_AGENT: ResourceAgent = {
     if (refusal !== null) return refusal;
     if (await isStarted(context)) return SUCCEEDED;
     const written = await fileOf(context).write("");
-    return written.status === OCF_STATUS.ok ? tell(context, "Takeover in progress") : written;
+    return written.status === OCF_STATUS.ok ? announce(context, "Takeover in progress") : written;
   },
   stop: async (context) => {
     if (!(await isStarted(context))) return SUCCEEDED;
     const removed = await fileOf(context).remove();
-    return removed.status === OCF_STATUS.ok ? tell(context, "Migrating resource away") : removed;
+    return removed.status === OCF_STATUS.ok
+      ? announce(context, "Migrating resource away")
+      : removed;
   },
   monitor: async (context) => {
     const known = await fileOf(context).read();
@@ -89,9 +90,8 @@ export const MAILTO_AGENT: ResourceAgent = {
   },
   checkReadiness: async (context) => {
     const refusal = checkParameters(context);
-    if (refusal !== null) return [{ severity: "blocks", problem: refusal.reason, remedy: "" }];
-    if (findMailer() !== null) return [];
-    return [{ severity: "warns", problem: explainNoMailer(), remedy: "" }];
+    if (refusal !== null) return [blocks(refusal.reason)];
+    return findMailer() === null ? [warns(explainNoMailer())] : [];
   },
 };
 
@@ -115,7 +115,7 @@ function recipientsOf(context: ResourceAgentContext): string[] {
 }
 
 /** A mailer that hangs must not hold up the next members of the group; it goes on by itself. */
-async function tell(context: ResourceAgentContext, what: string): Promise<ResourceAgentResult> {
+async function announce(context: ResourceAgentContext, what: string): Promise<ResourceAgentResult> {
   await Promise.race([send(context, what), context.wait(MAIL_WAIT_MAX_MS)]);
   return SUCCEEDED;
 }
@@ -137,7 +137,7 @@ async function send(context: ResourceAgentContext, what: string): Promise<void> 
     isSendmail ? ["-i", ...recipients] : ["-s", subject, ...recipients],
     { timeoutMs: MAIL_TIMEOUT_MS, input: isSendmail ? `${head}${body}` : body },
   );
-  if (result.kind === "exited" && result.status === 0) return;
+  if (isDone(result)) return;
   const how = result.kind === "exited" ? `status ${result.status} ${result.stderr}` : result.kind;
   context.log(headerText(`mail to ${recipients.join(", ")}: not sent, ${mailer}: ${how}`));
 }

@@ -9,6 +9,7 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { messageOf } from "../../agent/core/base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
 import type { AddressRequest } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import {
   type Announcer,
@@ -34,7 +35,7 @@ const OWN_PLACES_FRESH_MS = 5;
 
 let ownPlaces: { readonly readAt: number; readonly places: ReadonlySet<string> } | null = null;
 /** Missing programs that the log was told of: once in a process is enough. */
-const toldPrograms = new Set<string>();
+const loggedPrograms = new Set<string>();
 /** By NIC, the run in which the kernel will advertise next: all requests before it take part. */
 const nextRuns = new Map<string, Promise<boolean>>();
 /** By NIC, the end of the latest run. */
@@ -65,7 +66,7 @@ export function announceAddress(request: AddressRequest, announcement: Announcem
   const { announcer, count, intervalMs, log } = announcement;
   const say = (error: unknown): void => log(`announcement of ${ip} on ${nic}: ${messageOf(error)}`);
   const hasProgram = findProgram(announcerProgram(kinds[0])) !== null;
-  if (!hasProgram) tellMissing(announcerProgram(kinds[0]), log);
+  if (!hasProgram) logMissing(announcerProgram(kinds[0]), log);
   if (announcer === null && hasProgram) {
     announceDetached({ kinds, ip, nic, count, intervalMs }, say);
     return;
@@ -97,9 +98,9 @@ export function findFreeHost(cidr: string, taken: ReadonlySet<string>): string |
   return null;
 }
 
-function tellMissing(program: string, log: (line: string) => void): void {
-  if (toldPrograms.has(program)) return;
-  toldPrograms.add(program);
+function logMissing(program: string, log: (line: string) => void): void {
+  if (loggedPrograms.has(program)) return;
+  loggedPrograms.add(program);
   const instead =
     program === "arping" ? "announcing by ARP requests instead" : "the kernel advertises instead";
   log(`${program}: not found in PATH, ${instead}`);
@@ -144,8 +145,8 @@ function nicOf(name: string): string | undefined {
 
 async function askKernel(request: AddressRequest, announcement: Announcement): Promise<void> {
   if (!isIPv6(request.ip)) return solicitArp(request);
-  const isDone = await advertiseAll(request.nic);
-  if (!isDone) await solicitIpv6Neighbours(request, announcement.neighbours);
+  const isAdvertised = await advertiseAll(request.nic);
+  if (!isAdvertised) await solicitIpv6Neighbours(request, announcement.neighbours);
 }
 
 /**
@@ -170,12 +171,10 @@ function advertiseAll(nic: string): Promise<boolean> {
   if (next !== undefined) return next;
   const run = (lastRuns.get(nic) ?? Promise.resolve()).then(() => {
     nextRuns.delete(nic);
-    const told = setOwnMac(nic);
-    lastRuns.set(
-      nic,
-      told.then(() => waitMs(KERNEL_PAUSE_MS)),
-    );
-    return told;
+    const advertised = setOwnMac(nic);
+    const paused = advertised.then(() => waitMs(KERNEL_PAUSE_MS));
+    lastRuns.set(nic, paused);
+    return advertised;
   });
   nextRuns.set(nic, run);
   return run;
@@ -195,7 +194,7 @@ async function setOwnMac(nic: string): Promise<boolean> {
     const args = ["link", "set", "dev", nic, "address", mac];
     const result = await runCommand("ip", args, { timeoutMs: LINK_TIMEOUT_MS });
     if (before === "0") writeFileSync(switchPath, "0");
-    return result.kind === "exited" && result.status === 0;
+    return isDone(result);
   } catch {
     return false; // A kernel without IPv6, or without this switch.
   }

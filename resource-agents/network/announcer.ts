@@ -29,12 +29,6 @@ export interface Announcer {
   close(): void;
 }
 
-/** Programs by kind. arping stays for a second after its packet, so no program is waited for. */
-const PROGRAM_OF_KIND: Readonly<Record<PacketKind, string>> = {
-  request: "arping",
-  reply: "arping",
-  advertisement: "ndptool",
-};
 /** A word that needs no quotes in a line for the shell's `read`. */
 const NIC_NAME = /^[A-Za-z0-9_.:@-]{1,15}$/;
 
@@ -43,6 +37,7 @@ const PACKETS_OF_LINE_MAX = 32;
 /** Time that is set aside for the program of one packet: about twice the processor time of it. */
 const PACKET_TAKES_MS = 3;
 
+/** arping keeps running for a second after its packet, so no program is waited for. */
 const SEND_FUNCTION = `send() {
   case $1 in
     request) exec arping -q -c 1 -U -I "$2" "$3" ;;
@@ -69,7 +64,7 @@ done`;
 
 /** The program that sends packets of this kind. */
 export function announcerProgram(kind: PacketKind): string {
-  return PROGRAM_OF_KIND[kind];
+  return kind === "advertisement" ? "ndptool" : "arping";
 }
 
 /**

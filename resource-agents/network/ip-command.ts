@@ -5,6 +5,7 @@
 import { messageOf } from "../../agent/core/base/index.ts";
 import { runCommand } from "../child-process.ts";
 import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
+import { type CommandResult, isDone } from "../contract.ts";
 import { announceAddress } from "./announce-address.ts";
 import { type NeighbourTable, parseNeighbours, whoHas } from "./neighbours.ts";
 import { parseShownNics, type ShownNic } from "./shown-nics.ts";
@@ -95,8 +96,7 @@ async function verify(
 
 async function change(args: readonly string[], options: IpCommandOptions): Promise<string | null> {
   const result = await runIp(args, options);
-  const isDone = result.kind === "exited" && result.status === 0;
-  return isDone ? null : `ip ${args.join(" ")}: ${describe(result)}`;
+  return isDone(result) ? null : `ip ${args.join(" ")}: ${describe(result)}`;
 }
 
 async function outputOf(args: readonly string[], options: IpCommandOptions): Promise<string> {
@@ -109,7 +109,7 @@ function runIp(args: readonly string[], { signal }: IpCommandOptions) {
   return runCommand("ip", args, signal === undefined ? { timeoutMs } : { timeoutMs, signal });
 }
 
-function describe(result: Awaited<ReturnType<typeof runCommand>>): string {
+function describe(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
   if (result.kind === "timedOut") return `no answer within ${IP_TIMEOUT_MS} ms`;
   return result.stderr.trim() || `exit status ${result.status}`;

@@ -1,10 +1,12 @@
 /**
  * Finds out who on the link answers for an address. Without raw sockets: the kernel is made to ask.
  */
-import { readFileSync } from "node:fs";
+
 import { isIPv6, SocketAddress } from "node:net";
 import { networkInterfaces } from "node:os";
 import { waitMs } from "../child-process.ts";
+import { parseJsonRecords } from "../contract.ts";
+import { readText } from "../host-checks/read-files.ts";
 import { sendEmptyDatagram } from "./empty-datagram.ts";
 
 const POLL_MIN_MS = 3;
@@ -158,32 +160,18 @@ export function parseArpTable(text: string): ArpEntry[] {
 
 /** Parses `ip -json neigh show`; what is not understood is left out. */
 export function parseNeighbours(text: string): Neighbour[] {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    return [];
-  }
-  if (!Array.isArray(parsed)) return [];
-  return parsed.flatMap((shown: unknown) => {
-    if (typeof shown !== "object" || shown === null || !("dst" in shown)) return [];
-    const { dst: ip } = shown;
+  return (parseJsonRecords(text) ?? []).flatMap(({ dst: ip, state, lladdr }) => {
     if (typeof ip !== "string") return [];
-    const states = "state" in shown && Array.isArray(shown.state) ? shown.state : [];
+    const states = Array.isArray(state) ? state : [];
     const isKnown = !states.includes("FAILED") && !states.includes("INCOMPLETE");
-    const lladdr = "lladdr" in shown && typeof shown.lladdr === "string" ? shown.lladdr : null;
-    const mac = isKnown && lladdr !== null ? lladdr.toLowerCase() : null;
+    const mac = isKnown && typeof lladdr === "string" ? lladdr.toLowerCase() : null;
     return [{ ip, mac, isReachable: states.includes("REACHABLE") }];
   });
 }
 
 /** The IPv4 neighbours of all NICs, read from the kernel; none without IPv4. */
 export function readArpTable(): readonly ArpEntry[] {
-  try {
-    return parseArpTable(readFileSync("/proc/net/arp", "utf8"));
-  } catch {
-    return [];
-  }
+  return parseArpTable(readText("/proc/net/arp"));
 }
 
 /** Looks only at what was read after the question went out: an earlier answer may be old. */

@@ -1,4 +1,5 @@
 import type { KernelAddress } from "../contract.ts";
+import { isRecord, parseJsonRecords } from "../contract.ts";
 
 /** The kernel's number for a lifetime without end, in seconds. */
 const FOREVER_SECONDS = 4294967295;
@@ -12,14 +13,9 @@ export interface ShownNic {
 
 /** Parses `ip -json address show`. Null when the text is not what `ip` writes. */
 export function parseShownNics(text: string): ShownNic[] | null {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    return null;
-  }
-  if (!Array.isArray(parsed)) return null;
-  return parsed.filter(isRecord).flatMap((nic) => {
+  const nics = parseJsonRecords(text);
+  if (nics === null) return null;
+  return nics.flatMap((nic) => {
     const name = nic["ifname"];
     if (typeof name !== "string") return [];
     const flags = Array.isArray(nic["flags"]) ? nic["flags"] : [];
@@ -36,8 +32,4 @@ function parseAddress(shown: Record<string, unknown>, nic: string): KernelAddres
   return [
     { ip: local, prefixLength: prefixlen, nic, remainingMs: isEnding ? seconds * 1000 : null },
   ];
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
 }

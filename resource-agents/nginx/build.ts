@@ -1,4 +1,4 @@
-import { dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { ResourceAgentContext } from "../contract.ts";
 import { askBinary, knownAnswer } from "../server-process/ask-binary.ts";
 import { parseServerVersion } from "../server-process/server-version.ts";
@@ -57,9 +57,4 @@ export function parseBuild(text: string): NginxBuild {
     pidFile: resolve(prefix, option("pid-path") ?? "logs/nginx.pid"),
     errorLog: errorLog === "stderr" ? errorLog : resolve(prefix, errorLog),
   };
-}
-
-/** The folder that paths in the configuration are relative to, other than those of logs. */
-export function configFolder(configFile: string): string {
-  return dirname(configFile);
 }

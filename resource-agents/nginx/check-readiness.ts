@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import { blocks } from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -11,6 +12,7 @@ import { checkPlaces } from "../server-process/check-places.ts";
 import { verifyWith, withFile } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
 import { isConfigTest } from "./processes.ts";
+import { tcpListens } from "./read-config.ts";
 import { describeNginx, type NginxServer, processesOf, testNginxConfig } from "./server.ts";
 import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 
@@ -20,7 +22,7 @@ export async function checkNginxReadiness(
   settings: NginxSettings,
 ): Promise<readonly ReadinessFinding[]> {
   const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [{ severity: "blocks", problem: absence, remedy: "" }];
+  if (absence !== null) return [blocks(absence)];
   const server = await describeNginx(context, settings);
   const { config } = server;
   const nowMs = Date.now();
@@ -31,11 +33,10 @@ export async function checkNginxReadiness(
   return [
     ...(await checkConfig(server)),
     ...config.certificates.flatMap((pair) => checkCertificatePair(pair, nowMs)),
-    ...checkPlaces(
-      context,
-      config.listens.filter(({ isUdp }) => !isUdp),
-      { ...processes, isPassing: (pid) => isConfigTest(pid, settings.binary) },
-    ),
+    ...checkPlaces(context, tcpListens(config), {
+      ...processes,
+      isPassing: (pid) => isConfigTest(pid, settings.binary),
+    }),
     ...(await checkFolders([pidFolder])),
     ...(await checkFolders(
       logFolders.filter((folder) => folder !== pidFolder),

@@ -3,8 +3,12 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
-
-const REGEX = "Extended regular expression, case ignored; by default any page with status 200.";
+import {
+  ABOUT_REGEX,
+  describeDeepChecks,
+  describeGracefulStop,
+  NOT_IN_SHELL_AGENT,
+} from "../server-process/server-parameters.ts";
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("configfile", "Main configuration file", {
@@ -39,32 +43,13 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   parameter("client", "Ignored", {
     longDescription: "Accepted and ignored, like testclient: the shell agent reads this name.",
   }),
-  parameter("testurl", "Address of the deep check", {
-    longDescription:
-      "Fetched by a monitor with check level 10. Unless it begins with http, it is relative to " +
-      "the server. The agent in the resource-agents package has no such parameter.",
-  }),
-  parameter("testregex10", "Expected at testurl", { longDescription: REGEX }),
-  parameter("deep_checks", "Addresses of deep checks", {
-    longDescription:
-      "Addresses separated by blanks, absolute or relative to the server. A monitor with check " +
-      "level 10 fetches all at once, and each must answer 200. The agent in the resource-agents " +
-      "package has no such parameter.",
-  }),
-  parameter("testconffile", "File of deep checks", {
-    longDescription:
-      "A file of named checks as for the apache agent. A monitor with check level 10 runs all of " +
-      "them, or the one named by testname.",
-  }),
-  parameter("testname", "Name in testconffile", {
-    longDescription: "Name of the check in testconffile to run at check level 10.",
-  }),
+  ...describeDeepChecks({ relativeTo: `the server. ${NOT_IN_SHELL_AGENT}`, hasShellAgent: true }),
   parameter("test20url", "Address of the check of level 20", {
     longDescription:
       "Fetched by a monitor with check level 20. Unless it begins with http, it is relative to " +
       "the server.",
   }),
-  parameter("test20regex", "Expected at test20url", { longDescription: REGEX }),
+  parameter("test20regex", "Expected at test20url", { longDescription: ABOUT_REGEX }),
   parameter("test20conffile", "File of checks of level 20", {
     longDescription: "A file of named checks, as testconffile.",
   }),
@@ -79,14 +64,10 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription:
       "Given to the server at each start and test, split at blanks; quotes keep them together.",
   }),
-  parameter("graceful_stop_timeout", "Time for requests at a stop", {
-    defaultValue: "100ms",
-    longDescription:
-      "How long requests under way may take to end when the server is stopped, such as 500ms or " +
-      "5s; 0 cuts them off at once. Idle connections do not delay a stop; parked requests do. At " +
-      "most a third of the stop's timeout. The agent in the resource-agents package has no such " +
-      "parameter.",
-  }),
+  describeGracefulStop(
+    "Idle connections do not delay a stop; parked requests do. At most a third of the stop's " +
+      `timeout. ${NOT_IN_SHELL_AGENT}`,
+  ),
 ];
 
 /** Metadata of ocf:heartbeat:nginx; names are those of resource-agents. */

@@ -1,13 +1,14 @@
 import {
+  allOf,
   listProcesses,
   type RunningProcess,
-  readPidFile,
   readProcess,
   type ServerProcess,
   type ServerProcesses,
   sortOut,
 } from "../server-process/processes/find-processes.ts";
 import { findKnownParent, lastParentId } from "../server-process/processes/known-parents.ts";
+import { readPidFile } from "../server-process/processes/run-files.ts";
 import type { NginxSettings } from "./settings.ts";
 
 const MASTER_TITLE = "nginx: master process ";
@@ -48,11 +49,10 @@ export function findNginxProcesses(
     masterIds.has(each.pid) ||
     masterIds.has(each.parentPid) ||
     (groups.has(each.groupId) && !byId.has(each.parentPid) && !isMaster(each.args));
-  const { parent, others } = sortOut(all.filter(isOwn).map(withoutArgs));
+  const found = sortOut(all.filter(isOwn));
   // A worker that is just being made still has its master's title, and is no master.
-  return parent !== null && masterIds.has(parent.pid)
-    ? { parent, others }
-    : { parent: null, others: parent === null ? others : [parent, ...others] };
+  const hasMaster = found.parent !== null && masterIds.has(found.parent.pid);
+  return hasMaster ? found : { parent: null, others: allOf(found) };
 }
 
 /** Ids of the workers that take new connections: those that are ending have another title. */
@@ -86,7 +86,7 @@ export function isConfigTest(pid: number, binary: string): boolean {
 }
 
 /** The key of the server that parameters mean, under which facts about it are remembered. */
-export function serverKey({ binary, configFile }: NginxIdentity): string {
+function serverKey({ binary, configFile }: NginxIdentity): string {
   return JSON.stringify(["nginx", binary, configFile]);
 }
 
@@ -102,8 +102,4 @@ function deadGroups(
 ): ReadonlySet<number> {
   const last = [lastParentId(serverKey(identity)), pidFile === null ? null : readPidFile(pidFile)];
   return new Set(last.flatMap((pid) => (pid === null || alive.has(pid) ? [] : [pid])));
-}
-
-function withoutArgs({ pid, parentPid, groupId, startTicks }: RunningProcess): ServerProcess {
-  return { pid, parentPid, groupId, startTicks };
 }

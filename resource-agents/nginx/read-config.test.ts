@@ -135,6 +135,7 @@ configure arguments: --with-cc-opt='-g -O2' --prefix=/srv/n --conf-path=/etc/n.c
   });
 });
 
+const NO_CHECKS = { testUrl: null, testRegex: null, addresses: [], file: null, name: null };
 const SETTINGS: NginxSettings = {
   binary: "/usr/sbin/nginx",
   configFile: "",
@@ -142,15 +143,8 @@ const SETTINGS: NginxSettings = {
   port: null,
   statusUrl: null,
   statusRegex: /x/,
-  testUrl: null,
-  testRegex: null,
-  testConfigFile: null,
-  testName: null,
-  test20Url: null,
-  test20Regex: null,
-  test20ConfigFile: null,
-  test20Name: null,
-  deepChecks: [],
+  deepChecks: NO_CHECKS,
+  level20Checks: NO_CHECKS,
   external30Command: null,
   options: [],
   environment: {},

@@ -1,14 +1,16 @@
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import {
   areUnchanged,
   type CertificatePair,
   type FileStamps,
+  readText,
   stampFile,
+  withoutBrackets,
 } from "../host-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
 import type { MemberGroup } from "../web-checks/index.ts";
-import { configFolder, type NginxBuild } from "./build.ts";
+import { originOf } from "../web-checks/index.ts";
+import type { NginxBuild } from "./build.ts";
 import { findMemberGroups } from "./member-groups.ts";
 import { type Directive, parseNginxConfig } from "./parse-config.ts";
 import type { NginxSettings } from "./settings.ts";
@@ -86,7 +88,7 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
   const reader: Reader = {
     prefix: optionValue(settings.options, "-p") ?? build.prefix,
-    folder: configFolder(settings.configFile),
+    folder: dirname(settings.configFile),
     files: [],
     stamps: new Map(),
   };
@@ -96,6 +98,11 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   if (cached.size >= CACHED_MAX) cached.clear();
   cached.set(key, { stamps: reader.stamps, config });
   return config;
+}
+
+/** The places where the server listens for TCP. */
+export function tcpListens({ listens }: NginxConfig): readonly Listen[] {
+  return listens.filter(({ isUdp }) => !isUdp);
 }
 
 /** The host by which a page or a socket of this place is asked from this host. */
@@ -109,7 +116,7 @@ export function parseListen(args: readonly string[], isHttp: boolean): Listen | 
   const match = /^(?:(\[[^\]]+\]|[^\s:]+):)?([0-9]{1,5})$/.exec(place);
   const hostOnly = /^(\[[^\]]+\]|[^\s:]*[^\s:0-9][^\s:]*|[0-9]+(?:\.[0-9]+){3})$/.exec(place);
   if (match === null && hostOnly === null) return null;
-  const text = (match?.[1] ?? hostOnly?.[1] ?? "").replace(/^\[|\]$/g, "");
+  const text = withoutBrackets(match?.[1] ?? hostOnly?.[1] ?? "");
   const host = text === "" || text === "*" || text === "0.0.0.0" ? null : text;
   const isTls = flags.includes("ssl") || flags.includes("quic");
   const isUdp = flags.includes("udp") || flags.includes("quic");
@@ -205,9 +212,7 @@ function findStatusPage(directives: readonly Directive[]): StatusPage | null {
     const listen = listensOf(server, true).find(({ isUdp }) => !isUdp);
     if (path === null || listen === undefined) continue;
     const name = server.find((each) => each.name === "server_name")?.args[0] ?? "";
-    const host = hostOfListen(listen);
-    const authority = `${host.includes(":") ? `[${host}]` : host}:${listen.port}`;
-    const text = `${listen.isTls ? "https" : "http"}://${authority}${path}`;
+    const text = `${originOf(hostOfListen(listen), listen)}${path}`;
     if (!URL.canParse(text)) continue;
     return { url: new URL(text), host: /^[\w-][\w.-]*$/.test(name) ? name : null };
   }
@@ -261,12 +266,4 @@ function optionValue(options: readonly string[], option: string): string | null 
   const at = options.indexOf(option);
   if (at >= 0) return options[at + 1] ?? null;
   return options.find((each) => each.startsWith(option))?.slice(option.length) ?? null;
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return ""; // The server itself tells what it misses.
-  }
 }

@@ -2,14 +2,13 @@ import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut, withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
+import { deadlineOf } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { explainServing } from "./check-server.ts";
-import { findServingWorkers } from "./processes.ts";
-import { explainListening, masterOf, type NginxServer, testNginxConfig } from "./server.ts";
+import { findMaster, findServingWorkers } from "./processes.ts";
+import { explainListening, type NginxServer, testNginxConfig } from "./server.ts";
 
 const POLL_MS = 5;
-/** Part of the action's time that is kept for telling what was missing. */
-const RESERVE_MS = 500;
 
 /**
  * Tests the configuration, tells the master to read it, and waits until workers with the new one
@@ -17,8 +16,8 @@ const RESERVE_MS = 500;
  */
 export async function reloadNginx(server: NginxServer): Promise<ResourceAgentResult> {
   const { context, settings } = server;
-  const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
-  const master = masterOf(server);
+  const endsAt = deadlineOf(context);
+  const master = findMaster(settings);
   if (master === null)
     return failed(OCF_STATUS.notRunning, "nginx: not running, nothing to reload");
   const refusal = await testNginxConfig(server);
@@ -33,8 +32,7 @@ export async function reloadNginx(server: NginxServer): Promise<ResourceAgentRes
   process.kill(master.pid, "SIGHUP");
   const problem = await untilReplaced(server, { master, old, log, endsAt });
   if (problem !== null) {
-    const told = `nginx did not reload: ${problem}`;
-    return failed(OCF_STATUS.error, explainListening(server, told));
+    return failed(OCF_STATUS.error, explainListening(server, `nginx did not reload: ${problem}`));
   }
   const explained = await explainServing(server);
   return explained === null ? SUCCEEDED : failed(OCF_STATUS.error, reloadedBut(explained));

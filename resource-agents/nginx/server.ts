@@ -1,12 +1,12 @@
-import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { CommandResult, ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
+import { makeFolder } from "../server-process/processes/run-files.ts";
 import { knownBuild, readBuild } from "./build.ts";
-import { findMaster, findNginxProcesses } from "./processes.ts";
-import { type NginxConfig, readNginxConfig } from "./read-config.ts";
+import { findNginxProcesses } from "./processes.ts";
+import { type NginxConfig, readNginxConfig, tcpListens } from "./read-config.ts";
 import type { NginxSettings } from "./settings.ts";
 
 const TEST_TIMEOUT_MS = 10_000;
@@ -51,46 +51,29 @@ export function serverWords({ configFile, options }: NginxSettings): string[] {
   return ["-c", configFile, ...options];
 }
 
-/** The live master process, or null. */
-export function masterOf({ settings }: Pick<NginxServer, "settings">) {
-  return findMaster(settings);
-}
-
 /** All processes of the server, and those that a dead master left behind. */
 export function processesOf({ settings, config }: Pick<NginxServer, "settings" | "config">) {
   return findNginxProcesses(settings, config.pidFile);
 }
 
-/** Makes the folder of the PID file, which a boot empties and even a test of nginx needs. */
-export function makePidFolder({ context, config }: NginxServer): void {
-  const folder = dirname(config.pidFile);
-  try {
-    mkdirSync(folder, { recursive: true, mode: 0o755 });
-  } catch (error) {
-    context.log(`folder "${folder}": ${messageOf(error)}`);
-  }
-}
-
 /** Tests the configuration: null when the server accepts it. */
 export async function testNginxConfig(server: NginxServer): Promise<Refusal | null> {
   const { context, settings } = server;
-  makePidFolder(server);
+  // Even a test needs the folder of the PID file, which is gone after a boot.
+  makeFolder(context, dirname(server.config.pidFile));
   const words = [...serverWords(settings), "-t"];
   const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);
   const { environment } = settings;
   const result = await context.run(settings.binary, words, { timeoutMs, environment });
-  if (result.kind === "exited" && result.status === OCF_STATUS.ok) return null;
+  if (isDone(result)) return null;
   const reason = explainOutput(result);
   const isAddressMissing = /bind\(\) to .* failed \(99:/.test(reason);
   return { reason, isAddressMissing, isLate: result.kind === "timedOut" };
 }
 
-/** The server's words about a start or a reload, behind the reasons why it cannot listen here. */
-export function explainListening({ settings, config }: NginxServer, told: string): string {
-  const { parent, others } = findNginxProcesses(settings, config.pidFile);
-  const own = new Set([parent, ...others].map((each) => each?.pid));
-  const places = config.listens.filter(({ isUdp }) => !isUdp);
-  return explainPlaces(places, (pid) => own.has(pid), told);
+/** Puts the reasons why the server cannot listen here in front of its own complaint. */
+export function explainListening(server: NginxServer, complaint: string): string {
+  return explainPlaces(tcpListens(server.config), processesOf(server), complaint);
 }
 
 /** The server's complaints in one line, each once. */
@@ -101,6 +84,6 @@ export function explainOutput(result: CommandResult): string {
   const serious = lines
     .filter((line) => /^\[(?:emerg|alert|crit|error)\]/.test(line))
     .map((line) => line.replace(/^(\[\w+\]) [0-9]+#[0-9]+:/, "$1"));
-  const told = serious.length > 0 ? serious : lines.filter((line) => line !== "");
-  return [...new Set(told.map(placeFirst))].join("; ") || `exit status ${result.status}`;
+  const complaints = serious.length > 0 ? serious : lines.filter((line) => line !== "");
+  return [...new Set(complaints.map(placeFirst))].join("; ") || `exit status ${result.status}`;
 }

@@ -1,9 +1,11 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
+
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { blocks, failed, isDone, SUCCEEDED } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
-import { callAttributeTool, describeResult, isDone, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
+import { callAttributeTool, describeResult, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
+import { withSettings } from "../server-process/read-parameters.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 import { PING_METADATA, PING_RELOADABLE } from "./metadata.ts";
 import { type PingSettings, readPingSettings } from "./settings.ts";
@@ -14,30 +16,20 @@ const PING_EXTRA_MS = 1000;
 /** The resource agent that tells rules how well a node is connected. */
 export const PING_AGENT: ResourceAgent = {
   metadata: PING_METADATA,
-  start: (context) => withSettings(context, (settings) => start(context, settings)),
-  stop: (context) => withSettings(context, (settings) => stop(context, settings)),
-  monitor: (context) => withSettings(context, (settings) => monitor(context, settings)),
-  validate: (context) => withSettings(context, async () => checkProgram()),
-  reload: (context) => withSettings(context, (settings) => monitor(context, settings)),
+  start: withSettings(readPingSettings, start),
+  stop: withSettings(readPingSettings, stop),
+  monitor: withSettings(readPingSettings, monitor),
+  validate: withSettings(readPingSettings, async () => checkProgram()),
+  reload: withSettings(readPingSettings, monitor),
   reloadableParameters: PING_RELOADABLE,
   checkReadiness: async (context) => {
     const result = readPingSettings(context);
     const problems = result.kind === "refused" ? [...result.problems] : [];
     const { reason } = checkProgram();
     if (reason !== "") problems.push(reason);
-    return problems.map((problem) => ({ severity: "blocks", problem, remedy: "" }));
+    return problems.map((problem) => blocks(problem));
   },
 };
-
-async function withSettings(
-  context: ResourceAgentContext,
-  action: (settings: PingSettings) => Promise<ResourceAgentResult>,
-): Promise<ResourceAgentResult> {
-  const result = readPingSettings(context);
-  if (result.kind === "refused")
-    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
-  return await action(result.settings);
-}
 
 function checkProgram(): ResourceAgentResult {
   if (findProgram("ping") !== null) return SUCCEEDED;
@@ -135,7 +127,7 @@ async function reaches(
 /** The value that is recorded now; null: there is none, or it could not be read. */
 async function ask(context: ResourceAgentContext, { name }: PingSettings): Promise<number | null> {
   const result = await callAttributeTool(context, ["-Q", "-n", name]);
-  if (!isDone(result) || result.kind !== "exited") return null;
+  if (!isDone(result)) return null;
   const [, value] = /value="([0-9]+)"/.exec(result.stdout) ?? [];
   return value === undefined ? null : Number(value);
 }

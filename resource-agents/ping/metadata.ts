@@ -3,66 +3,58 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import { describeStateFile } from "../state-file.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const PING_RELOADABLE: readonly string[] = ["dampen", "attempts", "timeout", "debug"];
 
-function parameter(
-  name: string,
-  shortDescription: string,
-  more: Partial<ResourceAgentParameter> & { readonly longDescription: string },
-): ResourceAgentParameter {
-  return describeParameter(name, shortDescription, { defaultValue: "", ...more });
-}
-
 const PARAMETERS: readonly ResourceAgentParameter[] = [
-  parameter("host_list", "Hosts to ping", {
+  describeParameter("host_list", "Hosts to ping", {
     isRequired: true,
+    defaultValue: "",
     longDescription: "Names, IPv4 or IPv6 addresses with spaces between them, such as a gateway.",
   }),
-  parameter("name", "Attribute name", {
+  describeParameter("name", "Attribute name", {
     isUnique: true,
     defaultValue: "pingd",
     longDescription: "The node attribute that location rules refer to.",
   }),
-  parameter("multiplier", "Value of each host", {
+  describeParameter("multiplier", "Value of each host", {
     type: "integer",
     defaultValue: "1",
     longDescription: "The attribute is the number of hosts that answered, times this.",
   }),
-  parameter("dampen", "Delay of a change", {
+  describeParameter("dampen", "Delay of a change", {
     defaultValue: "5s",
     longDescription:
       "A changed value is recorded only if it is still the same after this time, so that the " +
       "other node has noticed the change too. A number of seconds, or one with ms, s, min or h.",
   }),
-  parameter("attempts", "Attempts for each host", {
+  describeParameter("attempts", "Attempts for each host", {
     type: "integer",
     defaultValue: "3",
     longDescription: "A host counts as unreachable after this many unanswered pings in a row.",
   }),
-  parameter("timeout", "Wait for each answer", {
+  describeParameter("timeout", "Wait for each answer", {
     defaultValue: "2",
     longDescription: "How long one ping waits, in seconds or with a unit, 1 to 300 s.",
   }),
-  parameter("options", "More options of ping", {
+  describeParameter("options", "More options of ping", {
+    defaultValue: "",
     longDescription:
       "Arguments that are passed to ping before the host; they do not go through a shell.",
   }),
-  parameter("failure_score", "Minimum value", {
+  describeParameter("failure_score", "Minimum value", {
     type: "integer",
+    defaultValue: "",
     longDescription: "The monitor fails when the value is below it; by default never.",
   }),
-  parameter("pidfile", "State file", {
-    isUnique: true,
-    longDescription:
-      "The file that exists while the resource is started; by default one per resource.",
-  }),
-  parameter("debug", "Log more", {
+  describeStateFile("pidfile", ""),
+  describeParameter("debug", "Log more", {
     defaultValue: "false",
     longDescription: "false, true (hosts without an answer are logged) or verbose (all hosts).",
   }),
-  parameter("use_fping", "Ignored", {
+  describeParameter("use_fping", "Ignored", {
     defaultValue: "1",
     longDescription: "Accepted and ignored: all hosts are pinged at once.",
   }),

@@ -1,4 +1,5 @@
 import type { ResourceAgentContext } from "../contract.ts";
+import { isDone } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 
 const ANSWER_TIMEOUT_MS = 5000;
@@ -21,7 +22,7 @@ export async function askBinary(
   const known = answers.get(key);
   if (known !== undefined) return known;
   const result = await context.run(binary, [option], { timeoutMs: ANSWER_TIMEOUT_MS });
-  if (result.kind !== "exited" || result.status !== 0) return null;
+  if (!isDone(result)) return null;
   const answer = `${result.stdout}\n${result.stderr}`.trim();
   if (answer === "") return null;
   if (answers.size >= CACHED_MAX) answers.clear();

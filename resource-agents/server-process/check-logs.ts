@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import { warns } from "../contract.ts";
 import type { ServerProcess } from "./processes/find-processes.ts";
 
 /** Flags of an open file in /proc, in octal: written to, and at its end, as logs are. */
@@ -25,7 +26,7 @@ export function checkLogs(
     const more = rotated.length > 1 ? ` (and ${rotated.length - 1} more)` : "";
     const found = "renamed or deleted, and the server still writes to the old file";
     const problem = `log "${path}"${more}: ${found}`;
-    return { severity: "warns", problem, remedy: `lbctl resource reload ${resource}` };
+    return warns(problem, `lbctl resource reload ${resource}`);
   });
 }
 

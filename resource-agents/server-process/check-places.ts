@@ -6,6 +6,7 @@ import {
   type WantedPort,
 } from "../host-checks/index.ts";
 import type { ServerProcesses } from "./processes/find-processes.ts";
+import { allOf } from "./processes/find-processes.ts";
 
 /** A place where a server wants to listen for TCP. `host` null: on all addresses of IPv4. */
 export interface WantedPlace {
@@ -16,19 +17,20 @@ export interface WantedPlace {
 }
 
 /**
- * Explains why a server cannot listen now, in one line in front of its own words: `told` is what it
- * said. `isOwn` tells its own processes.
+ * Puts the reasons why a server cannot listen now in front of its own `complaint`, in one line.
+ * Ports that the server's own `processes` hold are not in the way.
  */
 export function explainPlaces(
   places: readonly WantedPlace[],
-  isOwn: (pid: number) => boolean,
-  told: string,
+  processes: ServerProcesses,
+  complaint: string,
 ): string {
+  const own = new Set(allOf(processes).map(({ pid }) => pid));
   const absent = boundPlaces(places).flatMap(
     ({ host, port }) => explainAbsentAddress(host, port) ?? [],
   );
-  const taken = checkPorts(places.map(toWantedPort), isOwn).map(({ problem }) => problem);
-  return [...absent, ...taken, told].join("; ");
+  const taken = checkPorts(places.map(toWantedPort), (pid) => own.has(pid));
+  return [...absent, ...taken.map(({ problem }) => problem), complaint].join("; ");
 }
 
 /**

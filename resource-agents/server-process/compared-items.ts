@@ -1,10 +1,10 @@
-import { readlinkSync } from "node:fs";
 import type { ComparedItem } from "../contract.ts";
 import {
   type CertificatePair,
   NONLOCAL_BIND_SYSCTLS,
   readCertificates,
   readKey,
+  readLink,
   readSysctl,
   readUnitState,
 } from "../host-checks/index.ts";
@@ -54,12 +54,4 @@ export function compareHost(units: readonly string[]): ComparedItem[] {
     ...sysctls,
     ...units.map((name): ComparedItem => ({ kind: "unit", name, value: readUnitState(name) })),
   ];
-}
-
-function readLink(path: string): string | null {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return null; // A file, or nothing.
-  }
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readText } from "../host-checks/index.ts";
 
 const QUOTED = String.raw`'[^']*'|"(?:\\[\s\S]|[^"\\])*"`;
 /** An assignment: its name, quoted parts with blanks between them, and an unquoted rest. */
@@ -24,11 +24,7 @@ export function parseEnvironmentFile(text: string): Record<string, string> {
 
 /** The same for a file on disk; one that is not there has none. */
 export function readEnvironmentFile(path: string): Record<string, string> {
-  try {
-    return parseEnvironmentFile(readFileSync(path, "utf8"));
-  } catch {
-    return {};
-  }
+  return parseEnvironmentFile(readText(path));
 }
 
 /** In double quotes a backslash stands for itself before most characters. */

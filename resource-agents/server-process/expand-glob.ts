@@ -1,5 +1,6 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { listFolder } from "../host-checks/index.ts";
 
 const MAGIC = /[*?[]/;
 
@@ -25,20 +26,12 @@ export function expandGlob(pattern: string): Expanded {
     folders.push(...paths);
     const regex = partRegex(part);
     paths = paths.flatMap((path) =>
-      listNames(path)
+      listFolder(path)
         .filter((name) => (part.startsWith(".") || !name.startsWith(".")) && regex.test(name))
         .map((name) => join(path, name)),
     );
   }
   return { paths: paths.filter((path) => existsSync(path)).sort(), folders };
-}
-
-function listNames(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
 }
 
 function partRegex(part: string): RegExp {

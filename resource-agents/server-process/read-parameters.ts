@@ -1,8 +1,16 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
+import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
-import { parseExtendedRegex } from "../web-checks/index.ts";
+import {
+  failed,
+  parseInteger,
+  parseOcfBoolean,
+  type ResourceAgentAction,
+  type ResourceAgentResult,
+  textParameter,
+} from "../contract.ts";
+import { type DeepChecks, parseExtendedRegex, withoutCredentials } from "../web-checks/index.ts";
 
 /** The part of an action's context that a reader of parameters needs. */
 export type ParameterSource = Pick<ResourceAgentContext, "parameters">;
@@ -13,10 +21,53 @@ export interface Reading {
   readonly problems: string[];
 }
 
+/** Settings, or every problem of the parameters, each as one line with value and expectation. */
+export type SettingsResult<Settings> =
+  | { readonly kind: "settings"; readonly settings: Settings }
+  | { readonly kind: "refused"; readonly problems: readonly string[] };
+
+/** A function of an agent that gets the checked parameters. */
+export type WithSettings<Settings, Result = ResourceAgentResult> = (
+  context: ResourceAgentContext,
+  settings: Settings,
+) => Promise<Result>;
+
+/** The settings if reading them found no problem, else the problems. */
+export function settingsUnlessRefused<Settings>(
+  settings: Settings,
+  { problems }: Reading,
+): SettingsResult<Settings> {
+  return problems.length > 0 ? { kind: "refused", problems } : { kind: "settings", settings };
+}
+
+/** An action that reads the parameters first, and fails as "not configured" if they are wrong. */
+export function withSettings<Settings>(
+  read: (context: ResourceAgentContext) => SettingsResult<Settings>,
+  action: WithSettings<Settings>,
+): ResourceAgentAction {
+  return async (context) => {
+    const result = read(context);
+    if (result.kind === "settings") return action(context, result.settings);
+    return failed(OCF_STATUS.notConfigured, result.problems.join("; "));
+  };
+}
+
 /** Splits at blanks; single or double quotes keep blanks together. Nothing else is special. */
 export function splitWords(text: string): string[] {
   const words = text.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+}
+
+/** The words of a parameter, split by `splitWords`; empty when it is not given. */
+export function readWords({ context }: Reading, name: string): string[] {
+  return splitWords(textParameter(context, name) ?? "");
+}
+
+/** Notes a problem if the parameter that names a state file is a relative path. */
+export function checkStatePath({ context, problems }: Reading, name: string): void {
+  const given = textParameter(context, name);
+  if (given === null || isAbsolute(given)) return;
+  problems.push(`${name} "${given}": expected an absolute path`);
 }
 
 /** A full path; by default the first of `defaults` that exists, else the last of them. */
@@ -28,14 +79,29 @@ export function readPath(reading: Reading, name: string, defaults: readonly stri
   return given ?? defaults.find((path) => existsSync(path)) ?? defaults.at(-1) ?? "";
 }
 
-/** A number from 1 to 65535, or null when it is not given. */
-export function readPort({ context, problems }: Reading, name: string): number | null {
+/** Lowest and highest value that a parameter may have. */
+export interface Bounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** An integer within the bounds; null when it is not given or is refused. */
+export function readInteger(
+  { context, problems }: Reading,
+  name: string,
+  { min, max }: Bounds,
+): number | null {
   const text = textParameter(context, name);
-  const port = text === null ? null : parseInteger(text);
-  if (text !== null && (port === null || port < 1 || port > 65_535)) {
-    problems.push(`${name} "${text}": expected a number from 1 to 65535`);
-  }
-  return port;
+  if (text === null) return null;
+  const value = parseInteger(text);
+  if (value !== null && value >= min && value <= max) return value;
+  problems.push(`${name} "${text}": expected a number from ${min} to ${max}`);
+  return null;
+}
+
+/** A TCP port, or null when it is not given. */
+export function readPort(reading: Reading, name: string): number | null {
+  return readInteger(reading, name, { min: 1, max: 65_535 });
 }
 
 /** A whole http or https address, or null when it is not given. */
@@ -44,8 +110,7 @@ export function readUrl({ context, problems }: Reading, name: string): URL | nul
   if (text === null) return null;
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url !== null && /^https?:$/.test(url.protocol)) return url;
-  // A password in it must not be shown.
-  const shown = text.replace(/\/\/[^/]*@/, "//");
+  const shown = withoutCredentials(text);
   problems.push(`${name} "${shown}": expected an address that begins with http:// or https://`);
   return null;
 }
@@ -78,4 +143,15 @@ export function readDuration({ context, problems }: Reading, name: string): numb
     return null;
   }
   return Number(count) * (unit === "ms" ? 1 : unit.startsWith("m") ? 60_000 : 1000);
+}
+
+/** The parameters that name the deep checks of level 10. */
+export function readDeepChecks(reading: Reading): DeepChecks {
+  return {
+    testUrl: textParameter(reading.context, "testurl"),
+    testRegex: readRegex(reading, "testregex10"),
+    addresses: readWords(reading, "deep_checks"),
+    file: textParameter(reading.context, "testconffile"),
+    name: textParameter(reading.context, "testname"),
+  };
 }

@@ -6,7 +6,8 @@ import {
   SUCCEEDED,
 } from "../contract.ts";
 import { findComplaint, markLog, readSince } from "./log-mark.ts";
-import type { ServerProcess, ServerProcesses } from "./processes/find-processes.ts";
+import { deadlineOf } from "./processes/end-processes.ts";
+import type { ServerProcesses } from "./processes/find-processes.ts";
 
 const POLL_MS = 5;
 /**
@@ -17,18 +18,20 @@ const ABSENT_MAX_MS = 500;
 const ABSENT_LOOKS = 10;
 /** Time after which a server that answers is asked whether it will ever answer otherwise. */
 const VAIN_AFTER_MS = 2000;
-/** Part of the action's time that is kept for telling what was missing. */
-const RESERVE_MS = 500;
 
 /** A server that is to run when an action ends. */
 export interface StartableServer {
   readonly context: ResourceAgentContext;
   /** For messages, such as `nginx`. */
   readonly name: string;
+  /** The server's own word for its parent process, for messages. */
+  readonly parentWord: "parent" | "master";
   /** The parent process, or without one what it has left behind. */
   readonly find: () => ServerProcesses;
-  /** Ends the leftovers and runs the server's program; null when that went well. */
-  readonly launch: (leftovers: readonly ServerProcess[]) => Promise<ResourceAgentResult | null>;
+  /** Ends all of its processes. */
+  readonly stop: () => Promise<ResourceAgentResult>;
+  /** Runs the server's program; null on success. */
+  readonly launch: () => Promise<ResourceAgentResult | null>;
   /** Null when it serves, else what is missing. */
   readonly explain: () => Promise<string | null>;
   /** True when it works and will go on to give the same answer: waiting longer is in vain. */
@@ -46,7 +49,7 @@ export interface StartableServer {
  */
 export async function startUntilServing(server: StartableServer): Promise<ResourceAgentResult> {
   const { context, name, errorLog, diagnose } = server;
-  const endsAt = performance.now() + Math.max(context.timeoutMs - RESERVE_MS, POLL_MS);
+  const endsAt = deadlineOf(context);
   const found = server.find();
   if (found.parent !== null) {
     const result = await untilServing(server, endsAt);
@@ -55,7 +58,14 @@ export async function startUntilServing(server: StartableServer): Promise<Resour
   }
   const log = markLog(errorLog);
   const { others } = found.parent === null ? found : server.find();
-  const problem = await server.launch(others);
+  if (others.length > 0) {
+    // Workers without a parent hold the ports.
+    const pids = others.map(({ pid }) => pid).join(", ");
+    context.log(`processes ${pids}: left without a ${server.parentWord}, ended`);
+    const stopped = await server.stop();
+    if (stopped.status !== OCF_STATUS.ok) return stopped;
+  }
+  const problem = await server.launch();
   if (problem !== null) return problem;
   const result = await untilServing(server, endsAt);
   if (result !== null) return result;

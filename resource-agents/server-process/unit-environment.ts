@@ -1,7 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, join } from "node:path";
-import { isMask, UNIT_FOLDERS } from "../host-checks/index.ts";
+import { isMask, listFolder, readText, UNIT_FOLDERS } from "../host-checks/index.ts";
 import { readEnvironmentFile } from "./environment-file.ts";
 import { expandGlob } from "./expand-glob.ts";
 
@@ -17,7 +17,14 @@ const CONTINUED = /\\\n(?:[ \t]*[#;].*\n)*/g;
 const WORD = /(?:"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|\\[\s\S]|[^\s"'\\])+/g;
 const ESCAPE = /\\(?:x[0-9a-fA-F]{2}|[0-7]{3}|[\s\S])/g;
 const ESCAPED_LETTERS: Readonly<Record<string, string>> = {
-  ...{ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v", s: " " },
+  a: "\x07",
+  b: "\b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
+  s: " ",
 };
 
 /**
@@ -104,20 +111,4 @@ function fillIn(text: string, unit: string): string {
     if (letter === "%") return "%";
     return letter === "H" ? hostname() : letter === "n" ? unit : name;
   });
-}
-
-function listFolder(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

@@ -4,9 +4,10 @@ import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { failed, isDone, SUCCEEDED } from "../contract.ts";
 import { readMemory } from "../host-checks/index.ts";
-import { describeResult, isDone, writeAttributes } from "../node-attributes.ts";
+import { describeResult, writeAttributes } from "../node-attributes.ts";
+import { withSettings } from "../server-process/read-parameters.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 import { SYS_INFO_METADATA, SYS_INFO_RELOADABLE } from "./metadata.ts";
 import { readSysInfoSettings, type SysInfoSettings, type WantedDisk } from "./settings.ts";
@@ -19,22 +20,13 @@ const DISK_TIMEOUT_MS = 5000;
 /** The resource agent that keeps facts of a node for rules, and says when its disks are full. */
 export const SYS_INFO_AGENT: ResourceAgent = {
   metadata: SYS_INFO_METADATA,
-  start: (context) => withSettings(context, (settings) => start(context, settings)),
-  stop: (context) => withSettings(context, (settings) => stop(context, settings)),
-  monitor: (context) => withSettings(context, (settings) => monitor(context, settings)),
-  validate: (context) => withSettings(context, async () => SUCCEEDED),
-  reload: (context) => withSettings(context, (settings) => monitor(context, settings)),
+  start: withSettings(readSysInfoSettings, start),
+  stop: withSettings(readSysInfoSettings, stop),
+  monitor: withSettings(readSysInfoSettings, monitor),
+  validate: withSettings(readSysInfoSettings, async () => SUCCEEDED),
+  reload: withSettings(readSysInfoSettings, monitor),
   reloadableParameters: SYS_INFO_RELOADABLE,
 };
-
-async function withSettings(
-  context: ResourceAgentContext,
-  action: (settings: SysInfoSettings) => Promise<ResourceAgentResult>,
-): Promise<ResourceAgentResult> {
-  const settings = readSysInfoSettings(context);
-  if ("disks" in settings) return await action(settings);
-  return failed(OCF_STATUS.notConfigured, settings.join("; "));
-}
 
 async function start(
   context: ResourceAgentContext,
@@ -146,10 +138,8 @@ function readDisks(
   return Promise.all(
     disks.map(async (disk) => {
       const result = await context.run("df", ["-P", "-k", disk.path], options);
-      const [, free] =
-        result.kind === "exited" && isDone(result)
-          ? (/ +\d+ +\d+ +(\d+) +(?:\d+%|-) +\//.exec(result.stdout) ?? [])
-          : [];
+      const table = isDone(result) ? result.stdout : "";
+      const [, free] = / +\d+ +\d+ +(\d+) +(?:\d+%|-) +\//.exec(table) ?? [];
       if (free === undefined) context.log(`disk ${disk.path}: ${describeResult(result)}`);
       return { ...disk, freeBytes: free === undefined ? null : Number(free) * 1024 };
     }),

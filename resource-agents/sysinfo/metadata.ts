@@ -3,17 +3,13 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import { describeQuickActions, describeStateFile } from "../state-file.ts";
 
 /** Parameters whose new value is taken at the next monitor. */
 export const SYS_INFO_RELOADABLE: readonly string[] = ["delay", "disk_unit", "min_disk_free"];
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [
-  describeParameter("pidfile", "State file", {
-    isUnique: true,
-    defaultValue: "",
-    longDescription:
-      "The file that exists while the resource is started; by default one per resource.",
-  }),
+  describeStateFile("pidfile", ""),
   describeParameter("delay", "Ignored", {
     defaultValue: "0s",
     longDescription: "Accepted and ignored: each monitor records what it finds.",
@@ -48,12 +44,5 @@ export const SYS_INFO_METADATA: ResourceAgentMetadata = {
     "cpu_cores, cpu_load, ram_total, ram_free, free_swap and root_free. The property " +
     "node-health-strategy decides what happens when a disk is full.",
   parameters: PARAMETERS,
-  actions: [
-    { name: "start", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "stop", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "monitor", timeoutMs: 20_000, intervalMs: 60_000, depth: 0 },
-    { name: "reload", timeoutMs: 20_000, intervalMs: 0 },
-    { name: "meta-data", timeoutMs: 5_000, intervalMs: 0 },
-    { name: "validate-all", timeoutMs: 20_000, intervalMs: 0 },
-  ],
+  actions: describeQuickActions(60_000),
 };

@@ -24,13 +24,18 @@ suite("parameters of SysInfo", () => {
     [{ min_disk_free: "512M" }, { disks: [ROOT], unitBytes: GIB, minFreeBytes: GIB / 2 }],
   ] as const) {
     test(`${JSON.stringify(parameters)} is accepted`, () => {
-      assert.deepEqual(readSysInfoSettings({ parameters }), expected);
+      assert.deepEqual(readSysInfoSettings({ parameters }), {
+        kind: "settings",
+        settings: expected,
+      });
     });
   }
 
   test("every problem is told at once", () => {
     const parameters = { disks: "-x /a;b", disk_unit: "X", min_disk_free: "much", pidfile: "x" };
-    assert.deepEqual(readSysInfoSettings({ parameters }), [
+    const result = readSysInfoSettings({ parameters });
+    assert.ok(result.kind === "refused");
+    assert.deepEqual(result.problems, [
       'pidfile "x": expected an absolute path',
       'disk_unit "X": expected B, K, M, G, T or P',
       'disks "-x": expected a full path, such as /var/log',

@@ -1,6 +1,11 @@
-import type { ResourceAgentContext } from "../contract.ts";
 import { textParameter } from "../contract.ts";
-import { explainStatePath } from "../state-file.ts";
+import {
+  checkStatePath,
+  type ParameterSource,
+  type Reading,
+  type SettingsResult,
+  settingsUnlessRefused,
+} from "../server-process/read-parameters.ts";
 
 const DISKS_MAX = 32;
 /** A full path, of characters that a name of an attribute can have or that become `_`. */
@@ -23,20 +28,18 @@ export interface SysInfoSettings {
   readonly minFreeBytes: number | null;
 }
 
-/** Reads the parameters; a list of problems, one line each, when something is wrong with them. */
-export function readSysInfoSettings(
-  context: Pick<ResourceAgentContext, "parameters">,
-): SysInfoSettings | readonly string[] {
-  const problems: string[] = [];
-  const stateProblem = explainStatePath(context, "pidfile");
-  if (stateProblem !== null) problems.push(stateProblem);
+/** Reads the parameters without looking at the host. */
+export function readSysInfoSettings(context: ParameterSource): SettingsResult<SysInfoSettings> {
+  const reading: Reading = { context, problems: [] };
+  const { problems } = reading;
+  checkStatePath(reading, "pidfile");
   const unitBytes = readUnit(textParameter(context, "disk_unit") ?? "G", problems);
   const settings = {
     disks: readDisks(textParameter(context, "disks") ?? "", problems),
     unitBytes,
     minFreeBytes: readMinFree(textParameter(context, "min_disk_free"), { unitBytes, problems }),
   };
-  return problems.length > 0 ? problems : settings;
+  return settingsUnlessRefused(settings, reading);
 }
 
 function readUnit(text: string, problems: string[]): number {

@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import type { DeepFinding, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { isAddressHere } from "../host-checks/index.ts";
+import { isAddressHere, withoutBrackets } from "../host-checks/index.ts";
 import { findGroupsDown, type MemberGroup } from "./member-groups.ts";
 import type { WebCheck } from "./read-web-checks.ts";
 
@@ -68,7 +68,7 @@ async function findDown(
 }
 
 async function areAllHere(checks: readonly WebCheck[]): Promise<boolean> {
-  const hosts = [...new Set(checks.map(({ url }) => url.hostname.replace(/^\[|\]$/g, "")))];
+  const hosts = [...new Set(checks.map(({ url }) => withoutBrackets(url.hostname)))];
   const found = await Promise.all(hosts.map(isHere));
   return found.every((each) => each);
 }

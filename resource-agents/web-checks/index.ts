@@ -1,33 +1,31 @@
 /** Pages of a web server: fetched and judged without a child process, for the balancers' agents. */
+export { type Answer, askSocket } from "./ask-socket.ts";
 export { parseExtendedRegex } from "./extended-regex.ts";
-export { type DeepServer, findDeepHere, withGroups } from "./find-deep.ts";
+export { findDeepHere, withGroups } from "./find-deep.ts";
 export {
   type FoundMember,
-  findGroupsDown,
   gatherGroups,
   type Member,
   type MemberGroup,
   parseMember,
 } from "./member-groups.ts";
 export {
-  type Expectation,
+  checkPage,
   explainPage,
   type FetchOptions,
+  fetchOptions,
   fetchPage,
-  isStatusExpected,
-  type Page,
-  parseStatuses,
+  originOf,
   portOf,
-  type StatusRanges,
-  showUrl,
+  REQUEST_TIMEOUT_MAX_MS,
   tryConnect,
 } from "./page.ts";
 export {
-  parseTestConfig,
+  type DeepChecks,
+  hasDeepChecks,
   readWebChecks,
-  type WebCheck,
-  type WebCheckSource,
   type WebChecksResult,
+  withoutCredentials,
 } from "./read-web-checks.ts";
-export { joinResults, runWebChecks } from "./run-web-checks.ts";
+export { joinResults, runChecksUntil } from "./run-web-checks.ts";
 export { type AskedServer, answerOrStill } from "./standing-still.ts";

@@ -1,4 +1,5 @@
-import { askSocket } from "../server-process/ask-socket.ts";
+import { showHostPort } from "../host-checks/index.ts";
+import { askSocket } from "./ask-socket.ts";
 
 /** A server that requests are passed on to. */
 export interface Member {
@@ -94,7 +95,7 @@ function showGroup({ name, members }: MemberGroup): string {
 }
 
 function showMember({ host, port }: Member): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+  return showHostPort(host, port);
 }
 
 function isOnLoopback({ host }: Member): boolean {

@@ -3,9 +3,14 @@ import { request as requestHttps } from "node:https";
 import { connect, isIP } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
 import { oneLine } from "../../agent/core/base/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
+import { showHostPort, withoutBrackets } from "../host-checks/index.ts";
 
 /** A page longer than this is looked at as far as this. */
 const BODY_MAX_BYTES = 512 * 1024;
+
+/** Longest time for one request of a monitor. */
+export const REQUEST_TIMEOUT_MAX_MS = 10_000;
 
 /**
  * The result of a request. `failed`: there was no answer of any kind; `isLate`: not even a refusal
@@ -24,9 +29,9 @@ export interface FetchOptions {
   readonly signal: AbortSignal;
   readonly isIpv6First: boolean;
   /** The Host header, when it is not that of the address. */
-  readonly host?: string;
+  readonly host?: string | null;
   /** The server name of TLS; by default that of the Host header, or of the address. */
-  readonly tlsName?: string;
+  readonly tlsName?: string | null;
 }
 
 /** The requirements for a page. */
@@ -62,6 +67,15 @@ export function isStatusExpected(status: number, { statuses }: Expectation): boo
   return statuses.ranges.some(([first, last]) => status >= first && status <= last);
 }
 
+/** The limits of a monitor's request: half of the action's time, and 10 s at most. */
+export function fetchOptions(
+  context: Pick<ResourceAgentContext, "timeoutMs" | "signal">,
+  isIpv6First = false,
+): FetchOptions {
+  const timeoutMs = Math.min(REQUEST_TIMEOUT_MAX_MS, Math.ceil(context.timeoutMs / 2));
+  return { timeoutMs, signal: context.signal, isIpv6First };
+}
+
 /**
  * Fetches a page without following redirects and without checking certificates, as the server is
  * reached by another name than its clients use. `localhost` means 127.0.0.1, then ::1.
@@ -78,6 +92,15 @@ export async function fetchPage(url: URL, options: FetchOptions): Promise<Page> 
   }
   const reason = failures.map((failure) => failure.reason).join("; ");
   return { kind: "failed", reason, isLate: failures.some(({ isLate }) => isLate) };
+}
+
+/** Fetches a page. Null when it answers 200 and matches `text` (null: any); else the problem. */
+export async function checkPage(
+  url: URL,
+  text: RegExp | null,
+  options: FetchOptions,
+): Promise<string | null> {
+  return explainPage(url, await fetchPage(url, options), { statuses: null, text });
 }
 
 /** Null when the page is as expected; otherwise what came instead, in one line. */
@@ -175,12 +198,17 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
 function serverName(url: URL, { tlsName, host }: FetchOptions): { readonly servername?: string } {
   if (url.protocol !== "https:") return {};
   const name = tlsName ?? host?.replace(/:[0-9]+$/, "") ?? url.hostname;
-  return isIP(name.replace(/^\[|\]$/g, "")) === 0 ? { servername: name } : {};
+  return isIP(withoutBrackets(name)) === 0 ? { servername: name } : {};
 }
 
 function hostsOf(url: URL, isIpv6First: boolean): string[] {
-  if (url.hostname !== "localhost") return [url.hostname.replace(/^\[|\]$/g, "")];
+  if (url.hostname !== "localhost") return [withoutBrackets(url.hostname)];
   return isIpv6First ? ["::1", "127.0.0.1"] : ["127.0.0.1", "::1"];
+}
+
+/** The scheme, host and port of a listening socket, as the beginning of a URL. */
+export function originOf(host: string, listen: { port: number; isTls: boolean }): string {
+  return `${listen.isTls ? "https" : "http"}://${showHostPort(host, listen.port)}`;
 }
 
 /** The port that a URL leads to, also where it names none. */

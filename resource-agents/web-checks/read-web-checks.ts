@@ -29,8 +29,8 @@ export interface WebCheck {
   readonly expected: Expectation;
 }
 
-/** The sources of a resource's deep checks, as its parameters name them. */
-export interface WebCheckSource {
+/** A resource's deep checks, as its parameters name them. */
+export interface DeepChecks {
   /** testurl: one address, and what its page has to match. */
   readonly testUrl: string | null;
   readonly testRegex: RegExp | null;
@@ -39,6 +39,10 @@ export interface WebCheckSource {
   /** A file of named checks: that of `name` alone, or all of them when it is null. */
   readonly file: string | null;
   readonly name: string | null;
+}
+
+/** The same, with the server that they are for. */
+export interface WebCheckSource extends DeepChecks {
   /** The base of an address without a host. */
   readonly base: URL;
 }
@@ -47,6 +51,11 @@ export interface WebCheckSource {
 export type WebChecksResult =
   | { readonly kind: "checks"; readonly checks: readonly WebCheck[] }
   | { readonly kind: "refused"; readonly status: number; readonly reason: string };
+
+/** True when the parameters name at least one deep check. */
+export function hasDeepChecks({ testUrl, addresses, file }: DeepChecks): boolean {
+  return testUrl !== null || addresses.length > 0 || file !== null;
+}
 
 /** Finds all deep checks of a source. Without any, the configuration is wrong. */
 export function readWebChecks(source: WebCheckSource): WebChecksResult {
@@ -58,7 +67,7 @@ export function readWebChecks(source: WebCheckSource): WebChecksResult {
   const checks: WebCheck[] = [];
   for (const { text, what, match } of given) {
     const url = parseAddress(text, base);
-    if (url === null) return refused(`${what} "${showText(text)}": expected an address`);
+    if (url === null) return refused(`${what} "${withoutCredentials(text)}": expected an address`);
     checks.push({ ...NAMELESS, url, expected: { statuses: null, text: match } });
   }
   if (file !== null) {
@@ -130,7 +139,7 @@ function makeNamedCheck(
   const value = (key: string): string | null => lines.get(key) || null;
   const address = value("url");
   const url = address === null ? null : parseAddress(address, base);
-  if (url === null) return `url "${showText(address ?? "")}": expected an address`;
+  if (url === null) return `url "${withoutCredentials(address ?? "")}": expected an address`;
   const match = value("match");
   const text = match === null ? null : parseExtendedRegex(match);
   if (match !== null && text === null) return `match "${match}": not an expression`;
@@ -149,13 +158,12 @@ function makeNamedCheck(
 
 function parseAddress(text: string, base: URL): URL | null {
   if (text === "") return null;
-  const isWhole = /^https?:/i.test(text);
-  if (isWhole) return URL.canParse(text) ? new URL(text) : null;
-  return URL.canParse(text, base.origin) ? new URL(text, base.origin) : null;
+  const origin = /^https?:/i.test(text) ? undefined : base.origin;
+  return URL.canParse(text, origin) ? new URL(text, origin) : null;
 }
 
-/** A password in it must not be shown. */
-function showText(text: string): string {
+/** The text of a URL without user and password, for messages. */
+export function withoutCredentials(text: string): string {
   return text.replace(/\/\/[^/]*@/, "//");
 }
 

@@ -9,7 +9,7 @@ import {
   type Page,
   showUrl,
 } from "./page.ts";
-import type { WebCheck } from "./read-web-checks.ts";
+import type { WebCheck, WebChecksResult } from "./read-web-checks.ts";
 
 /** Statuses that a balancer answers itself when it gets nothing good from its members. */
 const GATEWAY_ERRORS: ReadonlySet<number> = new Set([502, 503, 504]);
@@ -49,6 +49,23 @@ export async function runWebChecks(
   return { ...failed(OCF_STATUS.degraded, wordsOf("membersDown")), deep };
 }
 
+/**
+ * Runs the checks that were read, or fails with the reason why they were refused. Takes `maxMs` at
+ * most, and ends at `endsAt` of `performance.now()` at the latest.
+ */
+export async function runChecksUntil(
+  read: WebChecksResult,
+  options: FetchOptions,
+  {
+    endsAt,
+    maxMs = Number.POSITIVE_INFINITY,
+  }: { readonly endsAt: number; readonly maxMs?: number },
+): Promise<ResourceAgentResult> {
+  if (read.kind === "refused") return failed(read.status, read.reason);
+  const leftMs = Math.max(Math.floor(endsAt - performance.now()), 1);
+  return runWebChecks(read.checks, { ...options, timeoutMs: Math.min(maxMs, leftMs) });
+}
+
 /** Joins two results of deep checks: the worse one, with the failures of both. */
 export function joinResults(
   first: ResourceAgentResult,
@@ -62,11 +79,7 @@ export function joinResults(
 
 async function runOne(check: WebCheck, options: FetchOptions): Promise<Outcome> {
   const { name, url, host, tlsName, expected } = check;
-  const page = await fetchPage(url, {
-    ...options,
-    ...(host === null ? {} : { host }),
-    ...(tlsName === null ? {} : { tlsName }),
-  });
+  const page = await fetchPage(url, { ...options, host, tlsName });
   const problem = explainPage(url, page, expected);
   const label = name ?? showUrl(url);
   if (problem === null) return { check: label, kind: "passed", words: "" };

@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";
-import { isAddressHere } from "../host-checks/index.ts";
+import { isAddressHere, listFolder, readText, withoutBrackets } from "../host-checks/index.ts";
 import type { ServerProcesses } from "../server-process/processes/find-processes.ts";
+import { allOf } from "../server-process/processes/find-processes.ts";
 import { isStopped, readState } from "../server-process/processes/stopped-processes.ts";
 import { tryConnect } from "./page.ts";
 
@@ -82,10 +82,12 @@ interface Look {
   readonly stoppedWorkers: string;
 }
 
-function lookAt({ parent, others }: ServerProcesses): Look {
-  const all = parent === null ? others : [parent, ...others];
+function lookAt(processes: ServerProcesses): Look {
+  const { others } = processes;
+  const all = allOf(processes);
   const threads = all.flatMap(({ pid }) => threadsOf(pid));
-  const runs = threads.length > THREADS_MAX ? [] : threads.map((path) => read(`${path}/schedstat`));
+  const runs =
+    threads.length > THREADS_MAX ? [] : threads.map((path) => readText(`${path}/schedstat`));
   const areStopped = others.length > 0 && others.every(isStopped);
   return {
     threads,
@@ -111,22 +113,10 @@ function describe({ count, stoppedWorkers }: Look): string {
 }
 
 function threadsOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`);
-  } catch {
-    return []; // It has ended meanwhile.
-  }
-}
-
-function read(path: string): string {
-  try {
-    return readFileSync(path, "utf8").trim();
-  } catch {
-    return "";
-  }
+  return listFolder(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`);
 }
 
 function isOfThisHost({ hostname }: URL): boolean {
-  const host = hostname.replace(/^\[|\]$/g, "");
+  const host = withoutBrackets(hostname);
   return host === "localhost" || (isIP(host) !== 0 && isAddressHere(host));
 }

@@ -1,18 +1,20 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
 import type { ReadinessFinding, ResourceAgentContext } from "../../contract.ts";
+import { blocks, warns } from "../../contract.ts";
 import { checkFolders, checkNames, checkUnitDisabled, shellWord } from "../../host-checks/index.ts";
 import { checkLogs } from "../../server-process/check-logs.ts";
 import { noteClientPorts } from "../../server-process/check-places.ts";
 import { verifyWith } from "../../server-process/config-complaint.ts";
 import { readEnvironmentFile } from "../../server-process/environment-file.ts";
 import { explainAbsence } from "../../server-process/installed.ts";
+import { hasDeepChecks } from "../../web-checks/index.ts";
 import { readServerChecks } from "../check-server.ts";
 import { findServerProcesses } from "../processes.ts";
 import type { RunConfig } from "../run-config.ts";
 import { describeServer, type Server } from "../server.ts";
 import { findServerUnit } from "../server-environment.ts";
-import { type ApacheSettings, neededFiles, readApacheSettings } from "../settings.ts";
+import { type ApacheSettings, neededFiles } from "../settings.ts";
 import { makeRunFolders } from "../start-server.ts";
 import { findStatusPlace, STATUS_PAGE_ADVICE } from "../status-page.ts";
 import { findConfigFaults, findListenFaults, findPageFault } from "./find-faults.ts";
@@ -28,12 +30,10 @@ const SYSCONFIG_FILE = "/etc/sysconfig/httpd";
  */
 export async function checkServerReadiness(
   context: ResourceAgentContext,
+  settings: ApacheSettings,
 ): Promise<readonly ReadinessFinding[]> {
-  const read = readApacheSettings(context);
-  if (read.kind === "refused") return read.problems.map((problem) => blocks(problem, ""));
-  const { settings } = read;
   const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [blocks(absence, ""), ...checkUnits()];
+  if (absence !== null) return [blocks(absence), ...checkUnits()];
   const server = await describeReady(context, settings);
   if (server.config === null) {
     const words = [settings.binary, "-f", settings.configFile, ...server.options, "-t"];
@@ -87,15 +87,13 @@ function checkStatusPage(server: Server, { facts, modules }: RunConfig): Readine
   const hasPage = facts.statusPages.length > 0 && modules.has("status_module");
   if (hasPage || (server.settings.statusUrl !== null && !isStatus)) return [];
   const problem = `status page ${place.url.pathname}: not in the configuration`;
-  return [{ severity: "warns", problem: `${problem}, ${STATUS_PAGE_ADVICE}`, remedy: "" }];
+  return [warns(`${problem}, ${STATUS_PAGE_ADVICE}`)];
 }
 
 function checkDeepChecks(server: Server): ReadinessFinding[] {
-  const { testUrl, deepChecks, testConfigFile } = server.settings;
-  if (testUrl === null && deepChecks.length === 0 && testConfigFile === null) return [];
+  if (!hasDeepChecks(server.settings.deepChecks)) return [];
   const result = readServerChecks(server);
-  if (result.kind === "checks") return [];
-  return [{ severity: "warns", problem: result.reason, remedy: "" }];
+  return result.kind === "checks" ? [] : [warns(result.reason)];
 }
 
 /** Releases of RHEL before 8 read this file; what is left in it looks as if it counted. */
@@ -107,15 +105,9 @@ function checkUnreadOptions({ settings }: Server): ReadinessFinding[] {
   }
   const problem = `OPTIONS "${OPTIONS}" of ${SYSCONFIG_FILE}: not read by ${unit.unit}`;
   const expected = `expected Environment="OPTIONS=..." in the unit`;
-  return [
-    { severity: "warns", problem: `${problem}, ${expected}`, remedy: "systemctl edit httpd" },
-  ];
+  return [warns(`${problem}, ${expected}`, "systemctl edit httpd")];
 }
 
 function checkUnits(): ReadinessFinding[] {
   return SERVER_UNITS.flatMap((unit) => checkUnitDisabled(unit) ?? []);
-}
-
-function blocks(problem: string, remedy: string): ReadinessFinding {
-  return { severity: "blocks", problem, remedy };
 }

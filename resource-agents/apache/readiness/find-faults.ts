@@ -2,8 +2,10 @@
  * Faults that would still make a start fail when the configuration passes `httpd -t`. They are
  * found from files and /proc alone; each was seen with httpd 2.4.
  */
+
 import { isIP } from "node:net";
 import type { ReadinessFinding } from "../../contract.ts";
+import { blocks } from "../../contract.ts";
 import {
   checkCertificatePair,
   checkListenAddress,
@@ -29,7 +31,7 @@ export function findConfigFaults(config: RunConfig, nowMs: number): ReadinessFin
   return [
     ...facts.certificatePairs.flatMap((pair) => checkCertificatePair(pair, nowMs)),
     ...facts.withoutCertificate.map((place) =>
-      blocks(`SSLEngine at ${place}: no certificate, expected SSLCertificateFile`, ""),
+      blocks(`SSLEngine at ${place}: no certificate, expected SSLCertificateFile`),
     ),
     ...findModuleFaults(config),
     ...findOverlaps(facts.listens),
@@ -84,7 +86,7 @@ export function findPageFault(config: RunConfig, settings: ApacheSettings): Read
     ips.some((ip) => isInTheWay(socket, { ip, port }));
   if (own.some(serves) || !ips.some(isAddressHere) || readListening().some(serves)) return [];
   const place = hostname === "localhost" ? `127.0.0.1:${port}` : `${hostname}:${port}`;
-  return [blocks(`statusurl "${statusUrl.href}": no Listen for it, expected Listen ${place}`, "")];
+  return [blocks(`statusurl "${statusUrl.href}": no Listen for it, expected Listen ${place}`)];
 }
 
 /** The problems that keep a server from starting, as one line; null when there are none. */
@@ -117,19 +119,11 @@ function findOverlaps(listens: readonly Listen[]): ReadinessFinding[] {
     const hasAll = all.some((each) => each.port === port && !(isIpv6 && each.isIpv4Only === true));
     if (!hasAll) return [];
     const place = isIpv6 ? `[${plainAddress(host)}]` : host;
-    return [
-      blocks(
-        `Listen ${place}:${port}: already covered by Listen ${port}, expected only one of them`,
-        "",
-      ),
-    ];
+    const found = `Listen ${place}:${port}: already covered by Listen ${port}`;
+    return [blocks(`${found}, expected only one of them`)];
   });
 }
 
 function debianRemedy(module: string): string {
   return `a2enmod ${module.replace(/_module$/, "")}`;
-}
-
-function blocks(problem: string, remedy: string): ReadinessFinding {
-  return { severity: "blocks", problem, remedy };
 }

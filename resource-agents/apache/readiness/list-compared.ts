@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { isAbsolute, join } from "node:path";
 import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../../contract.ts";
-import { readHostsLines } from "../../host-checks/index.ts";
+import { readHostsLines, withoutBrackets } from "../../host-checks/index.ts";
 import {
   compareCertificates,
   compareFiles,
@@ -13,7 +13,7 @@ import { readServerVersion } from "../../server-process/server-version.ts";
 import { lastRunConfig, type RunConfig } from "../run-config.ts";
 import { describeServer } from "../server.ts";
 import { findServerUnit } from "../server-environment.ts";
-import { type ApacheSettings, neededFiles, readApacheSettings } from "../settings.ts";
+import { type ApacheSettings, neededFiles } from "../settings.ts";
 import { SERVER_UNITS } from "./check-readiness.ts";
 
 const LOADED = "loaded";
@@ -25,10 +25,8 @@ const LOADED = "loaded";
  */
 export async function listServerCompared(
   context: ResourceAgentContext,
+  settings: ApacheSettings,
 ): Promise<readonly ComparedItem[]> {
-  const read = readApacheSettings(context);
-  if (read.kind === "refused") return [];
-  const { settings } = read;
   const ofHost = compareHost(SERVER_UNITS);
   if (explainAbsence(neededFiles(settings)) !== null)
     return [...compareFiles(ownFiles(settings)), ...ofHost];
@@ -36,21 +34,20 @@ export async function listServerCompared(
   // For a refused configuration the one before is compared: the file itself shows the difference.
   const config = server.config ?? lastRunConfig(settings);
   const version = await readServerVersion(context, settings.binary, "-v");
-  const items: ComparedItem[] = [
+  return [
     ...compareFiles([...(config?.files ?? [settings.configFile]), ...ownFiles(settings)]),
     ...(config === null ? [] : listOfConfig(config)),
     { kind: "version", name: "httpd", value: version?.text ?? NOT_KNOWN },
     ...ofHost,
   ];
-  return items;
 }
 
 /** Files that no configuration includes. */
 function ownFiles(settings: ApacheSettings): string[] {
-  const { configFile, environmentFiles, testConfigFile } = settings;
+  const { configFile, environmentFiles, deepChecks } = settings;
   const ofUnit = findServerUnit(settings)?.files ?? [];
   const found = [...ofUnit, ...environmentFiles];
-  return [configFile, ...found, ...(testConfigFile === null ? [] : [testConfigFile])];
+  return [configFile, ...found, ...(deepChecks.file === null ? [] : [deepChecks.file])];
 }
 
 function listOfConfig({ facts, certificates, modules, serverRoot }: RunConfig): ComparedItem[] {
@@ -74,7 +71,7 @@ function listOfConfig({ facts, certificates, modules, serverRoot }: RunConfig): 
 function listHosts(members: readonly string[]): ComparedItem[] {
   const lines = readHostsLines();
   return members
-    .filter((name) => isIP(name.replace(/^\[|\]$/g, "")) === 0)
+    .filter((name) => isIP(withoutBrackets(name)) === 0)
     .map((name) => {
       const own = lines.filter(({ names }) => names.includes(name)).map(({ ip }) => ip);
       return { kind: "hosts", name, value: own.join(" ") || "not in /etc/hosts" };

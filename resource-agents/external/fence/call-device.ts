@@ -1,7 +1,7 @@
 /** One action of one fence device. All is told on standard input: no process list shows it. */
 import type { CommandResult } from "../../contract.ts";
+import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
-import { parseDurationMs } from "../parse-duration.ts";
 import { type DeviceAction, isClusterParameter } from "./cluster-parameters.ts";
 import type { FenceAgent } from "./describe-agent.ts";
 import { nameOnDevice } from "./node-names.ts";

@@ -5,7 +5,7 @@
 import { describeParameter, type ResourceAgentParameter } from "../../contract.ts";
 
 /** Actions whose name, time and attempts may differ from device to device. */
-export const DEVICE_ACTIONS = ["reboot", "off", "on", "list", "monitor", "status"] as const;
+const DEVICE_ACTIONS = ["reboot", "off", "on", "list", "monitor", "status"] as const;
 
 /** The actions that a fence agent can be told to take. */
 export type DeviceAction = (typeof DEVICE_ACTIONS)[number];

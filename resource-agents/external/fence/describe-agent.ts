@@ -37,21 +37,11 @@ interface Known {
 
 const known = new Map<string, Known>();
 
-/** The metadata of `stonith:NAME`, or in one line why there is none. */
-export async function describeFenceAgent(
-  name: string,
-  run: RunResourceAgentCommand,
-  folder: string = FENCE_FOLDER_DEFAULT,
-): Promise<ResourceAgentMetadata | string> {
-  const found = await findFenceAgent(name, run, folder);
-  return typeof found === "string" ? found : found.metadata;
-}
-
 /** The fence agent of this name, or in one line why there is none; asked once while it is there. */
 export async function findFenceAgent(
   name: string,
   run: RunResourceAgentCommand,
-  folder: string,
+  folder = FENCE_FOLDER_DEFAULT,
 ): Promise<FenceAgent | string> {
   if (!/^fence_[A-Za-z0-9_-]+$/.test(name)) return `agent "stonith:${name}": not a fence agent`;
   const path = join(folder, name);

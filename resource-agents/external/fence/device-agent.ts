@@ -2,6 +2,7 @@
  * A fence device as a resource: started, it is watched by its monitor. It fences whether it is
  * started or not, as long as it is enabled.
  */
+
 import { OCF_STATUS } from "../../../agent/core/base/index.ts";
 import type {
   ReadinessFinding,
@@ -9,11 +10,11 @@ import type {
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../contract.ts";
-import { failed, SUCCEEDED } from "../../contract.ts";
+import { failed, SUCCEEDED, warns } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import { callDevice } from "./call-device.ts";
 import type { FenceAgent } from "./describe-agent.ts";
-import { askForNode, canFence, isKnown } from "./fence-node.ts";
+import { askForNode, canFence, type DeviceFor, isKnown } from "./fence-node.ts";
 import { findMistakes } from "./find-mistakes.ts";
 import { isForAnyNode } from "./node-names.ts";
 
@@ -28,14 +29,14 @@ const FOR_ANY_NODE =
 
 /** The resource agent of `stonith:fence_…`. */
 export function deviceAgent(agent: FenceAgent): ResourceAgent {
-  const answers = new Map<string, { readonly atMs: number }>();
+  const answeredAt = new Map<string, number>();
   return {
     metadata: agent.metadata,
     start: (context) => start(context, agent),
     stop: (context) => stateOf(context).remove(),
     monitor: (context) => monitor(context, agent),
     validate: (context) => validate(context, agent),
-    checkReadiness: (context) => checkReadiness(context, agent, answers),
+    checkReadiness: (context) => checkReadiness(context, agent, answeredAt),
   };
 }
 
@@ -74,12 +75,10 @@ async function validate(
   const mistakes = findMistakes(context.parameters, agent.able);
   if (mistakes.length > 0) return failed(OCF_STATUS.notConfigured, mistakes.join("; "));
   if (!agent.able.has("validate-all")) return SUCCEEDED;
+  const { timeoutMs, run } = context;
   const parameters = { ...context.parameters, pcmk_monitor_action: "validate-all" };
-  const call = { agent, parameters, timeoutMs: context.timeoutMs } as const;
-  const { status, reason } = await callDevice(
-    { ...call, action: "monitor", node: null },
-    context.run,
-  );
+  const call = { agent, parameters, timeoutMs, action: "monitor", node: null } as const;
+  const { status, reason } = await callDevice(call, run);
   return status === 0 ? SUCCEEDED : failed(OCF_STATUS.notConfigured, reason);
 }
 
@@ -87,34 +86,32 @@ async function validate(
 async function checkReadiness(
   context: ResourceAgentContext,
   agent: FenceAgent,
-  answers: Map<string, { readonly atMs: number }>,
+  answeredAt: Map<string, number>,
 ): Promise<readonly ReadinessFinding[]> {
   const { parameters, peer: node, run, timeoutMs, resource } = context;
   if (node === undefined) return [];
   const remedy = `lbctl stonith config ${resource}`;
-  if (isForAnyNode(parameters, agent.able)) {
-    return [{ severity: "warns", problem: FOR_ANY_NODE, remedy }];
-  }
+  if (isForAnyNode(parameters, agent.able)) return [warns(FOR_ANY_NODE, remedy)];
   const key = JSON.stringify([resource, parameters, node]);
-  const before = answers.get(key);
-  if (before !== undefined && performance.now() - before.atMs < ANSWER_KEPT_MS) return [];
-  answers.delete(key);
+  const before = answeredAt.get(key);
+  if (before !== undefined && performance.now() - before < ANSWER_KEPT_MS) return [];
+  answeredAt.delete(key);
   const about = { agent, parameters, node, timeoutMs };
   const problem = await findProblem(about, run);
   if (problem === null) {
-    answers.set(key, { atMs: performance.now() });
+    answeredAt.set(key, performance.now());
     return [];
   }
-  return [{ severity: "warns", problem: `cannot fence ${node}: ${problem}`, remedy }];
+  return [warns(`cannot fence ${node}: ${problem}`, remedy)];
 }
 
 async function findProblem(
-  about: Parameters<typeof canFence>[0],
+  about: DeviceFor,
   run: ResourceAgentContext["run"],
 ): Promise<string | null> {
-  const isForIt = await canFence(about, run);
-  if (isForIt === false) return null;
-  if (isForIt !== true) return isForIt;
+  const isForNode = await canFence(about, run);
+  if (isForNode === false) return null;
+  if (isForNode !== true) return isForNode;
   if (!about.agent.able.has("status")) return null;
   const answer = await askForNode(about, run);
   return isKnown(answer) ? null : answer.reason;

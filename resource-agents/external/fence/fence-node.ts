@@ -1,9 +1,10 @@
 /** Fences one node by one device, as far as the device is for it. */
+
+import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
-import { parseDurationMs } from "../parse-duration.ts";
 import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
-import { FENCE_FOLDER_DEFAULT, type FenceAgent, findFenceAgent } from "./describe-agent.ts";
+import { type FenceAgent, findFenceAgent } from "./describe-agent.ts";
 import { hostCheckOf, isListed, nameOnDevice, readNodeMap } from "./node-names.ts";
 
 /** Longest time for the question that lets the other node win: a device may hang. */
@@ -41,12 +42,12 @@ export interface FencePorts {
 
 /** Never rejects. */
 export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<FenceResult> {
-  const { run, folder = FENCE_FOLDER_DEFAULT } = ports;
+  const { run, folder } = ports;
   const agent = await findFenceAgent(wish.agentType, run, folder);
   if (typeof agent === "string") return { kind: "failed", reason: agent };
-  const isForIt = await canFence({ ...wish, agent }, run);
-  if (isForIt !== true) {
-    return isForIt === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForIt };
+  const isForNode = await canFence({ ...wish, agent }, run);
+  if (isForNode !== true) {
+    return isForNode === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForNode };
   }
   await Promise.all([
     wish.isDelayed ? ports.wait(delayOf(wish, ports.random)) : null,

@@ -2,7 +2,7 @@
  * Mistakes in the parameters that the cluster reads itself: no agent complains of them, and a
  * device with such a value would fence late, or not at all.
  */
-import { parseDurationMs } from "../parse-duration.ts";
+import { parseDurationMs } from "../../contract.ts";
 import type { FenceAgent } from "./describe-agent.ts";
 
 const HOST_CHECKS: ReadonlySet<string> = new Set(["static-list", "dynamic-list", "status", "none"]);

@@ -12,11 +12,6 @@ export function readNodeMap(text: string): ReadonlyMap<string, string> {
   return new Map(entries);
 }
 
-/** The nodes that `pcmk_host_list` names. */
-export function readNodeList(text: string): readonly string[] {
-  return text.split(/[\s,;]+/).filter((name) => name !== "");
-}
-
 /** The device's name for this node. */
 export function nameOnDevice(parameters: Parameters, node: string): string {
   return readNodeMap(parameters["pcmk_host_map"] ?? "").get(node.toLowerCase()) ?? node;
@@ -50,7 +45,9 @@ export function isForAnyNode(parameters: Parameters, able: ReadonlySet<string>):
 /** True for a node that one of the two lists of the configuration names. */
 export function isListed(parameters: Parameters, node: string): boolean {
   const wanted = node.toLowerCase();
-  const listed = readNodeList(parameters["pcmk_host_list"] ?? "");
+  const listed = (parameters["pcmk_host_list"] ?? "")
+    .split(/[\s,;]+/)
+    .filter((name) => name !== "");
   const isMapped = readNodeMap(parameters["pcmk_host_map"] ?? "").has(wanted);
   return isMapped || listed.some((name) => name.toLowerCase() === wanted);
 }

@@ -6,6 +6,14 @@ const QUICK_POLL_MS = 1;
 const QUICK_FOR_MS = 50;
 const POLL_MS = 5;
 
+/** Part of an action's time that is kept for reporting what went wrong. */
+export const RESERVE_MS = 500;
+
+/** The time on `performance.now()` at which an action that begins now has to stop waiting. */
+export function deadlineOf({ timeoutMs }: ResourceAgentContext): number {
+  return performance.now() + Math.max(timeoutMs - RESERVE_MS, POLL_MS);
+}
+
 /** True when none of the processes is alive any more, at the latest at `endsAt`. */
 export async function untilGone(
   context: ResourceAgentContext,

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { readText } from "../../host-checks/index.ts";
 
 /** A live process of a server. `startTicks` tells it from a later one with the same id. */
 export interface ServerProcess {
@@ -22,14 +23,9 @@ export interface ServerProcesses {
   readonly others: readonly ServerProcess[];
 }
 
-/** Reads the process id in a PID file; null when there is none. */
-export function readPidFile(path: string): number | null {
-  try {
-    const text = readFileSync(path, "utf8").trim();
-    return /^[1-9][0-9]{0,8}$/.test(text) ? Number(text) : null;
-  } catch {
-    return null;
-  }
+/** The parent, if there is one, and all other processes. */
+export function allOf({ parent, others }: ServerProcesses): readonly ServerProcess[] {
+  return parent === null ? others : [parent, ...others];
 }
 
 /**
@@ -65,21 +61,12 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
 
 /** True when any process of that id is alive, whoever owns it. */
 export function isLiveId(pid: number): boolean {
-  try {
-    return parseStat(readFileSync(`/proc/${pid}/stat`, "utf8")) !== null;
-  } catch {
-    return false;
-  }
+  return parseStat(readText(`/proc/${pid}/stat`)) !== null;
 }
 
 /** True while this very process is alive. */
-export function isAlive(process: ServerProcess): boolean {
-  try {
-    const found = parseStat(readFileSync(`/proc/${process.pid}/stat`, "utf8"));
-    return found !== null && found.startTicks === process.startTicks;
-  } catch {
-    return false;
-  }
+export function isAlive({ pid, startTicks }: ServerProcess): boolean {
+  return parseStat(readText(`/proc/${pid}/stat`))?.startTicks === startTicks;
 }
 
 /**

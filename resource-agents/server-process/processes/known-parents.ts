@@ -38,14 +38,11 @@ export function findKnownParent({ key, binary, isOwn, search }: ParentSearch): S
   }
   const found = search();
   // A parent that was killed is kept: its workers are told by its group.
-  if (found.parent !== null) rememberParent(key, found.parent);
+  if (found.parent !== null) {
+    if (parents.size >= REMEMBERED_MAX) parents.clear();
+    parents.set(key, found.parent);
+  }
   return found;
-}
-
-/** Notes a parent process that was found in another way. */
-export function rememberParent(key: string, parent: ServerProcess): void {
-  if (parents.size >= REMEMBERED_MAX) parents.clear();
-  parents.set(key, parent);
 }
 
 /** The id of the parent that was found last, alive or not; null when none was found. */

@@ -1,14 +1,10 @@
-import { readFileSync } from "node:fs";
+import { readText } from "../../host-checks/index.ts";
 import type { ServerProcess } from "./find-processes.ts";
 
 /** The state of a process or thread by its folder in /proc, such as `S`; "" when it has ended. */
 export function readState(folder: string): string {
-  try {
-    const stat = readFileSync(`${folder}/stat`, "utf8");
-    return stat.charAt(stat.lastIndexOf(")") + 2);
-  } catch {
-    return "";
-  }
+  const stat = readText(`${folder}/stat`);
+  return stat.charAt(stat.lastIndexOf(")") + 2);
 }
 
 /**
