@@ -32,7 +32,8 @@ export const SILENT_PROBES_NEEDED = 3;
 
 /**
  * Questions that must stay without an answer once a host has answered in the same silence: then a
- * lost packet is the likelier cause. With 30 % of all packets lost, one in 10^8 such rows is wrong.
+ * lost packet is the likelier cause. With 30 % of all packets lost, one in 10^8 such series is
+ * wrong.
  */
 export const SILENT_QUESTIONS_NEEDED = 30;
 
@@ -51,13 +52,14 @@ export const PROBE_WAIT_MAX_MS = 100;
 export const HELD_PROBE_GAP_MS = 100;
 
 /**
- * The same when there is no answer, but something else forbids the takeover, such as a peer heard.
+ * The same when no address answers but something else forbids the takeover, such as the peer's
+ * tokens.
  */
 export const VETOED_PROBE_GAP_MS = 1000;
 
 /**
- * Silence that is older than this proves nothing, in milliseconds: this node stood still, and what
- * it has not read yet may say otherwise.
+ * Silence that is older than this proves nothing, in milliseconds: this node was paused, and unread
+ * packets may contradict it.
  */
 export const SILENCE_COUNTS_MS = 400;
 
@@ -135,7 +137,7 @@ export function probeWaitMs(tokenTimeoutMs: number): number {
   return between(PROBE_WAIT_MIN_MS, Math.floor(tokenTimeoutMs / 10), PROBE_WAIT_MAX_MS);
 }
 
-/** Number of questions that one probe asks for each of so many addresses. */
+/** Number of questions that one probe asks for each of `targetCount` addresses. */
 export function questionsOfProbe(tokenTimeoutMs: number, targetCount: number): number {
   const wished = Math.floor(tokenTimeoutMs / 100);
   const gapMs = between(QUESTION_GAP_MIN_MS, wished, QUESTION_GAP_MAX_MS);
@@ -153,9 +155,8 @@ export function notePeerJoined(state: Arbitration): Arbitration {
 }
 
 /**
- * The tokens of a peer that is not a member come, or no longer come. One that counted as gone and
- * does not hear this node is there after all: when it falls silent its addresses have to be asked
- * for.
+ * Tokens from a peer that is not a member have begun or stopped. A peer that counted as gone but is
+ * only deaf is there after all: when it falls silent, its addresses have to be probed.
  */
 export function noteVoice(state: Arbitration, voice: PeerVoice, now: Instant): Arbitration {
   const heard = { ...state, peerVoice: voice };
@@ -189,10 +190,10 @@ export interface Loss {
   readonly targets: readonly ProbeTarget[];
   /**
    * Token timeouts to wait after anything but a lost token. It differs between two nodes that start
-   * alone at the same moment, so that the second one meets the address of the first.
+   * alone at the same moment, so that the second one finds the address of the first.
    */
   readonly turns: number;
-  /** Time for which the addresses stay that its agent left behind; by default it left none. */
+  /** Time for which addresses left behind by the peer's agent stay; by default it left none. */
   readonly leftForMs?: number;
 }
 
@@ -248,7 +249,7 @@ export function noteProbed(
   const isSilent = answered.length === 0 && couldAsk;
   // The targets may have changed since the probe began.
   const isWhole = state.targets.every(({ ip }) => answers.some((answer) => answer.ip === ip));
-  // A peer that does not hear this node hears it again now, and has to find out and let go.
+  // The link is back: the peer hears this node again, and needs time to notice and let go.
   const hasLinkAgain = couldAsk && !state.couldAsk;
   const hearsAt = hasLinkAgain ? now + state.tokenTimeoutMs : state.lostUntilAt;
   const probed = {
@@ -270,7 +271,7 @@ export function noteProbed(
 function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number {
   const { tokenTimeoutMs } = state;
   const isDue = state.peer === "lost" && now >= state.lostUntilAt;
-  // A host that is there stays, and nothing waits for it to go.
+  // A host's own address does not expire, so frequent probes gain nothing.
   const isHost = state.targets.every((target) => target.isHost === true);
   if (!isSilent && isDue && isHost) return VETOED_PROBE_GAP_MS;
   // An answer comes at once: without a gap the next question would follow it every millisecond.
@@ -284,9 +285,9 @@ function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number
 export interface Veto {
   /** The nodes run with different cluster files. */
   readonly hasOtherFiles: boolean;
-  /** This node is still stopping what it had: it must ask for that before it starts it again. */
+  /** This node is still stopping its resources, and must probe their addresses before a restart. */
   readonly isDropping: boolean;
-  /** The peer has to be fenced: that its addresses are silent is not enough. */
+  /** The peer has to be fenced; silent addresses are not enough. */
   readonly mustFence: boolean;
   /** There is a witness, and it has not decided for this node. */
   readonly lacksWitness: boolean;
@@ -335,7 +336,8 @@ function forgetOldSilence(state: Arbitration, now: Instant): Arbitration {
 
 /**
  * True when this node has taken over, or is about to: a peer that hears this and is not heard gives
- * way. Said with half of the evidence, so that the peer has let go when all of it is there.
+ * way. The claim is made at half of the evidence, so that the peer has let go when the evidence is
+ * complete.
  */
 export function isClaiming(state: Arbitration): boolean {
   if (state.peerVoice === "deaf") return false;
@@ -344,9 +346,9 @@ export function isClaiming(state: Arbitration): boolean {
 }
 
 /**
- * True when a member that is suspected need not be waited for: neither it nor its kernel, which
- * answers whatever processes do, has said anything. Only a short token timeout ends like this: a
- * longer one is chosen to ride over pauses of the whole host.
+ * True when a member that is suspected need not be waited for: it is silent, and so is its kernel,
+ * which answers whatever its processes do. Only a short token timeout ends early: a longer one is
+ * chosen to ride out pauses of the whole host.
  */
 export function isSilentEarly(state: Arbitration, now: Instant): boolean {
   if (state.peer !== "member" || !state.isProbing || !isQuick(state.tokenTimeoutMs)) return false;
@@ -368,7 +370,7 @@ export function isAboutToDecide(state: Arbitration, now: Instant): boolean {
 /** Next time at which arbitration acts by itself; null: none. */
 export function arbitrationDeadline(state: Arbitration, now: Instant): Instant | null {
   const waiting = state.peer === "lost" && now < state.lostUntilAt ? state.lostUntilAt : null;
-  // With nothing to ask for no probe ever begins: its time would stay due and wake for nothing.
+  // Without targets no probe begins, so its time would stay due and wake the process for nothing.
   const isAsking = state.isProbing && state.targets.length > 0;
   return earliest([isAsking ? state.nextProbeAt : null, waiting]);
 }
@@ -443,7 +445,7 @@ function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant):
   return leftUntilAt !== null && now < leftUntilAt && !wasAnswered;
 }
 
-/** The peer may have heard that this node claims: then it has had time to let go, too. */
+/** True after enough silent probes, once a peer that heard the claim has had time to let go. */
 function isSilentEnough(state: Arbitration, now: Instant): boolean {
   const claimsForMs = now - (state.halfSilentAt ?? now);
   const hasHadTime = claimsForMs >= probeWaitMs(state.tokenTimeoutMs);
@@ -456,7 +458,7 @@ function isSilentEnough(state: Arbitration, now: Instant): boolean {
  */
 function silentProbesNeeded({ wasAnswered, tokenTimeoutMs }: Arbitration): number {
   if (!wasAnswered) return SILENT_PROBES_NEEDED;
-  // Counted for one address: of several the peer has to miss the questions for each.
+  // Counted for one address: with several, the peer has to miss the questions for each.
   const questions = questionsOfProbe(tokenTimeoutMs, 1);
   const pauseMs = Math.max(tokenTimeoutMs, 1000 * leaseLifetimeSec(tokenTimeoutMs));
   const ofPause = Math.ceil(pauseMs / probeWaitMs(tokenTimeoutMs));

@@ -13,16 +13,18 @@ import {
 /** The settings that decide it. */
 export interface CoverageFacts {
   readonly tokenTimeoutMs: number;
-  /** True when a lost node is fenced before anything of it starts elsewhere. */
+  /** True when a lost node is fenced before any of its resources starts elsewhere. */
   readonly isFenced: boolean;
-  /** Nodes for which no fence device works: nothing of them would be taken over. Absent: none. */
+  /**
+   * Nodes for which no fence device works: their resources would never be taken over. Absent: none.
+   */
   readonly unfenceable?: readonly NodeName[];
   /**
    * Time after which a node that starts alone goes on without its peer, in milliseconds; null:
    * never.
    */
   readonly aloneAfterMs: number | null;
-  /** Longest times with a witness until a lost node, and one never heard, is passed; null: none. */
+  /** Longest waits with a witness: for a lost node, and for one never heard; null: no witness. */
   readonly witness: {
     readonly takeoverMaxMs: number;
     readonly startsAfterMs: number;
@@ -81,7 +83,7 @@ function withDevices(one: Coverage, unfenceable: readonly NodeName[]): Coverage 
   return openWithout(`a fence device that is known to work for ${unfenceable.join(" and ")}`, one);
 }
 
-/** Failures that end as well without an answer of the witness. */
+/** Failures whose outcome does not depend on an answer from the witness. */
 const WITHOUT_WITNESS: ReadonlySet<string> = new Set([
   "agent hang",
   STUCK,

@@ -10,7 +10,7 @@ import {
 /**
  * The stamp of a CIB: its version and a digest of all its content but the lineage. Two CIBs with
  * the same stamp are the same configuration, changed last by the same person at the same time.
- * What the first release does not know does not count, so that it has the same stamp.
+ * Members that the first release lacks are left out, so that it computes the same stamp.
  */
 export function stampOf(cib: Cib): CibStamp {
   const { lineage: _lineage, ...content } = splitNewer(cib).known;
@@ -18,16 +18,16 @@ export function stampOf(cib: Cib): CibStamp {
 }
 
 /**
- * True when the CIB is the stamped one or came out of it by changes, as far back as its lineage
- * goes (`LINEAGE_MAX` changes). False also means "not known": an older ancestor is forgotten.
+ * True when the CIB is the stamped one or descends from it, as far back as its lineage goes
+ * (`LINEAGE_MAX` changes). False also means "not known": an older ancestor is forgotten.
  */
 export function descendsFrom(cib: Cib, stamp: CibStamp): boolean {
   return [stampOf(cib), ...cib.lineage].some((ancestor) => isSameStamp(ancestor, stamp));
 }
 
 /**
- * Digests of the configurations that this one came out of, newest first. The one that every new
- * cluster begins with says nothing of a common past, and is left out.
+ * Digests of this configuration's ancestors, newest first. The initial configuration is left out:
+ * every cluster begins with it, so it proves no common past.
  */
 export function listAncestors({ lineage }: Cib): readonly string[] {
   return lineage.filter(({ version }) => version.epoch > 0).map(({ digest }) => digest);

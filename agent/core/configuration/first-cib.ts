@@ -5,7 +5,7 @@ import { type Cib, emptyCib, type NodeName } from "../model/index.ts";
  * of more than 1 speaks for the other node. Pacemaker's own default is 0, with which a resource
  * that is added, or a node that comes back, may move another one; pcs gives new clusters 1 as well.
  *
- * Either node may start first, and both may start apart: they begin with the same stamp, and any
+ * Either node may start first, and both may start alone: they begin with the same stamp, and any
  * configuration that was changed once is newer.
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {

@@ -34,7 +34,7 @@ export {
 } from "./named-members.ts";
 export { type NamedKind, RESOURCES, renderNearNames, suggestNames } from "./near-names.ts";
 export { OPERATION_NAMES } from "./operation-names.ts";
-export { type ParsedCib, parseCib } from "./parse-cib.ts";
+export { parseCib } from "./parse-cib.ts";
 export {
   findGroupOf,
   findResource,
@@ -50,7 +50,6 @@ export {
   OPERATION_OPTIONS,
 } from "./value-tables.ts";
 export {
-  DURATION_MAX_MS,
   normalValue,
   parseDuration,
   parseInteger,

@@ -11,15 +11,15 @@ import { rulesOf, setsOf } from "./change/named-in-constraint.ts";
 import { listResources } from "./resource-tree.ts";
 
 /** One id of the configuration and its owner. */
-export interface BorneId {
+export interface UsedId {
   readonly id: string;
   readonly bearer: string;
-  /** The same id may be borne twice when this is equal: a set that is used in two places. */
+  /** The same id may be used twice when this is equal: a set that is used in two places. */
   readonly content?: unknown;
 }
 
 /** Every id of the configuration, in definition order, repeated where repeated. */
-export function listIds(cib: Cib): readonly BorneId[] {
+export function listIds(cib: Cib): readonly UsedId[] {
   return [
     ...idsOfSets(cib.propertySets, "a set of properties"),
     ...idsOfSets(cib.resourceDefaultSets, "a set of resource defaults"),
@@ -47,7 +47,7 @@ export function listIds(cib: Cib): readonly BorneId[] {
   ];
 }
 
-function idsOfRunnable(runnable: Primitive | ResourceTemplate, bearer: string): readonly BorneId[] {
+function idsOfRunnable(runnable: Primitive | ResourceTemplate, bearer: string): readonly UsedId[] {
   const { id, parameterSets, metaSets, utilizationSets, operations } = runnable;
   return [
     { id, bearer },
@@ -61,14 +61,14 @@ function idsOfRunnable(runnable: Primitive | ResourceTemplate, bearer: string): 
   ];
 }
 
-function idsOfSets(sets: readonly ValueSet[] | undefined, bearer: string): readonly BorneId[] {
+function idsOfSets(sets: readonly ValueSet[] | undefined, bearer: string): readonly UsedId[] {
   return (sets ?? []).flatMap((set) => [
     { id: set.id, bearer, content: set },
     ...(set.rule === null ? [] : idsOfRule(set.rule, `a rule of ${set.id}`)),
   ]);
 }
 
-function idsOfRule(rule: Rule, bearer: string): readonly BorneId[] {
+function idsOfRule(rule: Rule, bearer: string): readonly UsedId[] {
   const inner = rule.conditions.filter((condition) => condition.kind === "rule");
   return [
     { id: rule.id, bearer, content: rule },
@@ -76,7 +76,7 @@ function idsOfRule(rule: Rule, bearer: string): readonly BorneId[] {
   ];
 }
 
-function idsOfConstraint(constraint: Constraint): readonly BorneId[] {
+function idsOfConstraint(constraint: Constraint): readonly UsedId[] {
   const { id } = constraint;
   return [
     { id, bearer: `a constraint (${CONSTRAINT_WORDS[constraint.kind]})` },
@@ -98,13 +98,14 @@ const CONSTRAINT_WORDS = {
 } as const;
 
 /**
- * An id made from `wanted` that is not in use yet: foreign characters become `-`, then `-1`, `-2`.
+ * An id made from `wanted` that is not in use yet: invalid characters become `-`, and `-1`, `-2`
+ * and so on is appended if needed.
  */
 export function freeId(cib: Cib, wanted: string): string {
   return idMaker(cib)(wanted);
 }
 
-/** Makes an id from a wanted one that is free, and remembers it: the next call gives another. */
+/** Makes a free id from the wanted one and reserves it, so the next call gives another. */
 export type IdMaker = (wanted: string) => string;
 
 /** Makes several free ids for one change. */
@@ -119,7 +120,7 @@ export function idMaker(cib: Cib): IdMaker {
   };
 }
 
-/** The text with everything that an id must not hold turned into `-`. */
+/** The text with every character that is invalid in an id turned into `-`. */
 export function idText(wanted: string): string {
   return wanted.replace(/[^A-Za-z0-9._-]/g, "-");
 }

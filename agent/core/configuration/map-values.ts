@@ -1,4 +1,4 @@
-/** Goes over all names and values of a configuration. */
+/** Maps all names and values of a configuration. */
 import type {
   Cib,
   Clone,
@@ -11,7 +11,7 @@ import type {
   ValueSet,
 } from "../model/index.ts";
 
-/** Place of some values. `noun` is the kind of their names; `owner` has them, "": the cluster. */
+/** Place of some values: `noun` is the kind of their names, and `owner` is "" for the cluster. */
 export interface ValuePlace {
   readonly noun:
     | "property"
@@ -23,7 +23,7 @@ export interface ValuePlace {
   readonly owner: string;
 }
 
-/** Gives the values that take the place of others. */
+/** Returns the replacement for one group of values. */
 export type ValueMapper = (values: NameValues, place: ValuePlace) => NameValues;
 
 /** The configuration with all its values mapped, those in sets too. */
@@ -115,7 +115,7 @@ function mapOperation(map: ValueMapper, operation: OperationDefinition): Operati
   };
 }
 
-/** Sets under their member name; left out when they are. */
+/** The mapped sets under their member name; an absent member stays absent. */
 function mapSets<Name extends string>(
   map: ValueMapper,
   place: ValuePlace,
@@ -126,7 +126,7 @@ function mapSets<Name extends string>(
   );
 }
 
-/** Values under their member name; left out when they are. */
+/** The mapped values under their member name; an absent member stays absent. */
 function mapPlain<Name extends string>(
   map: ValueMapper,
   place: ValuePlace,

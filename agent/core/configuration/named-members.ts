@@ -35,7 +35,7 @@ export function optionNames(kind: Kind): readonly string[] {
   return namesOf(CONSTRAINT_OPTIONS[kind]);
 }
 
-/** The names of the attributes that CIB files have for things of this kind, but the id. */
+/** The names of the XML attributes of this kind in CIB files, except the id. */
 export function attributeNames(kind: Bearer): readonly string[] {
   return namesOf(MEMBERS[kind] ?? {});
 }
@@ -57,8 +57,8 @@ const VALUE_WORDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The options that have a text; `textOf` gives it by the name that people know. Those with a wrong
- * text are left out and told to `refuse`.
+ * Parses the options that were given; `textOf` returns the text of an option by its public name.
+ * Options with an invalid text are left out and passed to `refuse`.
  */
 export function parseOptions<All extends Members>(
   options: All,
@@ -85,12 +85,12 @@ export function optionWords(constraint: { readonly kind: Kind }): readonly strin
   return Object.entries(texts).map(([name, text]) => `${name}=${text}`);
 }
 
-/** The attributes that CIB files have for a thing of this kind, but the id. */
+/** The XML attributes of `bearer` in CIB files, except the id. */
 export function attributesOf(kind: Bearer, bearer: object): NameValues {
   return textsOf(MEMBERS[kind] ?? {}, bearer);
 }
 
-/** The texts of these members that something has, by the names of their attributes. */
+/** The values of these members in `bearer` as texts, by attribute name. */
 export function textsOf(members: Members, bearer: object): NameValues {
   const values = new Map<string, unknown>(Object.entries(bearer));
   const entries = Object.entries(members).flatMap(([member, { attribute }]) => {

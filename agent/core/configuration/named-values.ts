@@ -23,9 +23,9 @@ const CAPACITY: ValueType = { kind: "integer", min: 0, max: Number.MAX_SAFE_INTE
 
 /**
  * Sets and removes values: an empty text removes the name. A value of the table's type is stored in
- * its normal form (`normalValue`); any other is stored as it is, for `checkValues` to refuse.
- * A name of another release becomes the stored one. `table` is null where the names are free. The
- * names of the result are in the order of their first setting.
+ * its normal form (`normalValue`); any other is stored as it is, for `checkValues` to refuse. An
+ * alias from another Pacemaker release becomes the stored name. `table` is null where the names are
+ * free. The names of the result are in the order of their first setting.
  */
 export function assignValues(
   current: NameValues,
@@ -42,8 +42,9 @@ export function assignValues(
 }
 
 /**
- * Problems of removing names that are neither set nor known, which are most likely misspelt, and of
- * naming one setting by two names. A known name that is not set may be removed: nothing changes.
+ * Problems of assignments: the removal of a name that is unset and unknown, so probably misspelt,
+ * and one setting given under two names. Removing a known name that is unset is allowed and changes
+ * nothing.
  */
 export function checkAssignments(
   path: string,

@@ -24,10 +24,7 @@ export function renderNearNames(wanted: string, known: readonly string[]): strin
   return `${close.join(", ")} and ${known.length - close.length} more`;
 }
 
-/**
- * Words for the things that are named: for one of them, for several, and the command that lists all
- * where they may be many.
- */
+/** Words for a kind of named thing: singular, plural, and the command that lists them all. */
 export interface NamedKind {
   readonly one: string;
   readonly many: string;

@@ -13,7 +13,7 @@ import {
 import { RESOURCES, suggestNames } from "./near-names.ts";
 import { readBoolean } from "./value-types.ts";
 
-/** All resources in definition order: each one that contains others, followed by those. */
+/** All resources in definition order: each container followed by its contents. */
 export function listResources(cib: Cib): readonly Resource[] {
   return cib.resources.flatMap(withContents);
 }
@@ -75,8 +75,8 @@ export function findCloneOf(cib: Cib, id: ResourceId): Clone | null {
 }
 
 /**
- * The id that a constraint on this resource counts for: that of the clone that holds it, or its own
- * id. Constraints on what is in a group count for that alone.
+ * The id that a constraint on this resource applies to: that of its clone, otherwise its own. A
+ * constraint on a member of a group applies to that member alone.
  */
 export function outermostId(cib: Cib, id: ResourceId): ResourceId {
   return findCloneOf(cib, id)?.id ?? id;

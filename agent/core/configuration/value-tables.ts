@@ -261,7 +261,7 @@ export const TABLES = {
   operationDefault: { noun: "operation option", definitions: OPERATION_DEFAULTS },
 } as const satisfies Record<string, ValueTable>;
 
-/** The name under which a value is stored: the same one, unless it is one of another release. */
+/** The name under which a value is stored: aliases from other Pacemaker releases are resolved. */
 export function storedName(table: ValueTable, name: string): string {
   return table.definitions.find(({ otherNames }) => otherNames?.includes(name))?.name ?? name;
 }

@@ -16,13 +16,13 @@ export type ValueType =
   | { readonly kind: "count" }
   | { readonly kind: "score" }
   | { readonly kind: "duration" }
-  /** A duration, or -1: the cluster finds it out. */
+  /** A duration, or -1: the cluster determines it. */
   | { readonly kind: "durationOrAuto" }
   | { readonly kind: "percentage" }
   | {
       readonly kind: "choice";
       readonly choices: readonly string[];
-      /** Choices of other releases of Pacemaker, with the ones as which they are stored. */
+      /** Choices of other releases of Pacemaker, each with the choice that is stored for it. */
       readonly otherWords?: Readonly<Record<string, string>>;
     }
   | { readonly kind: "text" };
@@ -31,7 +31,7 @@ export type ValueType =
 export interface ValueDefinition {
   readonly name: string;
   readonly type: ValueType;
-  /** The value that counts when it is not set; "" when there is none. */
+  /** The value that applies when it is not set; "" when there is none. */
   readonly default: string;
   /** One line for people. */
   readonly description: string;
@@ -45,7 +45,7 @@ export interface ValueTable {
   readonly definitions: readonly ValueDefinition[];
 }
 
-/** Milliseconds of a duration; null when it is none, or longer than `DURATION_MAX_MS`. */
+/** Milliseconds of a duration; null when it is invalid, or longer than `DURATION_MAX_MS`. */
 export function parseDuration(text: string): number | null {
   const milliseconds = parseMs(text);
   return milliseconds === null || milliseconds > DURATION_MAX_MS ? null : milliseconds;
@@ -67,7 +67,7 @@ export function parseScore(text: string): number | null {
   return score === null || Math.abs(score) > INFINITY_SCORE ? null : score;
 }
 
-/** A whole number of at most 15 digits; null when it is none. */
+/** A whole number of at most 15 digits; null for any other text. */
 export function parseInteger(text: string): number | null {
   // Adding 0 turns -0 into 0, which would otherwise be written as another text.
   return WHOLE_NUMBER.test(text) ? Number(text) + 0 : null;
@@ -75,7 +75,7 @@ export function parseInteger(text: string): number | null {
 
 /**
  * The text under which a value is stored: booleans as `true` or `false`, choices in their own case,
- * numbers without sign and zeros in front; the rest as it was written. Null: not of the type.
+ * numbers without a plus sign or leading zeros; the rest as it was written. Null: not of the type.
  */
 export function normalValue(type: ValueType, text: string): string | null {
   switch (type.kind) {
@@ -140,17 +140,17 @@ export function readBoolean(values: NameValues, name: string, fallback: boolean)
   return parseBoolean(readText(values, name) ?? "") ?? fallback;
 }
 
-/** A whole number by its name; `fallback` when it is not set or is none. */
+/** A whole number by its name; `fallback` when it is unset or invalid. */
 export function readInteger(values: NameValues, name: string, fallback: number): number {
   return parseInteger(readText(values, name) ?? "") ?? fallback;
 }
 
-/** A score or count by its name, INFINITY as 1 000 000; `fallback` when not set or none. */
+/** A score or count by its name, INFINITY as 1 000 000; `fallback` when unset or invalid. */
 export function readScore(values: NameValues, name: string, fallback: number): number {
   return parseScore(readText(values, name) ?? "") ?? fallback;
 }
 
-/** Milliseconds of a duration by its name; `fallback` when it is not set or is none. */
+/** Milliseconds of a duration by its name; `fallback` when it is unset or invalid. */
 export function readDurationMs(values: NameValues, name: string, fallback: number): number {
   return parseDuration(readText(values, name) ?? "") ?? fallback;
 }

@@ -1,17 +1,17 @@
 /**
- * Fences the other node: which device is told what, in which order, and what counts as done.
+ * Fences the other node: which device gets which command, in which order, and what counts as done.
  *
  *   waiting ──time──▶ running ──a level has done it──▶ confirming ──heard no more──▶ done
  *      ▲                 └──no level has──▶ failed, rests ──┐  └──it still runs──▶ next level
  *      └────────────────────────────────────────────────────┘
  *
  * Levels are tried one after the other; all devices of one must succeed. It goes on until it
- * succeeds or is no longer needed: without it nothing of that node may be taken over.
+ * succeeds or is no longer needed: without it none of that node's resources may be taken over.
  */
 import type { Instant } from "../base/index.ts";
 import type { FenceOrder, FenceOutcome, FencingMethod, FencingRecord } from "../model/index.ts";
 
-/** Records that are kept. */
+/** Number of records that are kept. */
 export const FENCING_RECORDS_MAX = 50;
 
 /** Time before the next attempt after a failed one, while there are few, in milliseconds. */
@@ -20,7 +20,7 @@ export const FENCING_REST_MS = 2000;
 /** The same after `stonith-max-attempts` of them. */
 export const FENCING_LONG_REST_MS = 60_000;
 
-/** A device, and what it takes. */
+/** A device with its agent and parameters. */
 export type FenceDevice = Pick<FenceOrder, "device" | "agent" | "parameters">;
 
 /** Devices that are tried together. */
@@ -31,7 +31,7 @@ export interface FencingWish {
   readonly target: string;
   readonly method: FencingMethod;
   readonly client: string;
-  /** Time that others get first: the node that serves is to win against one that does not. */
+  /** Head start for the other node: the node that serves should win against one that does not. */
   readonly delayMs: number;
   /** True when the devices' own delays are kept. */
   readonly isDelayed: boolean;
@@ -48,11 +48,11 @@ export interface OpenFencing extends FencingWish {
    */
   readonly until: Instant;
   readonly levels: readonly FencingLevel[];
-  /** Of this attempt: what is done next, and what has been done. */
+  /** The remaining steps of the current level. */
   readonly steps: readonly Step[];
   readonly usedDevices: readonly string[];
   readonly callId: number | null;
-  /** The life of the node when a device was told to end it; null: it was not a member. */
+  /** The target's incarnation when a device was told to end it; null: it was not a member. */
   readonly life: string | null;
   readonly failedAttempts: number;
   /** Reason why the last attempt failed; "": none has. */
@@ -77,9 +77,9 @@ export interface Fencing {
 export interface FencingFacts {
   readonly now: Instant;
   readonly wallMs: number;
-  /** Life of the node that is a member now; null: none. A node that was off begins another. */
+  /** The target's incarnation if it is a member now; null: it is not. A reboot begins a new one. */
   readonly targetLife: string | null;
-  /** It is no longer heard, and must have its time before it counts as dead. */
+  /** The target is silent, but has to stay so for a while before it counts as dead. */
   readonly isAwaited: boolean;
   /** Longest time in which a dead member is noticed, in milliseconds. */
   readonly noticedWithinMs: number;
@@ -100,7 +100,9 @@ export interface FencingStep {
 /** Nothing was ever fenced. */
 export const NO_FENCING: Fencing = { open: null, records: [] };
 
-/** Begins a fencing; one of the same node that is under way is joined, and hurried up. */
+/**
+ * Begins a fencing. If one of the same node is under way, the request joins it and may speed it up.
+ */
 export function beginFencing(fencing: Fencing, wish: FencingWish, now: Instant): Fencing {
   const { open } = fencing;
   if (open !== null && open.target === wish.target) {
@@ -147,7 +149,7 @@ export function stepFencing(fencing: Fencing, facts: FencingFacts): FencingStep 
   return tryNextLevel(fencing, attempt, facts);
 }
 
-/** A device has ended; null: it is not waited for any more. */
+/** A device call has ended; null: the call is no longer awaited. */
 export function noteFenceEnd(
   fencing: Fencing,
   ended: { readonly callId: number; readonly outcome: FenceOutcome },
@@ -171,7 +173,7 @@ export function noteFenceEnd(
   const { targetLife } = facts;
   const isOver = open.method === "on" || targetLife === null || targetLife !== open.life;
   if (isOver) return succeed(fencing, used, facts);
-  // A device may say what is not true: a dead node is no longer heard.
+  // A device may report success wrongly, so wait until the node is no longer heard.
   const until = facts.now + facts.noticedWithinMs;
   return idle({ ...fencing, open: { ...used, phase: "confirming", until } });
 }
@@ -215,7 +217,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     isDelayed: isDelayed && isFirst,
     letsTargetWin: letsTargetWin && isDelayed && isFirst,
   };
-  // Power supplies that go on again may bring the node back: that life is not to end any more.
+  // Power supplies that go on again may bring the node back: that new incarnation need not end.
   const life = step.isNeeded ? facts.targetLife : open.life;
   return {
     fencing: { ...fencing, open: { ...open, callId, life } },

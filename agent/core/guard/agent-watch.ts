@@ -12,7 +12,7 @@ const PING_AFTER_MS = 990;
 const PING_SLACK_MS = 30;
 /** Minimum time that an agent gets to answer a ping. */
 const ANSWER_MIN_MS = 1500;
-/** Smallest gap between two looks at the agent that counts as a standstill of this process. */
+/** Smallest gap between two checks of the agent that counts as a pause of this process. */
 const STANDSTILL_MIN_MS = 500;
 
 /** The agent's recent answers to pings. */
@@ -28,8 +28,7 @@ export interface AgentWatch {
 }
 
 /**
- * The watch after a look, and what is due: a ping, or the judgement once all that waits has been
- * read.
+ * The watch after a check, and what is due: a ping, or the verdict once all pending input is read.
  */
 export interface Look {
   readonly watch: AgentWatch;
@@ -39,7 +38,7 @@ export interface Look {
 /** The agent has just started this process, so it is well. */
 export function startWatch(tokenTimeoutMs: number, now: Instant): AgentWatch {
   return {
-    // With the time between two pings: it hangs for at most the larger of 2.5 s and two timeouts.
+    // Including the ping interval, a hang lasts at most 2.5 s or two timeouts, whichever is longer.
     limitMs: Math.max(ANSWER_MIN_MS, 2 * tokenTimeoutMs - 1000),
     // While an answer is missing, tokens are what wakes this process.
     standstillMs: Math.max(STANDSTILL_MIN_MS, (2 * tokenTimeoutMs) / TOKENS_PER_TIMEOUT.calm),
@@ -67,14 +66,15 @@ export function lookAtAgent(before: AgentWatch, now: Instant): Look {
   };
 }
 
-/** The latest time for the next look, if nothing else wakes the process. */
+/** The latest time for the next check, if nothing else wakes the process. */
 export function lookDueAt({ askedAt, hasAnswered, limitMs }: AgentWatch): Instant {
   return askedAt + (hasAnswered ? PING_AFTER_MS + PING_SLACK_MS : limitMs);
 }
 
 /**
- * The agent has answered a ping; only the last one counts. Null: it is at work, and has not read
- * the ping yet. That keeps it well, but does not make it so: it has to read what it has missed.
+ * The agent has answered a ping; only the last one counts. Null: the agent is busy and has not read
+ * the ping yet. That keeps a well agent well, but an unwell agent must first read what it has
+ * missed.
  */
 export function noteAnswer(watch: AgentWatch, ping: number | null): AgentWatch {
   if (ping === null) return watch.isUnwell ? watch : { ...watch, hasAnswered: true };

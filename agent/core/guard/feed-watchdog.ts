@@ -12,7 +12,7 @@ const FEED_AFTER_MS = 1000;
 /** Longest wait for that; then a timer wakes it. */
 const FEED_SLACK_MS = 1000;
 
-/** The agent says what is to be done with it from now on. */
+/** Applies the agent's new instruction for the watchdog. */
 export function changeFeeding(state: Guard, feeding: WatchdogFeeding, now: Instant): GuardStep {
   const changed = { ...state, feeding };
   if (feeding === "fed") return feed(changed, now);
@@ -37,7 +37,7 @@ export function stopFeeding(state: Guard): GuardStep {
     : unchanged(state);
 }
 
-/** Feeds the watchdog once more: the next agent then has the whole timeout to come. */
+/** Feeds the watchdog once more: the next agent then has the whole timeout to start. */
 export function feedOnceMore(state: Guard, now: Instant): GuardStep {
   return state.feeding === "fed" ? feed(state, now) : unchanged(state);
 }

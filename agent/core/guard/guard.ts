@@ -17,7 +17,7 @@ export interface GuardSettings {
   /** True when a supervisor (systemd) starts a dead agent again at once. */
   readonly isSupervised: boolean;
   readonly hasWitness: boolean;
-  /** So many addresses make all leases one second longer while all is well. */
+  /** Each time this many addresses are held, all leases get one second longer while all is well. */
   readonly addressesOfSecond: number;
 }
 
@@ -51,12 +51,12 @@ export type GuardEvent =
     }
   /** Tokens of a peer that is a member come in time, or no longer do. */
   | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
-  /** These addresses, and no others, stay here whatever becomes of the agent. */
+  /** The full list of addresses that stay here whatever happens to the agent. */
   | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
-  /** The addresses held here may stay for `forMs`; null: without an end. */
+  /** The addresses held here may stay for `forMs`; null: without a limit. */
   | { readonly kind: "leasesBound"; readonly forMs: number | null }
   | { readonly kind: "watchdogTold"; readonly feeding: WatchdogFeeding }
-  /** The agent has stopped all that it manages: addresses that are left stay without an end. */
+  /** The agent has stopped all that it manages: the remaining addresses stay permanently. */
   | { readonly kind: "toldToLeave" }
   /** The next agent of this host comes soon: until then addresses stay here for `holdForSec`. */
   | { readonly kind: "restartFollows"; readonly holdForSec: number }
@@ -65,7 +65,7 @@ export type GuardEvent =
   /** Somebody ends this process alone. */
   | { readonly kind: "terminated" };
 
-/** The kernel was told what a task says, or was not. */
+/** The outcome of a kernel task, which may not have reached the kernel. */
 export interface KernelAnswered {
   readonly kind: "kernelAnswered";
   readonly taskId: number;
@@ -84,7 +84,7 @@ export type GuardReport = Extract<
 export type GuardEffect =
   | { readonly kind: "tellKernel"; readonly taskId: number; readonly task: KernelTask }
   | { readonly kind: "report"; readonly report: GuardReport }
-  /** The host has its whole time again, from now on. */
+  /** Restart the watchdog's timeout. */
   | { readonly kind: "feedWatchdog" }
   | { readonly kind: "stopWatchdog" }
   /** Read what waits in pipes and sockets, then come back with `allRead`. */
@@ -99,7 +99,7 @@ export type GuardEffect =
       readonly holds: readonly string[];
     };
 
-/** A lease that goes on. */
+/** An active lease. */
 export interface Lease {
   readonly request: LeaseRequest;
   /** Time at which the last renewal that worked was written, plus its extra lifetime. */
@@ -135,7 +135,7 @@ export type Turn =
       readonly triesLeft: number;
       readonly prefixLengths: readonly number[];
     }
-  /** First the address is looked at, then its lifetime is set. */
+  /** First the address is checked, then its lifetime is set. */
   | {
       readonly kind: "extend";
       readonly lease: Lease;
@@ -143,7 +143,7 @@ export type Turn =
       readonly hasSeen: boolean;
     };
 
-/** Reason why an address is removed; it also says who is told of the end. */
+/** Reason why an address is removed; it also decides how the removal is reported. */
 export type RemovalCause =
   | { readonly kind: "asked"; readonly requestId: number }
   /** A lease that was wanted has ended by itself. */
@@ -186,9 +186,9 @@ export interface Guard {
   readonly farewell: Farewell | null;
   /** Unmanaged addresses, in their canonical form. */
   readonly kept: readonly string[];
-  /** Time at which all managed addresses go, if the agent has not seen to it; null: never. */
+  /** Time at which all managed addresses are removed, unless the agent has acted; null: never. */
   readonly boundAt: Instant | null;
-  /** The agent's wish for the watchdog, and the time at which that was fed last. */
+  /** The agent's instruction for the watchdog, and the time of the last feeding. */
   readonly feeding: WatchdogFeeding;
   readonly fedAt: Instant;
   readonly holdings: readonly Holding[];
@@ -226,7 +226,7 @@ export function isKept({ kept }: Guard, { address }: AddressPlace): boolean {
   return kept.includes(address);
 }
 
-/** True for an address that the kernel is to keep without renewals, and does. */
+/** True for an unmanaged address that already has an unlimited lifetime in the kernel. */
 export function needsNoRenewal(state: Guard, { place, lease }: Holding): boolean {
   return lease?.isEndless === true && isKept(state, place);
 }

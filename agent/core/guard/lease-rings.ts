@@ -1,6 +1,6 @@
 import { type HeartbeatReport, isSameRing, type RingId } from "../model/index.ts";
 
-/** Rings as the agent knows them, which asks for leases. */
+/** The rings as the agent knows them when it requests leases. */
 export interface LeaseRings {
   /** The ring that was reported last; a request for a lease is made for it. */
   readonly present: RingId | null;
@@ -12,9 +12,9 @@ export interface LeaseRings {
 export const NO_LEASE_RINGS: LeaseRings = { present: null, before: null };
 
 /**
- * Notes a new ring. Nothing is taken from this node when the peer joined, just when an agent that
- * starts takes over the renewal of its predecessor; or when it left without any address, just when
- * this node takes over what it had.
+ * Notes a new ring. Two changes take nothing from this node: the peer joins, which may coincide
+ * with a new agent resuming its predecessor's leases; or the peer leaves without any address, which
+ * may coincide with this node's takeover.
  */
 export function noteLeaseRing(
   { present }: LeaseRings,

@@ -34,8 +34,8 @@ interface Reason {
 const RENEW_MARGIN_MS = 300;
 
 /**
- * Every reason for which no address may be held here. What waited during a stall may be wrong by
- * now, and the peer may have taken over what was not renewed.
+ * Every reason for which no address may be held here. A request that waited during a stall may be
+ * outdated, and the peer may have taken over an address that was not renewed.
  */
 const REASONS: readonly Reason[] = [
   { forbids: ["begin", "renew"], why: (is) => (is.isLeaving ? "the node is leaving" : null) },

@@ -47,7 +47,7 @@ export function renewalDueAt(state: Guard): Instant | null {
   return dueAt;
 }
 
-/** Reason why a renewal must not be told to the kernel any more; null: it may. */
+/** Reason why a renewal must no longer be sent to the kernel; null: it may. */
 export function refuseRenewal(state: Guard, lease: Lease, now: Instant): string | null {
   return refuseUse(state, "renew", { ...FRESH, renewedAgoMs: ageMs(lease, now) });
 }
@@ -66,16 +66,16 @@ export function endRenewal(
     return unchanged(put(state, { ...holding, lease: again }));
   }
   const { prefixLengths, problem } = answer;
-  // A renewal adds an address that is gone. So it was looked at first, and if it was gone by then,
-  // it is deleted again.
+  // A renewal re-adds an address that is gone. So the address was checked first, and if it was
+  // gone, it is deleted again.
   if (!prefixLengths.includes(lease.request.prefixLength)) {
     const reason = problem ?? "removed by somebody else";
     return loseLease(state, holding, { reason, wasRemoved: true });
   }
-  // Without a problem the kernel has renewed it, and the next renewal looks again.
+  // Without a problem the kernel has renewed it, and the next renewal checks again.
   if (problem !== null) return loseLease(state, holding, { reason: problem });
   if (lease.isEndless) {
-    // It was only looked at, and is there.
+    // The address was only checked, and it is there.
     const found = { ...lease, isEndless: false, renewal: null, renewedAt: writtenAt };
     return renew(state, { ...holding, lease: found }, now);
   }
@@ -102,7 +102,8 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
   const extraMs = isEndless ? 0 : extraLifetimeMs(state);
   const lifetimeSec = isEndless ? FOREVER_SEC : (lifetimeMs(state) + extraMs) / 1000;
   const renewing = { ...lease, renewal: { taskId, isEndless, extraMs } };
-  // An endless lease was not looked at for long: it may be gone by now, and the peer may have it.
+  // An endless lease has not been checked for a long time: it may be gone by now, and the peer may
+  // have it.
   const task: KernelTask = lease.isEndless
     ? { kind: "show", place }
     : { kind: "renew", request: lease.request, lifetimeSec };

@@ -25,10 +25,12 @@ import { checkLongLeases, shortenLeases } from "./long-leases.ts";
 import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
 import { askLease, endTask, extendLease, refuseTurn, releasePlace } from "./take-turns.ts";
 
-/** An agent that works lets go of everything cleanly within this time after the bound. */
+/** A working agent releases everything cleanly within this time after the bound. */
 const BOUND_SLACK_MS = 250;
 
-/** The one step of the guard. Whatever wakes the process also renews, and looks at the agent. */
+/**
+ * The one step of the guard. Whatever wakes the process also renews leases and checks the agent.
+ */
 export function stepGuard(state: Guard, event: GuardEvent, now: Instant): GuardStep {
   const reacted = react(checkLongLeases(state, now), event, now);
   const { isUnwellUntold, farewell } = reacted.state;
@@ -43,8 +45,8 @@ export function guardDeadline(state: Guard): Instant | null {
 }
 
 /**
- * Asked right before the kernel is told what a task says: null lets it pass, a text says why it
- * must not. What was right when the task was made may be wrong by then.
+ * Called right before a task is sent to the kernel: null allows it, a text says why it is refused.
+ * A task that was valid when it was made may be outdated by then.
  */
 export function refuseTask(state: Guard, taskId: number, now: Instant): string | null {
   const holding = state.holdings.find((each) => isTaskOf(each, taskId));
@@ -113,7 +115,7 @@ function passTime(state: Guard, now: Instant): GuardStep {
 
 function acceptAnswer(state: Guard, told: KernelAnswered, now: Instant): GuardStep {
   const holding = state.holdings.find((each) => isTaskOf(each, told.taskId));
-  // A renewal of a lease that has ended meanwhile: its removal was told to the kernel after it.
+  // A renewal of a lease that has ended meanwhile: its removal was sent to the kernel after it.
   if (holding === undefined) return unchanged(state);
   const answered = { holding, told };
   return holding.taskId === told.taskId
@@ -154,8 +156,7 @@ function acceptPong(state: Guard, ping: number | null, now: Instant): GuardStep 
 }
 
 /**
- * Lets go of addresses here and not in the agent, which may be busy: the peer waits only for a
- * moment.
+ * Releases addresses here instead of in the agent, which may be busy: the peer waits only briefly.
  */
 function changeRing(
   state: Guard,
@@ -169,7 +170,7 @@ function changeRing(
     return releaseAll(changed, "the peer takes over, and does not hear this node");
   }
   if (!isEvicted) return unchanged(changed);
-  // After a pause the leases have ended as well, which says more.
+  // After a pause the leases have ended as well, which is the more telling reason.
   const oldest = changed.holdings.map(({ lease }) => lease && refuseRenewal(changed, lease, now));
   const refusal = oldest.find((text) => text !== null) ?? null;
   return releaseAll(changed, refusal ?? "the peer went on without this node");
@@ -205,9 +206,7 @@ function leaveHolding(state: Guard, forSec: number, as: Farewell["as"]): GuardSt
   );
 }
 
-/**
- * Tells the peer what it has waited for, once all addresses are removed, or extended, as intended.
- */
+/** Sends the pending news to the peer once all addresses are removed, or extended, as intended. */
 function settle(state: Guard): GuardStep {
   const { isUnwellUntold, farewell, watch } = state;
   if (state.holdings.some(isAwaited)) return unchanged(state);
@@ -215,7 +214,7 @@ function settle(state: Guard): GuardStep {
   const effects: GuardEffect[] = [];
   if (isUnwellUntold) {
     effects.push({ kind: "agentUnwell", holds });
-    // It answered while the addresses were being deleted: what it said then came too early.
+    // The agent answered while the addresses were being deleted, too early to be reported then.
     if (!watch.isUnwell) effects.push({ kind: "agentWell" });
   }
   if (farewell !== null) {

@@ -27,12 +27,12 @@ const REMOVE_TRIES = 3;
 type TurnOf<Kind extends Turn["kind"]> = Turn & { readonly kind: Kind };
 type Asked = GuardEvent & { readonly kind: "leaseAsked" };
 
-/** Has the address added when its turn comes. */
+/** Queues the addition of an address. */
 export function askLease(state: Guard, asked: Asked): GuardStep {
   return takeTurn(state, asked.place, { kind: "add", asked, refusal: null, isFresh: false });
 }
 
-/** Ends the lease at once, and has the address removed when its turn comes. */
+/** Ends the lease at once, and queues the removal of the address. */
 export function releasePlace(state: Guard, place: AddressPlace, cause: RemovalCause): GuardStep {
   const before = find(state, place);
   const turns = before.turns.map((turn): Turn => {
@@ -84,7 +84,7 @@ export function refuseUse(
 /** Facts of a use that was not requested and cannot be late. */
 export const FRESH = { askedIn: null, askedAgoMs: 0, renewedAgoMs: 0, gapMs: 0 } as const;
 
-/** Reason why the task of a turn must not be told to the kernel any more; null: it may. */
+/** Reason why the task of a turn must no longer be sent to the kernel; null: it may. */
 export function refuseTurn(state: Guard, { turns }: Holding, now: Instant): string | null {
   const [turn] = turns;
   if (turn?.kind === "add") {
@@ -122,7 +122,7 @@ function takeTurn(state: Guard, place: AddressPlace, turn: Turn): GuardStep {
   return before.turns.length === 0 ? begin(state, holding) : unchanged(put(state, holding));
 }
 
-/** Begins the first turn, or ends with none. */
+/** Begins the first turn, if there is one. */
 function begin(state: Guard, holding: Holding): GuardStep {
   const [turn] = holding.turns;
   if (turn === undefined) return unchanged(put(state, { ...holding, taskId: null }));
@@ -196,7 +196,7 @@ function endAdding(
     return goOn(state, { ...holding, lease: null, left }, inVain(requestId, problem));
   }
   if (!answer.prefixLengths.includes(request.prefixLength)) {
-    // An interface that was made again under its old name is known only to a new child.
+    // Only a new child process sees an interface that was recreated under its old name.
     if (!turn.isFresh) return goOn(state, holding, { ...turn, isFresh: true });
     return finish(state, holding, refuse(answer.problem ?? "the kernel does not show it"));
   }
@@ -210,7 +210,7 @@ function endAdding(
 
 function leaseOf(request: Lease["request"], writtenAt: Instant): Lease {
   const renewAfter = writtenAt + RENEW_AFTER_MS;
-  // An address that is to stay gets its lifetime without an end by the first renewal.
+  // An address that is to stay gets its unlimited lifetime with the first renewal.
   const usual = { isEndless: false, isLong: false };
   return { request, renewedAt: writtenAt, renewAfter, ...usual, renewal: null };
 }

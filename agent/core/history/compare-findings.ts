@@ -8,9 +8,9 @@ import type { DeepFinding } from "../model/index.ts";
 export type DeepComparison = "alike" | "onlyHere" | "unknown";
 
 /**
- * Compares what fails on this node with what fails on the other. The other fares better only if all
- * that fails there fails here as well, and something that fails here does not: with different
- * failures neither is better. Checks are compared where both nodes could make them, else members.
+ * Compares what fails on this node with what fails on the other. The other node is better only if
+ * its failures are a strict subset of those here; with different failures neither is better. Checks
+ * are compared where both nodes could make them, else members.
  */
 export function compareFindings(here: DeepFinding, there: DeepFinding | null): DeepComparison {
   if (there === null) return "unknown";

@@ -17,8 +17,8 @@ export function countFailures(history: NodeHistory, resource: ResourceId): numbe
 
 /**
  * Forgets the failures of a resource, or of all with null: the failcounts and the failed records.
- * Where a failed start, stop or probe was the last word on its state, the state is unknown then, so
- * the other records go too and the resource is probed again.
+ * If the last start, stop or probe failed, the state is then unknown, so the other records go too
+ * and the resource is probed again.
  */
 export function clearFailures(history: NodeHistory, resource: ResourceId | null): NodeHistory {
   const isMeant = (id: ResourceId) => resource === null || id === resource;
@@ -32,8 +32,8 @@ export function clearFailures(history: NodeHistory, resource: ResourceId | null)
 }
 
 /**
- * Takes back the count for a monitor that has failed and was followed by nothing else yet. Without
- * one, the result is the same history.
+ * Takes back the failure that was counted for a monitor whose last result is that failure. Without
+ * such a monitor it returns the same history.
  */
 export function uncountMonitor(
   history: NodeHistory,
@@ -49,7 +49,7 @@ export function uncountMonitor(
   return { ...history, failcounts: [...others, ...left] };
 }
 
-/** Forgets all that the node did with a resource and all its failures: it will be probed again. */
+/** Forgets the records and the failures of a resource: it will be probed again. */
 export function forgetResource(history: NodeHistory, resource: ResourceId): NodeHistory {
   return {
     ...history,

@@ -8,7 +8,7 @@ export function degradedStatus(expectedStatus: number | null): number {
   return expectedStatus === OCF_STATUS.promoted ? OCF_STATUS.degradedPromoted : OCF_STATUS.degraded;
 }
 
-/** The failure that a degraded resource becomes; any other status is what it is. */
+/** The failure that a degraded resource becomes; any other status is unchanged. */
 export function undegradedStatus(status: number): number {
   if (status === OCF_STATUS.degradedPromoted) return OCF_STATUS.failedPromoted;
   return status === OCF_STATUS.degraded ? OCF_STATUS.error : status;
@@ -26,8 +26,8 @@ export function isProbe({
 }
 
 /**
- * True when the operation has ended, and not as it should have: timeouts and unknowns included. A
- * notification never fails: it tells, it does not ask.
+ * True when the operation has ended, with an unexpected result, including timeouts and unknowns. A
+ * notification never fails: its result is ignored.
  */
 export function isFailure(record: Asked & Pick<OperationRecord, "outcome">): boolean {
   const { outcome } = record;
@@ -61,7 +61,7 @@ export function isOutcomeEqual(a: OperationOutcome, b: OperationOutcome): boolea
 
 function isExpectedStatus(asked: Asked, status: number): boolean {
   const plain = withoutDegree(status);
-  // A promoted resource that has failed is told by a status of its own, whatever was expected.
+  // A promoted resource that has failed has a status of its own, whatever was expected.
   if (plain === OCF_STATUS.failedPromoted) return false;
   if (isProbe(asked)) {
     return (

@@ -13,8 +13,8 @@ import { isProbe } from "./judge.ts";
 // they were left as they are. The node notes both, and its peer remembers them while it is away.
 
 /**
- * True for a result that shows the resource stopped, or may yet show it: with such a one a lock
- * stays. Any other ends it, as with Pacemaker.
+ * True for a result that shows the resource stopped, or may yet show it: the lock then stays. Any
+ * other result ends the lock, as with Pacemaker.
  */
 export function staysLocked(record: OperationRecord): boolean {
   const { operation, outcome } = record;
@@ -33,7 +33,10 @@ export function keepLocks({ node, resources }: NodeHistory): NodeHistory {
   return { ...emptyHistory(node), resources: kept };
 }
 
-/** The same of a node that has left without a goodbye: what was kept for it before it came back. */
+/**
+ * The same for a node that left without a goodbye: only what was kept for it before its last
+ * return.
+ */
 export function keepFormerLocks(history: NodeHistory): NodeHistory {
   const resources = history.resources.filter(
     ({ records, wasLeftActive }) => records.length === 0 || wasLeftActive === true,
@@ -49,7 +52,7 @@ export function markLeftActive(history: NodeHistory, resource: ResourceId): Node
   return { ...history, resources };
 }
 
-/** The node does not leave after all. */
+/** Reverses `markLeftActive` when the node stays after all. */
 export function unmarkLeftActive(history: NodeHistory, resource: ResourceId): NodeHistory {
   const resources = history.resources.map((entry): ResourceHistory => {
     const { wasLeftActive: _, ...rest } = entry;
@@ -67,9 +70,9 @@ export function giveUpLeftActive(history: NodeHistory, resource: ResourceId): No
 }
 
 /**
- * The history of a node that is back, with the locks of what was kept for it while it was away.
- * What it has started already, or found active, is not kept any more. Of what was left active the
- * node tells by its own probes.
+ * The history of a node that is back, with the locks that were kept while it was away. Resources
+ * that it has already started or found active lose their lock. Resources that were left active are
+ * left to the node's own probes.
  */
 export function addLocks(
   history: NodeHistory,

@@ -38,9 +38,9 @@ export interface RecordOptions {
  * timeout is a failure.
  *
  * Notifications, and checks and reloads that a person asked for, leave no record: a server that
- * refuses a new configuration goes on with the old one. A `reload-agent` leaves that of the start
- * that it stands for, or, where it failed, that of a probe that has found the failure: as with
- * Pacemaker, so that neither is judged by parameters that no longer hold.
+ * refuses a new configuration goes on with the old one. As with Pacemaker, a `reload-agent` is
+ * recorded as a start or, if it failed, as a failed probe, so that neither is judged by outdated
+ * parameters.
  */
 export function recordResult(
   history: NodeHistory,
@@ -79,7 +79,7 @@ function enterRecord(
   const records = [...kept, entered];
   const { lockedSinceS: _, wasLeftActive, ...unlocked } = own;
   const isLocked = lockedSinceS !== undefined && staysLocked(record);
-  // Something is done with it, so it is managed again and not left as it is.
+  // Any operation but a monitor shows that the resource is managed again.
   const isLeft = wasLeftActive === true && record.operation === "monitor";
   const updated = {
     ...unlocked,
@@ -89,7 +89,7 @@ function enterRecord(
   };
   if (call === undefined) return updated;
   const { agent, parameters } = call;
-  if (tellsCall(record)) {
+  if (showsCall(record)) {
     const { probedWith: _probedWith, ...known } = updated;
     return { ...known, lastCall: { agent, parameters } };
   }
@@ -103,8 +103,8 @@ function asEntered(record: OperationRecord): OperationRecord {
   return { ...record, operation, ranAs: record.operation };
 }
 
-/** True when the resource now runs, or may run, with what this operation was called with. */
-function tellsCall(record: OperationRecord): boolean {
+/** True when the resource now runs, or may run, with this operation's agent and parameters. */
+function showsCall(record: OperationRecord): boolean {
   const { operation, outcome } = record;
   if (operation === "start" || operation === "migrate_from") return true;
   if (outcome.kind !== "exited") return false;

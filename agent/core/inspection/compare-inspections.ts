@@ -24,7 +24,7 @@ export interface IgnoredDifference extends Pick<Difference, "kind" | "name"> {
 
 /**
  * Lists the differences between the two nodes, by kind and name; what several resources need is
- * listed once. Resources that only one of the nodes has looked at are left out, because they cannot
+ * listed once. Resources that only one of the nodes has inspected are left out, because they cannot
  * be compared. `declared` is the property `drift-ignore`.
  */
 export function compareInspections(
@@ -55,7 +55,7 @@ export function compareInspections(
   };
 }
 
-/** Entries of `drift-ignore` that fit nothing of what the nodes have looked at. */
+/** Entries of `drift-ignore` that match none of the inspected facts. */
 export function listUnusedEntries(
   inspections: readonly Inspection[],
   declared: string,

@@ -1,6 +1,6 @@
 import type { ClusterStatus, NodeName } from "../model/index.ts";
 
-/** Names that a shell takes as they are. */
+/** Names that need no quoting in a shell. */
 const PLAIN = /^[\w@%+=:,./-]+$/;
 
 /** The command that copies files of one node to the same places on the other one. */
@@ -9,9 +9,9 @@ export function copyCommand(from: NodeName, to: NodeName, paths: readonly string
 }
 
 /**
- * Finds a way out of a problem with files on one node alone: those that the problem names, and that
- * differ from the ones of the other node, where nothing is wrong with the resource. "": none. A
- * certificate is of no use with the key of another one, so both are copied where both differ.
+ * Finds a command that fixes a problem with files on one node by copying them from the other node,
+ * if the resource has no problem there; "": none. It copies the files that the problem names and
+ * that differ. A certificate needs its own key, so both are copied where both differ.
  */
 export function findGoodCopy(
   { drift, readiness }: Pick<ClusterStatus, "drift" | "readiness">,

@@ -10,7 +10,7 @@ import {
 } from "../model/index.ts";
 
 const MIB = 1024 * 1024;
-/** Less than one part in this many is little, unless it is much in itself: see the two below. */
+/** Less than one part in this many is a shortage, unless it reaches the absolute amounts below. */
 const LITTLE_PART = 20;
 /** This much room is enough for days of logs and updates, however large the disk. */
 const ROOM_ENOUGH_BYTES = 1024 * MIB;

@@ -1,6 +1,6 @@
 /**
- * Everything of a status that is not as it should be, as one list: `status`, `mon`, `verify` and
- * readiness each show their part of it, and so agree.
+ * All problems of a status as one list. `status`, `mon`, `verify` and readiness each show their
+ * part of it, so they agree.
  */
 import {
   type ClusterFinding,
@@ -16,7 +16,9 @@ import {
 } from "../model/index.ts";
 import { findGoodCopy } from "./copy-command.ts";
 
-/** The words of readiness for a node that somebody took out, and the command that takes it back. */
+/**
+ * Readiness reasons for a node that somebody took out of service, and the commands that undo that.
+ */
 const IN_STANDBY = "the node is in standby";
 const IN_MAINTENANCE = "the node is in maintenance";
 const TAKES_BACK: ReadonlyMap<string, string> = new Map([
@@ -91,8 +93,8 @@ function tellMaintenance({ name }: NodeStatus): ClusterFinding {
 }
 
 /**
- * True for a resource that a person took out of the cluster's control. What a lost node may still
- * run is unmanaged too, but no command changes that.
+ * True for a resource that a person took out of the cluster's control. Resources that a lost node
+ * may still run are unmanaged too, but no command changes that.
  */
 export function isLoose(
   { isManaged, nodes: activeOn }: ResourceStatus,
@@ -103,7 +105,7 @@ export function isLoose(
   return !isManaged && (activeOn.length === 0 || !activeOn.every(isLost));
 }
 
-/** The resources of that kind, together in one line. */
+/** One finding for all unmanaged resources, and one for all that are in maintenance. */
 function listUnmanaged({ nodes, resources }: StatusFacts): readonly ClusterFinding[] {
   const isWholeNode = (resource: ResourceStatus): boolean =>
     resource.nodes.some((name) => nodes.some((one) => one.name === name && one.isMaintenance));
@@ -129,8 +131,8 @@ function listUnmanaged({ nodes, resources }: StatusFacts): readonly ClusterFindi
 }
 
 /**
- * All findings. `told`: those that were found before, from other facts than these; findings with
- * the same summary are the same matter, and told once.
+ * All findings. `told`: findings that the caller made from other facts. Findings with the same
+ * summary are the same problem and are listed once.
  */
 export function listFindings(
   status: StatusFacts,
@@ -149,7 +151,8 @@ export function listFindings(
     }),
     ...tellDrift(status),
   ];
-  // The first stands for the order, the longest for the sentence: it says most.
+  // The first finding decides the position; a later one replaces it if the first has only a
+  // summary.
   const first = new Map<string, ClusterFinding>();
   for (const one of all) {
     const known = first.get(one.summary);
@@ -160,7 +163,7 @@ export function listFindings(
   return (["service", "failover", "nothing"] as const).flatMap((stake) => each.filter(isOf(stake)));
 }
 
-/** Lists what does not run, and what keeps it from running anywhere. */
+/** Lists the resources that do not run, and the conditions that keep them from running anywhere. */
 function listUnserved(status: StatusFacts): readonly ClusterFinding[] {
   const { resources, nodes, quorum, dc } = status;
   const away = nodes.filter(({ isOnline }) => !isOnline);
@@ -192,7 +195,7 @@ function listUnserved(status: StatusFacts): readonly ClusterFinding[] {
   ];
 }
 
-/** Tells what a node that is online could not do if it had to: each problem with its own remedy. */
+/** Lists what an online node could not do if it had to, each problem with its own remedy. */
 function tellReadiness(one: ReadinessStatus, status: StatusFacts): readonly ClusterFinding[] {
   const { node, state, reason, checkedAtWallMs, findings } = one;
   const { nodes, resources } = status;

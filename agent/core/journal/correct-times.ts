@@ -7,8 +7,8 @@ import type { ClusterEvent } from "../model/index.ts";
 const SET_BACK_MIN_MS = 1000;
 
 /**
- * Corrects the times of one node's events, in their own order, where its clock was wrong and has
- * been set since: by its monotonic clock, which is never set and which begins again at a boot.
+ * Corrects the times of one node's events, given in their own order, where its wall clock was wrong
+ * and has since been set. It uses the monotonic clock, which is never set and restarts at boot.
  * Otherwise a single event from a clock that was two hours ahead would hold back all that follow.
  */
 export function correctTimes(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
@@ -21,7 +21,7 @@ export function correctTimes(events: readonly ClusterEvent[]): readonly ClusterE
     const times = wasSet ? byMonotonicClock(boot) : boot;
     const limitMs = untilMs;
     untilMs = Math.min(untilMs, times[0]?.atWallMs ?? untilMs);
-    // Nothing from before a boot is later than what follows it.
+    // An event from before a boot cannot be later than the events after it.
     return times.map((one) => (one.atWallMs > limitMs ? at(one, limitMs) : one));
   });
   return corrected.toReversed().flat();
@@ -43,7 +43,7 @@ function isSetBack(event: ClusterEvent, index: number, all: readonly ClusterEven
   return before !== undefined && before.atWallMs - event.atWallMs >= SET_BACK_MIN_MS;
 }
 
-/** The latest event has the time of the clock as it was set last. */
+/** Dates all events from the latest one, whose wall clock was set most recently. */
 function byMonotonicClock(boot: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const last = boot.at(-1);
   if (last === undefined) return boot;

@@ -2,7 +2,7 @@
 import type { ClusterEvent, EventCode } from "../model/index.ts";
 import { numberOf, readOperation } from "./operation-end.ts";
 
-/** Shorter times of operations are not news. */
+/** Shorter run times of operations are not shown. */
 const SHOWN_MIN_MS = 95;
 
 /** The author of changes and fencings that no person asked for. */
@@ -106,7 +106,7 @@ export function wordsOf(event: ClusterEvent): string | null {
   return Object.hasOwn(WORDS, event.code) ? WORDS[event.code](event.fields, event) : null;
 }
 
-/** The event with all that is known of it. */
+/** The event with all its fields. */
 export function detailsOf({ code, fields }: ClusterEvent): string {
   const words = Object.entries(fields).map(([name, value]) => `${name}=${quoted(value)}`);
   return [code, ...words].join(" ");
@@ -133,7 +133,7 @@ export function deedOf(fields: Fields): string {
   return who === CLUSTER ? `${who} ${command}` : `${who} typed "${command}"`;
 }
 
-/** The node on which a command was typed: the event is of the one that carried it out. */
+/** The node on which a command was typed; the event belongs to the node that carried it out. */
 export function typedOn({ node, fields }: ClusterEvent): string {
   return / on (\S+)$/.exec(fields["by"] ?? "")?.[1] ?? node;
 }

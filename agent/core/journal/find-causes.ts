@@ -6,7 +6,7 @@ import { readOperation } from "./operation-end.ts";
 interface Rule {
   readonly codes: readonly EventCode[];
   readonly withinMs: number;
-  /** It happened on the same node. */
+  /** The cause must be on the same node. */
   readonly isOwn: boolean;
 }
 
@@ -57,11 +57,11 @@ const RULES: Partial<Record<EventCode, Rule>> = {
 /** An event that may cause those that follow it. */
 interface Candidate {
   readonly event: ClusterEvent;
-  /** It causes nothing that comes later. */
+  /** Events after this time cannot be its effect. */
   readonly untilWallMs: number;
 }
 
-/** By code, the last one of each node. */
+/** The last candidate of each node, by code. */
 type Candidates = Map<EventCode, readonly Candidate[]>;
 
 /**
@@ -90,7 +90,7 @@ function hasCause(event: ClusterEvent): boolean {
   return end === null || !(end.isRecurring && end.isFailure);
 }
 
-/** Of operations only a failure is news, and of a link only that it is down. */
+/** An operation can be a cause only if it failed, and a link only if it went down. */
 function mayCause(event: ClusterEvent): boolean {
   if (event.code === "linkChanged") return event.fields["isUp"] === "false";
   return event.code !== "operationFinished" || readOperation(event)?.isFailure === true;
@@ -124,7 +124,7 @@ function findLast(
     );
 }
 
-/** An event of the other node that seems to have come a moment later. */
+/** Finds a cause on the other node that clock error has dated a moment after its effect. */
 function findLate(
   events: readonly ClusterEvent[],
   index: number,

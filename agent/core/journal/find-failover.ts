@@ -6,8 +6,8 @@ import { readOperation } from "./operation-end.ts";
 
 /**
  * Outages that overlap belong together; clocks are known to some milliseconds. A longer time would
- * mix a failure with the command that follows it. One that only touches an earlier outage, and was
- * noticed later, is another matter: a resource was last seen to be good right after its start.
+ * mix a failure with the command that follows it. An outage that only touches an earlier one and
+ * was noticed later is separate: the resource was just last seen working right after its start.
  */
 const TOGETHER_MS = 100;
 
@@ -17,7 +17,7 @@ export interface Failover {
   readonly fromWallMs: number;
   /** Null: something has not come back. */
   readonly untilWallMs: number | null;
-  /** From the first cause to what showed or ended the outages; without doubles. */
+  /** The events from the first cause to those that showed or ended the outages, each once. */
   readonly chain: readonly ClusterEvent[];
 }
 
@@ -33,7 +33,7 @@ export function findFailover(
   return found === undefined ? null : describe(found, { events, causes: findCauses(events) });
 }
 
-/** All interruptions, the first one first. */
+/** All interruptions, oldest first. */
 export function listFailovers(
   events: readonly ClusterEvent[],
   outages: readonly Outage[],
@@ -99,11 +99,11 @@ function chainOf(outages: readonly Outage[], { events, causes }: Known): readonl
       }
     }
   }
-  // An event that held a takeover back is the cause of no other, but explains the most.
+  // An event that held a takeover back causes no other event, but is the best explanation.
   const isReason = ({ id, code, fields }: ClusterEvent): boolean =>
     code === "takeoverWithheld" && fields["isOver"] !== "true" && wanted.has(causes.get(id) ?? "");
   const tried = findFailedStart(outages, events);
-  // Each agent is alone when it starts: that took nothing away.
+  // Every agent starts in a ring of its own; that event causes no outage.
   const isStart = ({ code, fields }: ClusterEvent): boolean =>
     code === "ringChanged" && fields["reason"] === "started";
   return events
@@ -111,7 +111,7 @@ function chainOf(outages: readonly Outage[], { events, causes }: Known): readonl
     .filter((event) => !isStart(event));
 }
 
-/** The last start that failed while something has not come back: it says why. */
+/** The last failed start during an outage that is still open: it explains the outage. */
 function findFailedStart(
   outages: readonly Outage[],
   events: readonly ClusterEvent[],

@@ -1,6 +1,6 @@
 /**
- * Times in which a resource was down, as the events of both nodes tell it: from the last moment at
- * which it was known to be good to the first one at which it was active again.
+ * Times in which a resource was down, according to the events of both nodes: from the last moment
+ * at which it was known to be good to the first one at which it was active again.
  */
 import {
   type ClusterEvent,
@@ -10,7 +10,7 @@ import {
 } from "../model/index.ts";
 import { numberOf, readState } from "./operation-end.ts";
 
-/** A time in which something that had been active was not. */
+/** A period in which a previously active resource was down. */
 export interface Outage {
   /** A resource of the top level of the configuration, such as a group. */
   readonly resource: ResourceId;
@@ -31,7 +31,7 @@ export interface TopLevel {
   readonly isClone: boolean;
 }
 
-/** Facts beside the events. */
+/** Facts that the events do not contain. */
 export interface OutageFacts {
   /** Null: the resource is no longer in the configuration. */
   readonly topLevelOf: (resource: ResourceId) => TopLevel | null;
@@ -64,7 +64,7 @@ interface Loss {
 /** Operations by which a resource comes to a node. */
 const COMES: ReadonlySet<string> = new Set(["start", "migrate_from"]);
 
-/** A node that is back has looked at what is left on it within this time. */
+/** A node that is back has probed its resources within this time. */
 const LOOKED_WITHIN_MS = 30_000;
 
 /** Finds the outages in ordered events, in the order in which they began. */
@@ -89,7 +89,9 @@ export function findOutages(
   return joinOverlapping(known.sort((a, b) => a.fromWallMs - b.fromWallMs));
 }
 
-/** The places before the first event: by the first one that tells of a resource, or as now. */
+/**
+ * The nodes of each resource before the first event: from its first event, or else as they are now.
+ */
 function placesBefore(
   events: readonly ClusterEvent[],
   { activeNow }: OutageFacts,
@@ -104,7 +106,7 @@ function placesBefore(
   };
   for (const event of events) {
     const end = readState(event);
-    // Only what is active is stopped or looked at again and again.
+    // Only an active resource is stopped or has a recurring monitor.
     if (end !== null) {
       const wasActive = end.isRecurring || end.operation === "stop";
       note(withoutNumber(end.resource), event.node, wasActive);
@@ -140,7 +142,7 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
     if (goodUntilMs < atWallMs) noteDown(picture, { resource, node, atWallMs: goodUntilMs }, event);
   }
   if (end.isActive) {
-    // Whoever starts what a lost node had has made sure that it is gone there.
+    // A node that starts a lost node's resource has made sure that it is gone there.
     if (end.operation === "start") giveUpLost(picture, { resource, node });
     if (COMES.has(end.operation)) leaveOthers(picture, resource);
     findAgain(picture, { resource, node });
@@ -164,15 +166,15 @@ function lossOf({ lost }: Picture, { resource, node, atWallMs }: Change): Loss |
 }
 
 /**
- * A resource that may run only once has left the other node when it comes to this one. A host that
- * was replaced has taken the events of its last stops with it.
+ * A resource that may run only once has left the other node when it comes to this one. The events
+ * of the last stops are missing if a host was replaced.
  */
 function leaveOthers({ active, facts }: Picture, resource: ResourceId): void {
   if (facts.topLevelOf(resource)?.isClone === false) active.delete(resource);
 }
 
 /**
- * A resource that is active on a node that was lost has survived, or runs again; the rest may not.
+ * A resource found active on a lost node has survived or runs again; its other resources may not.
  */
 function findAgain({ lost }: Picture, { resource, node }: Pick<Change, "resource" | "node">): void {
   const loss = lost.get(node);
@@ -187,10 +189,10 @@ function noteWaiting({ waiting }: Picture, event: ClusterEvent): void {
   if (code === "serverTakesConnections") waiting.delete(key);
 }
 
-/** A node is still lost, and what it had is active nowhere: the takeover is withheld. */
+/** Notes withheld takeovers: a node is still lost, and its resources are active nowhere. */
 function noteNeverTakenOver(picture: Picture): void {
   for (const [node, { atWallMs, had, backAtMs, shownBy }] of picture.lost) {
-    // A node that goes on without this one runs what it had.
+    // A node that evicted this one still runs its resources.
     const isGone = backAtMs === null && shownBy.fields["reason"] !== "evicted";
     for (const resource of isGone ? had : []) {
       const isActive = (picture.facts.activeNow.get(resource) ?? []).length > 0;
@@ -218,7 +220,8 @@ function noteDown(picture: Picture, { resource, node, atWallMs }: Change, by: Cl
   const nodes = picture.active.get(resource);
   if (nodes?.delete(node) !== true) return;
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
-  // A copy of a clone serves those who reach its node, and they come with something else.
+  // Clients miss a clone's copy only on a node that another resource, such as an address, leads
+  // them to.
   const isMissed = top.isClone ? hasOthers(picture, node) : nodes.size === 0;
   const key = keyOf(top, resource, node);
   if (!isMissed || picture.open.has(key)) return;
@@ -234,7 +237,7 @@ function noteUp(picture: Picture, { resource, node, atWallMs }: Change, by: Clus
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
   close(picture, keyOf(top, resource, node), { atWallMs, by });
   if (top.isClone) return;
-  // Clients follow it to this node: copies of clones elsewhere are missed no longer.
+  // Clients follow the resource to this node, so they no longer miss clones' copies elsewhere.
   for (const [key, outage] of picture.open) {
     const isCopy = key.endsWith(` ${outage.node}`) && outage.node !== node;
     if (isCopy && !hasOthers(picture, outage.node)) close(picture, key, { atWallMs, by });
@@ -257,7 +260,7 @@ function keyOf({ isClone }: TopLevel, resource: ResourceId, node: NodeName): str
   return isClone ? `${resource} ${node}` : resource;
 }
 
-/** True when something that is active once only is active on this node. */
+/** True when a resource that is not a clone is active on this node. */
 function hasOthers({ active, facts }: Picture, node: NodeName): boolean {
   return [...active].some(([id, nodes]) => {
     return nodes.has(node) && facts.topLevelOf(id)?.isClone === false;

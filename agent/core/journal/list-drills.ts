@@ -1,8 +1,8 @@
-/** Drills, as the events of both nodes tell them. */
+/** Drills, read from the events of both nodes. */
 import type { ClusterEvent, NodeName } from "../model/index.ts";
 import { numberOf } from "./operation-end.ts";
 
-/** A drill whose end is not known yet: its way back may wait for 10 minutes. */
+/** Longest duration of a drill whose end is unknown: moving back may wait for 10 minutes. */
 const OPEN_MAX_MS = 660_000;
 
 /** A failover that was tried on purpose. */
@@ -10,7 +10,7 @@ export interface PastDrill {
   readonly scenario: string;
   /** The node that was struck. */
   readonly node: NodeName;
-  /** The one who began it. */
+  /** The user who began it. */
   readonly by: string;
   readonly fromWallMs: number;
   /** Null: it is not over, or its end is not known. */
@@ -24,7 +24,7 @@ export interface PastDrill {
   readonly problem: string;
 }
 
-/** Lists the drills among ordered events, the first one first. */
+/** Lists the drills among ordered events, oldest first. */
 export function listDrills(events: readonly ClusterEvent[]): readonly PastDrill[] {
   return events.filter(({ code }) => code === "drillBegun").map((begun) => read(begun, events));
 }

@@ -13,7 +13,7 @@ export interface OperationEnd {
 
 /** Exit statuses of an active resource, degraded ones included. */
 const ACTIVE = /^exited (0|8|190|191)$/;
-/** Operations after which a resource is as active as before, however they end. */
+/** Operations that leave the state of a resource unchanged, however they end. */
 const STATELESS = /^(validate-all|reload|notify)$/;
 
 /** Reads the end of an operation; null: the event is something else. */
@@ -33,8 +33,8 @@ export function readOperation({ code, fields }: ClusterEvent): OperationEnd | nu
 }
 
 /**
- * The same for what an operation shows of its resource; null also: it shows nothing of that, or
- * clients do not need the resource, because it is a fence device.
+ * Like `readOperation`, but also null for operations that show no state, and for fence devices,
+ * which clients do not need.
  */
 export function readState(event: ClusterEvent): OperationEnd | null {
   if (event.fields["isFenceDevice"] === "true") return null;

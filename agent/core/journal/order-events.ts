@@ -3,8 +3,8 @@ import type { ClusterEvent } from "../model/index.ts";
 import { correctTimes } from "./correct-times.ts";
 
 /**
- * The events of several nodes in one order, by the time of the node that tells them. The events of
- * one node stay in their own order, and their times are corrected where its clock was wrong.
+ * The events of several nodes in one order, by the clock of the node that reports them. The events
+ * of one node stay in their own order, and their times are corrected where its clock was wrong.
  */
 export function orderEvents(byNode: readonly (readonly ClusterEvent[])[]): readonly ClusterEvent[] {
   const rests = byNode.map((events) => ({ events: correctTimes(events), next: 0 }));

@@ -15,7 +15,7 @@ export function outageFacts(cib: Cib, resources: ClusterStatus["resources"]): Ou
   };
 }
 
-/** The top level above each primitive, and above itself. */
+/** The top-level resource of each primitive; a top-level resource maps to itself. */
 function topLevels(cib: Cib): ReadonlyMap<ResourceId, TopLevel> {
   return new Map(
     cib.resources.flatMap((resource) => {

@@ -62,7 +62,7 @@ export function readFacts(
   }
 }
 
-/** The members of the ring that this event tells of. */
+/** The members of the ring in a `ringChanged` event. */
 export function membersOf({ fields }: Pick<ClusterEvent, "fields">): readonly string[] {
   return (fields["members"] ?? "").split(" ").filter((name) => name !== "");
 }

@@ -54,7 +54,7 @@ function noteHeard(state: Membership, token: Token, now: Instant): Membership {
       : link,
   );
   const before = state.links[token.link]?.heard.find((heard) => heard.incarnation === incarnation);
-  // After a silence an answer at once lets the ring form within a few round trips.
+  // After a silence, an immediate answer lets the ring form within a few round trips.
   const isNews = before === undefined || now - before.at >= suspicionMs(state.settings);
   return isNews ? hurryToken({ ...state, links }, now) : { ...state, links };
 }
@@ -63,7 +63,7 @@ function noteSequence(link: LinkLife, fresh: Heard, peer: Peer | null): readonly
   const old = link.heard.find(({ incarnation }) => incarnation === fresh.incarnation);
   const newest = old !== undefined && old.sequence >= fresh.sequence ? old : fresh;
   const isPeer = fresh.incarnation === peer?.incarnation;
-  // A recording of an incarnation long gone must not push out the peer that is being echoed.
+  // A replayed token of an old incarnation must not push out the peer that is being echoed.
   const others = link.heard.filter(
     ({ incarnation }) =>
       incarnation !== fresh.incarnation && (isPeer || incarnation === peer?.incarnation),

@@ -8,7 +8,7 @@ export interface Separation {
   readonly hasPeerReleased: boolean;
 }
 
-/** Reasons that lie with this node: the peer need not think that it was evicted for them. */
+/** Reasons caused by this node itself; the peer must not take them for its own eviction. */
 const OWN_REASONS: readonly RingReason[] = ["started", "evicted"];
 
 /**

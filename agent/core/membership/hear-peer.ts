@@ -1,5 +1,5 @@
-// A token proves two separate things: it came, so this node hears the peer; it echoes this node, so
-// the peer hears it. Here is what follows from the first alone (docs/decisions/0021).
+// A token proves two separate things: its arrival shows that this node hears the peer, and its echo
+// shows that the peer hears this node. This file handles the first alone (docs/decisions/0021).
 
 import { andThen, type Instant, unchanged } from "../base/index.ts";
 import {
@@ -22,8 +22,8 @@ import {
 
 /**
  * Silence for this long means that the peer cannot be heard. It is shorter than the wait for a lost
- * peer, which may end before a short token timeout does: nothing that a crashed peer said before
- * must hold back the takeover.
+ * peer, which may end before a short token timeout does: a crashed peer's last tokens must not hold
+ * back the takeover.
  */
 export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
   return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
@@ -31,7 +31,7 @@ export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
 
 /** Remembers a token that is newer than all that came from the same incarnation. */
 export function noteWord(state: Membership, token: Token, now: Instant): Membership {
-  // A recording of another incarnation says nothing while the peer itself is there.
+  // Ignore a replayed token of another incarnation while the peer itself is alive.
   if (token.incarnation !== state.peer?.incarnation && isPeerLive(state, now)) return state;
   const { word, settings } = state;
   if (token.incarnation === word?.incarnation && token.sequence <= word.sequence) return state;
@@ -49,7 +49,7 @@ export function noteHeardByPeer(state: Membership, sequence: number): Membership
   return { ...state, heardByPeerAt: round.at };
 }
 
-/** An older release does not say what it claims: then its ring without this node does. */
+/** An older release sends no claim; a ring of the peer without this node then counts as one. */
 function isClaim({ ring, settings }: Membership, token: Token): boolean {
   if (token.claims !== null) return token.claims;
   const isApart = !token.memberIds.includes(settings.localId);
@@ -64,13 +64,13 @@ export function judgeHearing(state: Membership, now: Instant): MembershipStep {
   }
   const isClaimed = state.word?.isClaim === true && listen(state, now) !== "silent";
   const next = state.hasGivenWay && !isClaimed ? { ...state, hasGivenWay: false } : state;
-  // Told before a loss is: what can be heard is not taken over.
+  // Reported before the loss, so that the agent does not take over from a peer that it can hear.
   return isPaired(next) && isPeerLive(next, now) ? unchanged(next) : judgeVoice(next, now);
 }
 
 /**
- * The peer has not heard this node for most of the token timeout and is about to take over, or has.
- * It waits for the whole timeout: so what is here is dropped before that.
+ * True when the peer has not heard this node for most of the token timeout and is taking over. The
+ * peer waits for the whole timeout, so this node drops its resources first.
  */
 function mustGiveWay(state: Membership, now: Instant): boolean {
   if (state.word?.isClaim !== true || state.hasGivenWay || state.standing !== "well") return false;
@@ -93,7 +93,7 @@ function judgeVoice(state: Membership, now: Instant): MembershipStep {
   const last = state.word?.facts;
   const hasLeft = last?.state === "leaving" || last?.state === "unwell";
   if (peerVoice !== "silent" || !hasLeft) return tell(state);
-  // It went while this node heard it. That comes first: silence alone would pass for a crash.
+  // The peer left while it was heard. Report that first: silence alone would look like a crash.
   const reason = last.state === "leaving" ? "goodbye" : "peerUnwell";
   return andThen(
     standAlone(state, { reason, hasPeerReleased: last.holds.length === 0 }, now),
@@ -114,13 +114,13 @@ export function silenceDueAt(state: Membership): Instant | null {
 }
 
 /**
- * A peer is heard while it is well, or may have left an address behind: where packets to it are
- * lost, it cannot be asked for that, so the lease must have ended.
+ * Time until which the peer counts as heard: while it is well, or may have left an address behind.
+ * If packets to the peer are lost, that address cannot be probed, so its lease must end first.
  */
 function audibleUntil({ at, since, facts }: Word, state: Membership): Instant {
   const { settings, peerVoice, heardByPeerAt } = state;
   if (facts.state === "member" || facts.state === "joining") {
-    // Deaf by its last token: the crash of a peer that heard this node must cost no time.
+    // Judged at its last token, so the crash of a peer that heard this node adds no delay.
     const wasDeaf = at - Math.max(since, heardByPeerAt ?? since) >= hearingMs(settings);
     return at + (wasDeaf ? leaseEndMaxMs(settings.tokenTimeoutMs) : hearingMs(settings));
   }

@@ -74,7 +74,8 @@ function judgeSilence(state: Membership, silentForMs: number): MembershipStep {
 
 /**
  * Two phases: the lower node id proposes a ring above all that was seen, the other installs it at
- * once, the proposer when it sees that. A lost token only delays, as every token repeats it all.
+ * once, the proposer when it sees that. A lost token only causes a delay, because every token
+ * repeats the whole state.
  */
 function formRing(state: Membership, now: Instant): MembershipStep {
   const { peer, proposal, settings } = state;
@@ -98,7 +99,7 @@ function mayJoin(state: Membership, peer: Peer): boolean {
   return state.standing === "well" && isPeerWell;
 }
 
-/** A token that is missing is answered by one at once: both nodes then send more of them. */
+/** A missing token triggers an immediate one, and both nodes then send more often. */
 function judgeCalm(state: Membership, now: Instant): Membership {
   const isWell = isAllWell(state, now);
   if (isWell === (state.wellSince !== null)) return state;

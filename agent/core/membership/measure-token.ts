@@ -6,7 +6,10 @@ import type { Membership } from "./membership.ts";
 export interface TokenMeasure {
   /** Tokens that were sent before it on this link, and have not come. */
   readonly lostCount: number;
-  /** Time to the peer and back, without the time that the peer took; null: it does not say. */
+  /**
+   * Time to the peer and back, without the time that the peer took; null: the token has no usable
+   * echo.
+   */
   readonly roundTripMs: number | null;
 }
 
@@ -19,6 +22,6 @@ export function measureToken(state: Membership, token: Token, now: Instant): Tok
   const echo = token.echoes.find(({ incarnation }) => incarnation === state.settings.incarnation);
   const round = state.sent.find(({ sequence }) => sequence === echo?.sequence);
   if (echo === undefined || round === undefined) return { lostCount, roundTripMs: null };
-  // Both clocks leave out fractions.
+  // Both clocks drop fractions of a millisecond, so the difference may be negative.
   return { lostCount, roundTripMs: Math.max(0, now - round.at - echo.agoMs) };
 }

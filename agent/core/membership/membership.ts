@@ -50,12 +50,12 @@ export type MembershipEvent =
       /** See `Token.claims`. */
       readonly claims: boolean;
     }
-  /** The agent hangs or is gone. `holds`: the addresses that are in truth held here. */
+  /** The agent hangs or is gone. `holds`: the addresses that are actually held here. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
   | { readonly kind: "agentWell" }
   /** Nothing answers for the peer's addresses either: it need not be waited for any longer. */
   | { readonly kind: "peerSilent" }
-  /** Say so in a few last tokens, then `finished`. */
+  /** Announce it in a few last tokens, then `finished`. */
   | {
       readonly kind: "leave";
       readonly as: "leaving" | "unwell";
@@ -105,7 +105,7 @@ export interface LinkLife {
   readonly heard: readonly Heard[];
 }
 
-/** The newest that the live incarnation of the peer said. */
+/** The newest token contents from the live incarnation of the peer. */
 export interface Peer {
   readonly incarnation: string;
   readonly sequence: number;
@@ -125,7 +125,7 @@ export interface Word {
   /** Time since which its tokens have come without a silence. */
   readonly since: Instant;
   readonly facts: TokenFacts;
-  /** It takes over, or has taken over, what this node had. */
+  /** The peer is taking over, or has taken over, this node's resources. */
   readonly isClaim: boolean;
 }
 
@@ -154,11 +154,11 @@ export interface Membership {
   readonly peer: Peer | null;
   readonly pastIncarnations: readonly string[];
   readonly word: Word | null;
-  /** Date of the latest round of tokens that the peer has said to have heard; null: none. */
+  /** Date of the latest round of tokens that the peer has echoed; null: none. */
   readonly heardByPeerAt: Instant | null;
-  /** The voice of a peer that is not a member, as the agent was told last. */
+  /** The voice of a peer that is not a member, as last reported to the agent. */
   readonly peerVoice: PeerVoice;
-  /** The peer takes over: all that is held here has to go at once, and nothing may come. */
+  /** The peer is taking over: every address here must go at once, and none may be added. */
   readonly hasGivenWay: boolean;
   /** The claim in this node's own tokens; see `Token.claims`. */
   readonly claims: boolean;
@@ -215,7 +215,8 @@ export function reporting(state: Membership, report: MembershipReport): Membersh
 
 /**
  * Time between two rounds of tokens when nothing changes: longer after a time without trouble. A
- * peer with another file may have any token timeout, so it gets enough tokens for the shortest one.
+ * peer with a different cluster file may have any token timeout, so it gets enough tokens for the
+ * shortest one.
  */
 export function tokenIntervalMs(state: Membership, now: Instant): number {
   const { settings, facts, peer } = state;
@@ -230,8 +231,8 @@ export function tokenIntervalMs(state: Membership, now: Instant): number {
 }
 
 /**
- * True while a claim may still have to reach the peer: one that hears it lets go before this node
- * takes over, and on a bad network most of a few tokens get lost.
+ * True while a claim may still have to reach the peer: a peer that hears it releases its addresses
+ * before this node takes over, and a bad network may lose most tokens.
  */
 function isClaimNews({ claims, peer, settings }: Membership, now: Instant): boolean {
   return claims && peer !== null && now - peer.lifeAt < 2 * settings.tokenTimeoutMs;

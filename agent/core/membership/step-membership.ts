@@ -3,8 +3,8 @@
 //   alone ──the representative's proposal, installed by both──▶ paired
 //   paired ──silence, goodbye, unwell, restart, eviction, own pause or standing──▶ alone
 //
-// and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone.
-// Only a node that stands well is ever paired.
+// and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone. Only a node
+// whose standing is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../base/index.ts";
 import { leaseLifetimeSec } from "../model/index.ts";
@@ -82,7 +82,7 @@ export function nextDeadline(state: Membership): Instant | null {
 /** Time at which silence leads to a conclusion; null: nothing is heard that could fall silent. */
 export function nextJudgement(state: Membership): Instant | null {
   const { peer, settings } = state;
-  // Asked after every step: no lists are made on the way.
+  // Called after every step, so it avoids allocating lists.
   let judgement: Instant | null = null;
   if (isPaired(state) && peer !== null) {
     const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspicionMs(settings);
@@ -97,8 +97,8 @@ export function nextJudgement(state: Membership): Instant | null {
 }
 
 /**
- * Steps come every token interval: a longer gap is a stop of the host. After the token timeout the
- * peer has formed a ring of its own; after the end of a lease it is worth telling.
+ * Steps come every token interval: a longer gap means that the host was paused. After the token
+ * timeout the peer has formed a ring of its own; a gap longer than a lease is worth reporting.
  */
 function noticePause(state: Membership, now: Instant): MembershipStep {
   const gapMs = now - state.lastStepAt;
@@ -141,7 +141,7 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
 function giveUpWaiting(state: Membership, now: Instant): MembershipStep {
   const { peer, settings } = state;
   const isSilent = peer !== null && now - peer.lifeAt >= suspicionMs(settings);
-  // One that is heard and does not hear this node cannot answer for its addresses either.
+  // A peer that is heard but does not hear this node cannot answer probes either.
   const isHeard = listen(state, now) !== "silent";
   if (!isPaired(state) || !isSilent || isHeard) return unchanged(state);
   // No ring is proposed to it before it shows life again.

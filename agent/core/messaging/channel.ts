@@ -4,7 +4,7 @@ import type { MessagePacket, RingId } from "../model/index.ts";
 /** Bytes of one text in one packet: fits a sealed packet of 1400 bytes. */
 export const FRAGMENT_BYTES = 1200;
 
-/** Packets on their way at once; the receiver keeps as many that came too early. */
+/** Packets in flight at once; the receiver buffers as many that arrive out of order. */
 export const WINDOW_PACKETS = 32;
 
 /** Longest text, in bytes of UTF-8. */
@@ -13,7 +13,7 @@ export const TEXT_BYTES_MAX = 1024 * 1024;
 /** Bytes of texts that wait or are on their way; more are refused. */
 export const QUEUE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** First wait for an acknowledgement; it doubles with each try up to the greatest. */
+/** First wait for an acknowledgement; it doubles with each try, up to `RESEND_LAST_MS`. */
 export const RESEND_FIRST_MS = 20;
 /** Greatest wait for an acknowledgement. */
 export const RESEND_LAST_MS = 200;
@@ -21,7 +21,7 @@ export const RESEND_LAST_MS = 200;
 /** This many acknowledgements of later packets mean that one was lost. */
 export const GAP_ACKS = 2;
 
-/** The two ends of a channel: one ring, one life of each process. */
+/** The two ends of a channel: one ring, one incarnation of each process. */
 export interface ChannelEnds {
   readonly ring: RingId;
   readonly ownIncarnation: string;
@@ -66,7 +66,7 @@ export interface Channel {
   readonly inFlight: readonly InFlight[];
   readonly queuedBytes: number;
   readonly nextSequence: number;
-  /** The highest sequence up to which all has arrived. */
+  /** The highest sequence up to which everything has arrived. */
   readonly received: number;
   /** Fragments beyond a gap, in order of sequence. */
   readonly early: readonly Fragment[];

@@ -1,8 +1,6 @@
 export {
   type Channel,
   type ChannelEffect,
-  type ChannelEnds,
-  type ChannelStep,
   FRAGMENT_BYTES,
   QUEUE_BYTES_MAX,
   TEXT_BYTES_MAX,
@@ -14,7 +12,6 @@ export {
   nextDeadline,
   openChannel,
   receivePacket,
-  type SendResult,
   sendText,
   stepTime,
 } from "./step-channel.ts";

@@ -57,7 +57,7 @@ export function sendText(channel: Channel, text: string, now: Instant): SendResu
   return { kind: "queued", ...sendDue(queued, now) };
 }
 
-/** Takes in one packet of the peer. Packets of another ring or process life change nothing. */
+/** Takes in one packet of the peer. Packets of another ring or incarnation change nothing. */
 export function receivePacket(channel: Channel, packet: MessagePacket, now: Instant): ChannelStep {
   if (channel.isBroken || !isOfChannel(channel.ends, packet)) return unchanged(channel);
   const acked = noteAcks(channel, packet);
@@ -66,7 +66,7 @@ export function receivePacket(channel: Channel, packet: MessagePacket, now: Inst
   return { state: sent.state, effects: [...effects, ...sent.effects] };
 }
 
-/** Sends again what has waited too long for its acknowledgement; mostly nothing has. */
+/** Resends fragments whose acknowledgement is overdue; usually there are none. */
 export function stepTime(channel: Channel, now: Instant): ChannelStep {
   return isQuiet(channel) && !channel.isAckDue ? unchanged(channel) : sendDue(channel, now);
 }
@@ -76,7 +76,7 @@ export function isQuiet(channel: Channel): boolean {
   return channel.isBroken || (channel.inFlight.length === 0 && channel.waiting.length === 0);
 }
 
-/** True when what is said does not arrive. Tokens may: they use another port. */
+/** True when messages do not arrive. Tokens may still arrive, because they use another port. */
 export function isUnheard({ inFlight }: Channel): boolean {
   return inFlight.some(({ tries }) => tries >= UNHEARD_TRIES);
 }

@@ -1,1 +1,1 @@
-export { decideQuorum, type Quorum, type QuorumEvidence } from "./decide-quorum.ts";
+export { decideQuorum, type Quorum } from "./decide-quorum.ts";

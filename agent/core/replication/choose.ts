@@ -8,8 +8,8 @@ export interface Side {
 }
 
 /**
- * True when nothing shows that both configurations came out of one: two clusters were set up apart,
- * and one got the other's key. Between them the number of changes says nothing.
+ * True when the configurations have no known common ancestor: two clusters were set up separately,
+ * and one got the other's key. Their numbers of changes cannot be compared.
  */
 export function areStrangers({ hello: a }: Side, { hello: b }: Side): boolean {
   if (a.ancestors === undefined || b.ancestors === undefined) return false;
@@ -63,5 +63,5 @@ export function decideOwnership(a: Side, b: Side): Ownership {
   return { shared: names, keeper };
 }
 
-/** Sorts what a fresh agent's probe found after everything that was started on purpose. */
+/** Age of a resource that a new agent found running: older than any that an agent started. */
 const AGE_UNKNOWN = Number.MAX_SAFE_INTEGER;

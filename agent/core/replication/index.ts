@@ -14,8 +14,4 @@ export {
   unpackFailcounts,
   unpackHistory,
   unpackResource,
-  type WireFailcount,
-  type WireHistory,
-  type WireRecord,
-  type WireResourceHistory,
 } from "./wire-history.ts";

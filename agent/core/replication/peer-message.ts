@@ -39,13 +39,15 @@ export interface Hello {
   readonly release: string;
   /** The sender answers `askDeep`; an older release does not say so, and is not asked. */
   readonly answersDeep?: true;
-  /** Digest of what `stamp` leaves out of the configuration; an older release knows none of it. */
+  /**
+   * Digest of the members that `stamp` leaves out; absent from releases that lack those members.
+   */
   readonly newer?: string;
-  /** The sender takes unconfirmed changes back; an older release does not say so. */
+  /** The sender rolls back unconfirmed changes; an older release does not say so. */
   readonly takesBack?: true;
-  /** The sender takes `actions`; an older release does not say so, and gets one at a time. */
+  /** The sender accepts `actions`; an older release does not say so, and gets one at a time. */
   readonly startsTogether?: true;
-  /** Digests of the configurations that `stamp` came out of; an older release does not say them. */
+  /** Digests of the ancestors of `stamp`; an older release does not send them. */
   readonly ancestors?: readonly string[];
 }
 
@@ -85,11 +87,11 @@ export type PeerMessage =
       readonly failcounts: readonly WireFailcount[];
     }
   | { readonly kind: "attributes"; readonly attributes: NameValues }
-  /** The sender has stopped what the other keeps, after a split. */
+  /** After a split, the sender has stopped the resources that the receiver keeps. */
   | { readonly kind: "dropped" }
   | { readonly kind: "forward"; readonly requestId: number; readonly request: ApiRequest }
   | { readonly kind: "forwardReply"; readonly requestId: number; readonly reply: ApiReply }
-  /** The sender has looked at what its resources need; null: it found what it found before. */
+  /** The sender has checked what its resources need; null: the result is unchanged. */
   | {
       readonly kind: "inspection";
       readonly inspection: Inspection | null;
@@ -102,12 +104,9 @@ export type PeerMessage =
   | { readonly kind: "askDeep"; readonly askId: number; readonly question: DeepQuestion }
   /** Null: it could not be found out. */
   | { readonly kind: "deepAnswer"; readonly askId: number; readonly finding: DeepFinding | null }
-  /** Of a server of the sender, each second while it lasts; 0: none waits any more. */
+  /** Connections wait for a server of the sender; sent each second while it lasts, 0 at the end. */
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
-  /**
-   * Changes that the sender had accepted before a split took them back; an older release says
-   * nothing.
-   */
+  /** Changes that the sender accepted and then lost in a split; an older release says nothing. */
   | { readonly kind: "lostChanges"; readonly lost: readonly LostChange[] }
   /** Fencings by the sender, failed ones included; an older release says nothing. */
   | { readonly kind: "fencings"; readonly records: readonly FencingRecord[] }

@@ -8,18 +8,18 @@ import type {
   ResourceHistory,
 } from "../model/index.ts";
 
-/** A record as it travels: an age instead of an instant, because clocks are not shared. */
+/** A record in messages: an age instead of an instant, because clocks are not shared. */
 export type WireRecord = Omit<OperationRecord, "changedAt"> & { readonly ageMs: number };
 
-/** A failcount as it travels. */
+/** A failcount in messages. */
 export type WireFailcount = Omit<Failcount, "lastFailureAt"> & { readonly ageMs: number };
 
-/** The history of one resource as it travels. */
+/** The history of one resource in messages. */
 export type WireResourceHistory = Omit<ResourceHistory, "records"> & {
   readonly records: readonly WireRecord[];
 };
 
-/** The history of a node as it travels. */
+/** The history of a node in messages. */
 export interface WireHistory {
   readonly node: NodeName;
   readonly resources: readonly WireResourceHistory[];
@@ -27,7 +27,7 @@ export interface WireHistory {
   readonly attributes: NameValues;
 }
 
-/** Makes one resource's history fit to travel. */
+/** Converts one resource's history for a message. */
 export function packResource(history: ResourceHistory, now: Instant): WireResourceHistory {
   const records = history.records.map(({ changedAt, ...rest }) => ({
     ...rest,
@@ -45,7 +45,7 @@ export function unpackResource(history: WireResourceHistory, now: Instant): Reso
   return { ...history, records };
 }
 
-/** Makes failcounts fit to travel. */
+/** Converts failcounts for a message. */
 export function packFailcounts(
   failcounts: readonly Failcount[],
   now: Instant,
@@ -61,7 +61,7 @@ export function unpackFailcounts(
   return failcounts.map(({ ageMs, ...rest }) => ({ ...rest, lastFailureAt: now - ageMs }));
 }
 
-/** Makes a whole history fit to travel. */
+/** Converts a whole history for a message. */
 export function packHistory(history: NodeHistory, now: Instant): WireHistory {
   return {
     ...history,

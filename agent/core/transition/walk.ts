@@ -16,7 +16,7 @@ export interface Walk {
   /** Time at which each of them began. */
   readonly begun: ReadonlyMap<number, Instant>;
   readonly done: ReadonlySet<number>;
-  /** Those of the done ones that have failed. */
+  /** The actions in `done` that have failed. */
   readonly failed: readonly number[];
   readonly isAborting: boolean;
 }
@@ -37,8 +37,8 @@ export function readyActions(walk: Walk): readonly Action[] {
 }
 
 /**
- * The actions that end the handovers of addresses that have begun, and have not failed. A new plan
- * would restart all that follows an address which it finds on both hosts.
+ * The remaining actions of address handovers that have begun and have not failed. They must finish:
+ * a new plan that found an address on both hosts would restart everything that depends on it.
  */
 function restOfHandovers({ actions, begun, failed }: Walk): readonly Action[] {
   const operations = actions.flatMap((action) =>
@@ -67,9 +67,9 @@ export interface ActionBehind {
 }
 
 /**
- * Actions that wait only for these, which begin now, or for each other: the node that carries them
- * out can keep their order, without coming back after each. `canKeepOrder` says of which actions
- * that holds. In id order.
+ * Actions that wait only for those in `beginning`, or for each other, in id order. The node that
+ * carries them out can keep their order without reporting back after each; `canKeepOrder` says for
+ * which actions.
  */
 export function actionsBehind(
   walk: Walk,
@@ -107,7 +107,9 @@ export function markEnded(walk: Walk, actionId: number, isOk: boolean): Walk {
   return { ...walk, done, failed: [...walk.failed, actionId], isAborting: true };
 }
 
-/** Nothing new begins but the rest of handovers; what is under way is waited for. */
+/**
+ * Aborts the walk: only the rest of handovers may still begin, and running actions are waited for.
+ */
 export function abortWalk(walk: Walk): Walk {
   return { ...walk, isAborting: true };
 }

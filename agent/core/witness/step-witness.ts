@@ -1,4 +1,4 @@
-/** Asks the store when that is due, and draws the conclusions from its answers. */
+/** Queries the store when a query is due, and draws the conclusions from its answers. */
 import { canonicalJson, earliest, type Instant } from "../base/index.ts";
 import type {
   WitnessAnswer,
@@ -15,10 +15,10 @@ import {
   type WitnessOrder,
 } from "./witness.ts";
 
-/** After this many surprises in a row the next question waits for its time. */
+/** After this many unexpected answers in a row, the next question waits for its regular time. */
 const SURPRISES_MAX = 3;
 
-/** Asks when that is due. One question is open at a time. */
+/** Asks the store if a question is due. One question is open at a time. */
 export function stepWitness(
   state: Witness,
   facts: WitnessFacts,
@@ -70,7 +70,8 @@ export function acceptAnswer(
     surprises: 0,
   };
   if (wasWritten) return noteWritten(heard, open);
-  // The peer wrote meanwhile, or an answer got lost: what there is now is known, so ask again.
+  // The peer wrote meanwhile, or an answer got lost: the current records are known now, so ask
+  // again.
   const surprises = state.surprises + 1;
   return surprises > SURPRISES_MAX ? heard : { ...heard, surprises, askedAt: null };
 }
@@ -85,8 +86,8 @@ export function witnessDeadline(state: Witness, facts: WitnessFacts, now: Instan
 }
 
 /**
- * Gives up a right before the store is asked to write that: it may be written even if no answer
- * comes.
+ * Gives up a right before asking the store to record that, because the write may succeed even if no
+ * answer comes.
  */
 function yieldBefore(state: Witness, { write }: WitnessQuestion): Witness {
   const right = write.own?.right;
@@ -153,7 +154,7 @@ function decideQuestion(
   { write, now }: { readonly write: (right: WitnessRight) => WitnessRecord; readonly now: Instant },
 ): WitnessQuestion {
   const { records } = state;
-  // A record has to be named in order to be replaced.
+  // Read first: a write has to name the record that it replaces.
   if (records === null || isAhead(state, facts)) return { expected: {}, write: {} };
   if (canTake(state, facts, now)) {
     const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
@@ -169,7 +170,7 @@ function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): Witnes
   if (separation.isPassed) return "none";
   // A peer that shows life at the store again must be able to win when this node fails.
   if (separation.won === "sole") return records?.peer?.by === peer ? "lease" : "sole";
-  // A record that is not there may have said that the peer has won.
+  // A missing record may have said that the peer has won.
   const isHeld = heldUntilAt !== null && now < heldUntilAt;
   return records?.own !== null || isHeld ? rightOf(facts) : "none";
 }

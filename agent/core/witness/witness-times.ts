@@ -7,7 +7,7 @@ const DRIFT_PERCENT = 1;
 const HOLD_MIN_MS = 1500;
 
 /**
- * Time for which a restarted agent leaves its peer in peace, in milliseconds: see
+ * Time that a restarting agent has before a peer without a lease lets go, in milliseconds: see
  * `keepsRestartedMs`.
  */
 const RESTART_GRACE_MS = 5000;
@@ -16,7 +16,7 @@ const RESTART_GRACE_MS = 5000;
 export interface WitnessTimes {
   /** After sending a renewal a node may keep what it has for this long. */
   readonly holdMs: number;
-  /** A record that has not changed for this long is over: its node has let go of everything. */
+  /** A record that has not changed for this long has expired: its node has let go of everything. */
   readonly leaseMs: number;
   /** Between two renewals while the nodes see each other, and while they do not. */
   readonly calmMs: number;

@@ -8,11 +8,11 @@
  *      │                           accepts both records at once               ▼
  *      └──────a ring of two, from each of them────────────────── won: may take over
  *
- * The winner renews a lease while the peer shows life at the store. Once it shows none the right is
- * written without an end: then the witness may fail, too.
+ * The winner renews a lease while the peer shows life at the store. Once the peer shows none, the
+ * right is written without a time limit, so that it survives a failure of the witness.
  *
- * While the nodes see each other the records only get ready for the day on which they do not. Every
- * write names what it replaces, so of two that exclude each other the store carries out one.
+ * While the nodes see each other, the records are only kept ready for a split. Every write names
+ * the records that it replaces, so the store accepts only one of two conflicting writes.
  */
 import type { Instant } from "../base/index.ts";
 import type {
@@ -25,9 +25,9 @@ import type {
 import type { WitnessTimes } from "./witness-times.ts";
 
 /**
- * The way in which the peer went. `goodbye`: it holds nothing and is not there to start anything;
- * `released`: its agent hangs, and it has said that it holds nothing; `restarted`: it has spoken,
- * and usually comes back; `started`: this node has not heard it since its own start.
+ * How the peer left. `goodbye`: it holds nothing and is not there to start anything; `released`:
+ * its agent hangs, and it has said that it holds nothing; `restarted`: it has spoken, and usually
+ * comes back; `started`: this node has not heard it since its own start.
  */
 export type PeerGone = "started" | "lost" | "restarted" | "released" | "goodbye";
 
@@ -71,7 +71,7 @@ export interface Witness {
   readonly node: NodeName;
   readonly peer: NodeName;
   readonly times: WitnessTimes;
-  /** False for a gateway: what was won by it has to be renewed forever. */
+  /** False for a gateway: a right won through it has to be renewed forever. */
   readonly keepsRecords: boolean;
   /** Null: never read. */
   readonly records: WitnessRecords | null;
@@ -106,7 +106,10 @@ export interface WitnessFacts {
   readonly hasOwn: boolean;
   /** All other evidence allows a takeover. */
   readonly isPeerSilent: boolean;
-  /** True when something would run here then: asked only when the store may let this node win. */
+  /**
+   * True when a takeover would start something here; called only when the store may let this node
+   * win.
+   */
   readonly wouldTakeOver: () => boolean;
 }
 
@@ -201,8 +204,8 @@ export function notePeerWord(state: Witness, now: Instant): Witness {
 }
 
 /**
- * This node has looked at what a former agent has left active here. It may stay until the store has
- * been asked for a lease, and the peer, which may be there, has been heard.
+ * This node has probed the resources that a former agent left active here. They may stay until the
+ * store has been asked for a lease, and the peer, if it is there, has been heard.
  */
 export function noteFound(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
@@ -250,12 +253,12 @@ export function peerPassesAt(state: Witness): Instant | null {
   const { separation, records, peerSeenAt, inSightSince, times } = state;
   if (separation === null || records === null) return null;
   const { how, beganAt, passesAt, isOverruled } = separation;
-  // Anything that it wrote after it had said that would be the word of an agent that works again.
+  // A record that the peer wrote after releasing would come from an agent that works again.
   const isReleased = how === "released" && peerSeenAt <= beganAt;
   if (isOverruled || how === "goodbye" || isReleased) return beganAt;
-  // A record that is not there may have been lost, and its node may have won before.
+  // A missing record may have been lost, and its node may have won before.
   if (records.peer === null || records.peer.right === "sole") return null;
-  // The same may be so of one that is there: a peer that has won says so again before this ends.
+  // An existing record may be outdated too; a peer that has won rewrites it within this wait.
   if (records.peer.right === "none") return Math.max(passesAt, inSightSince + times.leaseMs);
   return Math.max(passesAt, peerSeenAt + times.leaseMs);
 }

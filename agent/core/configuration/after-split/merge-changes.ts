@@ -1,4 +1,4 @@
-/** Makes one history of the changes that the two sides of a split have made. */
+/** Merges the changes that the two sides of a split have made into one history. */
 import type { Change, Cib, NodeName, UnsharedChange } from "../../model/index.ts";
 import { editCib } from "../change/apply-changes.ts";
 import { hasSameContent } from "../cib-stamp.ts";
@@ -15,26 +15,28 @@ export interface KeptChange {
 export interface SplitHistory {
   readonly lost: readonly UnsharedChange[];
   readonly kept: readonly KeptChange[];
-  /** True when older ones of `kept` are forgotten. */
+  /** True when older entries of `kept` were dropped. */
   readonly isKeptCut: boolean;
 }
 
 /** A change that the winning configuration lacks. */
 export interface MissingChange {
-  /** With the later changes of the other side that have to come after it. */
+  /**
+   * The change, followed by the other side's later changes, which must be applied again after it.
+   */
   readonly change: UnsharedChange;
-  /** False: a person has to say which of two changes is meant. */
+  /** False: two changes conflict, and a person has to choose. */
   readonly isClear: boolean;
 }
 
-/** False for a change that is taken back unless somebody confirms it. */
+/** False for a change that is rolled back unless somebody confirms it. */
 export function isForGood({ changes }: Pick<KeptChange, "changes">): boolean {
   return !changes.some(({ kind }) => kind === "awaitConfirmation");
 }
 
 /**
- * Lists what `inForce` lacks of the losing side's changes, so that both sides together end up as if
- * everybody had typed in one cluster: the later of two changes of one thing counts.
+ * Lists the losing side's changes that `inForce` lacks. The result is as if all commands had been
+ * typed in one cluster: of two changes to the same thing, the later one wins.
  */
 export function mergeSplit(
   inForce: Cib,
@@ -57,13 +59,13 @@ export function mergeSplit(
     // The later changes of the other side must still be possible after this change.
     const before = editCib(inForce, one.changes, nodes).cib;
     const after = editCib(before, again, nodes);
-    // Made again, a change that waits for a confirmation would stay without one.
+    // A change that waits for a confirmation would become permanent if it were applied again.
     const waiting = editCib(after.cib, accepted(later.filter((other) => !isForGood(other))), nodes);
     const fits = after.problems.length === 0 && hasSameContent(after.cib, waiting.cib);
     const isClear = isKnown && !isOld && fits && !(isWhole && kept.length > 0);
     return isClear ? { change, isClear } : { change: one, isClear };
   });
-  // Those of the other side that come after a change may be taken back by a later one of this side.
+  // A later change of this side may undo the other side's changes that were appended above.
   const changes = withoutOutdated(
     inForce,
     replayed.map(({ change }) => change),

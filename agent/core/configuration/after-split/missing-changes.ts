@@ -15,7 +15,7 @@ const SETTLED: ReadonlySet<string> = new Set([
   "no-such-tag",
 ]);
 
-/** Changes that another one of these kinds may take back; a repetition has no further effect. */
+/** Changes that a later change of these kinds can undo, and that are safe to repeat. */
 export const REVERSIBLE: ReadonlySet<Change["kind"]> = new Set([
   "setProperties",
   "setResourceDefaults",
@@ -30,7 +30,7 @@ export const REVERSIBLE: ReadonlySet<Change["kind"]> = new Set([
   "clearResource",
 ]);
 
-/** Those that would still change something, each after the ones before it. */
+/** The changes that would still have an effect when applied in order. */
 export function listMissing(
   inForce: Cib,
   changes: readonly UnsharedChange[],
@@ -51,8 +51,8 @@ export function listMissing(
 }
 
 /**
- * The commands without the single changes that a later command took back; one of which nothing
- * would be left stays as it is.
+ * The commands without the individual changes that a later command undid. A command that would
+ * become empty stays as it is.
  */
 export function withoutOutdated(
   inForce: Cib,
@@ -73,7 +73,7 @@ function afterAll(cib: Cib, changes: readonly UnsharedChange[], nodes: readonly 
   return changes.reduce((before, one) => applyOne(before, one, nodes).cib, cib);
 }
 
-/** True for a change that a later one took back, as an unstandby does with a standby. */
+/** True for a change that a later one undid, as an unstandby does with a standby. */
 function isOutdated(wanted: Cib, one: UnsharedChange, nodes: readonly NodeName[]): boolean {
   const isReversible = one.changes.every(({ kind }) => REVERSIBLE.has(kind));
   return isReversible && applyOne(wanted, one, nodes).cib !== wanted;
@@ -85,7 +85,7 @@ function applyOne(
   { changes }: UnsharedChange,
   nodes: readonly NodeName[],
 ): { readonly cib: Cib; readonly isMissing: boolean } {
-  // A change that is too long was not kept: it is not known whether it was made again.
+  // The change was too long to be kept, so there is no way to know whether it was repeated.
   if (changes.length === 0) return { cib, isMissing: true };
   const edit = editCib(cib, changes, nodes);
   if (edit.problems.length > 0) {

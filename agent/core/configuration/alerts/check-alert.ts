@@ -24,7 +24,7 @@ const MAIL_ADDRESS: TextForm = {
 
 const PORT = "(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5])";
 
-/** Forms of the recipients and options of the agents that this release brings. */
+/** Forms of the recipients and options of the built-in agents. */
 const FORMS: Readonly<
   Record<
     (typeof ALERT_AGENTS)[number],

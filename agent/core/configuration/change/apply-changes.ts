@@ -118,7 +118,7 @@ const APPLY: { readonly [Kind in Change["kind"]]: Apply<Kind> } = {
   confirmChanges: (cib) => edited(cib),
 };
 
-/** The note of changes that change nothing; then the CIB, its version too, stays as it was. */
+/** The note for changes without effect; the CIB then stays as it was, including its version. */
 export const NOTHING_CHANGED = "Nothing changed: the configuration is already like that";
 
 /**
@@ -176,7 +176,7 @@ function applierOf<Kind extends Change["kind"]>(kind: Kind): Apply<Kind> {
   return APPLY[kind];
 }
 
-// It comes from outside in one piece, so its shape is checked before its meaning.
+// The new CIB comes from outside in one piece, so its shape is checked before its meaning.
 function replaceConfiguration(cib: Cib, { cib: given }: ChangeOf<"replaceConfiguration">): Edit {
   const parsed = parseCib(given);
   if (parsed.kind === "damaged") return refuse(cib, ...parsed.problems);

@@ -32,7 +32,7 @@ export function cloneResource(cib: Cib, change: ChangeOf<"cloneResource">): Edit
   return { ...renamed, cib: { ...renamed.cib, resources }, problems: made.problems };
 }
 
-/** A clone of a resource, with the problems of what a person wrote about it. */
+/** A clone of a resource, with the problems of the user's input. */
 export function makeClone(
   cib: Cib,
   child: Primitive | Group,
@@ -43,7 +43,7 @@ export function makeClone(
   const bearer =
     id === child.id
       ? "the resource that it holds"
-      : listIds(cib).find((borne) => borne.id === id)?.bearer;
+      : listIds(cib).find((used) => used.id === id)?.bearer;
   const expected = `id is already used by ${bearer}; choose another id for the clone`;
   const meta = assign({ path: `${path} meta`, current: {}, table: TABLES.meta }, input.meta);
   return {
@@ -57,8 +57,8 @@ export function makeClone(
 }
 
 /**
- * Puts the resource in a clone back in the place of the clone. Constraints that name the clone then
- * name that resource, but those that ask for a promotion go: outside of clones nothing is promoted.
+ * Replaces a clone by the resource in it. Constraints that name the clone then name that resource.
+ * Constraints that ask for a promotion are removed, because only clones can be promoted.
  */
 export function uncloneResource(cib: Cib, change: ChangeOf<"uncloneResource">): Edit {
   const resource = findResource(cib, change.id);

@@ -29,12 +29,12 @@ import { type Edit, edited, missingId, namesResource, refuse, removeConstraints 
 import { forgetInTags, shrinkSets } from "./forget-mentions.ts";
 import { rulesOf, setsOf } from "./named-in-constraint.ts";
 
-/** Ids that `move` and `ban` give to their constraints begin like this. */
+/** Prefix of the ids of the constraints that `move` and `ban` create. */
 export const COMMAND_PREFIX = "cli-";
 
 /**
- * Sets the score of a resource, or of all that fit a pattern, on a node. An earlier preference for
- * the same is replaced, with a note; constraints of `move` and `ban` stay.
+ * Sets the score of a resource, or of all that match a pattern, on a node. An earlier preference
+ * for the same resource and node is replaced, with a note; constraints of `move` and `ban` stay.
  */
 export function addLocation(cib: Cib, change: ChangeOf<"addLocation">): Edit {
   const { resource, node, isPattern = false } = change;
@@ -165,8 +165,8 @@ export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
 }
 
 /**
- * Removes constraints by their ids, rules by theirs (a constraint with its last rule), and by a
- * resource id every constraint that names it.
+ * Removes constraints and rules by id; a constraint goes with its last rule. The id of a resource
+ * removes every constraint that names it.
  */
 export function deleteConstraints(cib: Cib, { ids }: ChangeOf<"deleteConstraints">): Edit {
   const named = (constraint: Constraint, id: string): boolean =>
@@ -189,9 +189,7 @@ export function deleteConstraints(cib: Cib, { ids }: ChangeOf<"deleteConstraints
   };
 }
 
-/**
- * Takes resources out of the orders that name them: out of sets; single orders are removed whole.
- */
+/** Takes resources out of the sets of orders, and removes the plain orders that name them. */
 export function removeFromOrders(cib: Cib, change: ChangeOf<"removeFromOrders">): Edit {
   const { resources: ids } = change;
   const isOrder = ({ kind }: Constraint): boolean => kind === "order" || kind === "orderSets";

@@ -31,11 +31,11 @@ const OWNERS: Readonly<Record<DefaultsOwner, Owner>> = {
   },
 };
 
-/** Adds defaults that hold while a rule does, or by their score before or after the others. */
+/** Adds a set of defaults, with an optional rule and a score that ranks it among the other sets. */
 export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">): Edit {
   const { member, path, table, id: wanted } = OWNERS[change.owner];
   const make = idMaker(cib);
-  // The plain defaults bear the id itself when they are exported to Pacemaker.
+  // Reserve the plain id: the plain defaults get it when they are exported to Pacemaker.
   if (change.id === null) make(wanted);
   const id = change.id ?? make(wanted);
   const score = change.score === null ? null : readScoreWord(path, change.score);

@@ -22,7 +22,7 @@ import {
 import { type Edit, edited, missingResource, namedTwice, refuse } from "./edit.ts";
 import { forgetIds } from "./forget-mentions.ts";
 
-/** Place in a group where something is put; both null: at its end. */
+/** Position in a group; both null: at the end. */
 export interface Place {
   readonly before: ResourceId | null;
   readonly after: ResourceId | null;
@@ -107,7 +107,7 @@ export function putIntoGroup(
   }));
 }
 
-/** The problem of a group's name that a resource or a clone already has; none otherwise. */
+/** The problem of a group name that a resource or a clone already has. */
 export function checkGroupName(cib: Cib, group: ResourceId): readonly Problem[] {
   const resource = findResource(cib, group);
   if (resource === null || resource.kind === "group") return [];
@@ -116,7 +116,10 @@ export function checkGroupName(cib: Cib, group: ResourceId): readonly Problem[] 
   return [{ code: "not-a-group", path: `resource ${quote(group)}`, found: "", expected }];
 }
 
-/** Problems of `before` and `after`: both given, not in the group, or one of those to be placed. */
+/**
+ * Problems of `before` and `after`: both given, not in the group, or itself one of the resources to
+ * be placed.
+ */
 export function checkPlace(
   cib: Cib,
   put: { readonly group: ResourceId; readonly members: readonly ResourceId[] },
@@ -150,7 +153,7 @@ export function dropEmptyGroups(cib: Cib): Edit {
   ]);
 }
 
-/** The problem of a group that does not exist, or of a resource that is none. */
+/** The problem of a group that does not exist, or of a resource that is not a group. */
 export function missingGroup(cib: Cib, id: ResourceId): Problem {
   const resource = findResource(cib, id);
   if (resource === null) return missingResource(cib, id);

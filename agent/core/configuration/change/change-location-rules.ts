@@ -69,7 +69,7 @@ export function addRule(cib: Cib, change: ChangeOf<"addRule">): Edit {
   return edited({ ...cib, constraints });
 }
 
-/** The rule with an id in each place where none was given; `base` is what they are made from. */
+/** The rule with every missing id generated from `base`. */
 export function withRuleIds(rule: Rule, base: string, make: IdMaker): Rule {
   const id = rule.id === "" ? make(base) : rule.id;
   const conditions = rule.conditions.map((condition) =>

@@ -26,8 +26,8 @@ import { rulesOf } from "./named-in-constraint.ts";
 
 /**
  * Sends a resource to a node by a constraint `cli-prefer-…`, or away from where it is active by
- * `cli-ban-…`. What an earlier `move` or `ban` left is removed first. Nothing is made when the
- * resource is on the node already.
+ * `cli-ban-…`. The constraints of an earlier `move` or `ban` are removed first. No constraint is
+ * added when the resource is on the node already.
  */
 export function moveResource(
   cib: Cib,
@@ -66,7 +66,7 @@ export function banResource(
   return problems.length > 0 ? refuse(cib, ...problems) : ban(cib, change, nodes);
 }
 
-/** Removes what `move` and `ban` made for the resource, on one node or on all. */
+/** Removes the constraints that `move` and `ban` made for the resource, on one node or on all. */
 export function clearResource(
   cib: Cib,
   change: ChangeOf<"clearResource">,
@@ -74,7 +74,7 @@ export function clearResource(
 ): Edit {
   const problems = checkNames(cib, change, nodes);
   if (problems.length > 0) return refuse(cib, ...problems);
-  // A resource in a clone is placed by the clone; either id is taken, as by cleanup and restart.
+  // A resource in a clone is placed by the clone; either id is accepted, as by cleanup and restart.
   const ids = [change.id, outermostId(cib, change.id)];
   return removeConstraints(cib, (constraint) =>
     ids.some((id) => isCommanded(constraint, id, change.node)),
@@ -164,7 +164,7 @@ function addCommanded(
   return { cib: { ...cib, constraints: [...cib.constraints, constraint] }, id };
 }
 
-/** The same constraint with an end: a rule in the form that Pacemaker's tools use too. */
+/** The same constraint with an expiry time: a rule in the form that Pacemaker's tools use too. */
 function untilThen(
   ruleId: string,
   { id, until, location }: { id: string; until: string; location: Commanded["location"] },
@@ -189,7 +189,7 @@ function untilThen(
   };
 }
 
-// The prefix says that a command made it: a constraint of a person with the same effect stays.
+// The prefix marks constraints that a command made; a hand-written one with the same effect stays.
 function isCommanded(constraint: Constraint, resource: ResourceId, node: NodeName | null): boolean {
   const { id } = constraint;
   if (!id.startsWith("cli-prefer-") && !id.startsWith("cli-ban-")) return false;

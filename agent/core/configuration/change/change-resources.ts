@@ -120,8 +120,8 @@ function notesOnMeta(resource: Resource, values: Assignments): readonly string[]
 }
 
 /**
- * Removes a resource with everything in it, and every mention of one of them. A clone goes with
- * what it holds, whichever of the two is named.
+ * Removes a resource with everything in it, and every mention of one of them. A clone and its child
+ * are removed together, whichever of the two is named.
  */
 export function deleteResource(cib: Cib, { id }: ChangeOf<"deleteResource">): Edit {
   const resource = findResource(cib, id);
@@ -139,8 +139,8 @@ export function deleteResource(cib: Cib, { id }: ChangeOf<"deleteResource">): Ed
 }
 
 /**
- * Sets meta attributes of several resources, groups or clones, or of all that a tag names: of all
- * of them, or of none when one is missing.
+ * Sets meta attributes of several resources, groups or clones, or of the members of a tag. If one
+ * of them is missing, the whole change is refused.
  */
 export function setResourceMeta(cib: Cib, change: ChangeOf<"setResourceMeta">): Edit {
   const tags = new Map(cib.tags?.map(({ id, members }) => [id, members]));

@@ -6,7 +6,7 @@ import { forgetIds } from "./forget-mentions.ts";
 
 const TAG = { code: "no-such-tag", noun: "tag" };
 
-/** Makes a tag; what it names is checked with the whole configuration. */
+/** Makes a tag; its members are checked with the whole configuration. */
 export function createTag(cib: Cib, change: ChangeOf<"createTag">): Edit {
   const { id, members } = change;
   const taken = checkGivenId(cib, `tag ${quote(id)}`, id);

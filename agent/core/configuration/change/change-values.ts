@@ -43,7 +43,7 @@ function checkDriftEntries(values: Assignments): readonly Problem[] {
   });
 }
 
-/** Sets meta attributes that count for every resource without its own. */
+/** Sets meta attributes that apply to every resource without its own. */
 export function setResourceDefaults(cib: Cib, { values }: ChangeOf<"setResourceDefaults">): Edit {
   const at = { path: "resource defaults", current: cib.resourceDefaults, table: TABLES.meta };
   const edit = assign(at, values);
@@ -51,7 +51,7 @@ export function setResourceDefaults(cib: Cib, { values }: ChangeOf<"setResourceD
   return { ...edit, cib: { ...cib, resourceDefaults: edit.values }, notes };
 }
 
-/** Sets options that count for every operation without its own. */
+/** Sets options that apply to every operation without its own. */
 export function setOperationDefaults(cib: Cib, { values }: ChangeOf<"setOperationDefaults">): Edit {
   const current = cib.operationDefaults;
   const at = { path: "operation defaults", current, table: TABLES.operationDefault };

@@ -1,4 +1,4 @@
-/** The words of constraints as people write them, and the problems of other words. */
+/** Parses the words of constraints as people write them, and reports invalid ones. */
 
 import { parseBoolean } from "../../base/index.ts";
 import {
@@ -21,7 +21,7 @@ import { quote } from "../near-names.ts";
 import { findCloneOf, findResource, isPromotable } from "../resource-tree.ts";
 import { parseScore, renderValueType } from "../value-types.ts";
 
-/** Meaning of a word, or the problem of one that has no meaning. */
+/** The value of a word, with its problem if the word is invalid. */
 export interface Word<Value> {
   readonly value: Value;
   readonly problems: readonly Problem[];
@@ -46,7 +46,7 @@ export function readStrength(path: string, text: string): Word<OrderConstraint["
   return readWord(`${path} kind`, text, ORDER_STRENGTHS);
 }
 
-/** A role, by its name of today or of releases before 2.1. */
+/** A role, by its current name or by its name before Pacemaker 2.1. */
 export function readRoleWord(path: string, text: string): Word<ConstraintRole> {
   const old = OLD_ROLES.get(text.toLowerCase());
   return old === undefined
@@ -108,8 +108,8 @@ export function checkGivenId(cib: Cib, path: string, id: string | null): readonl
 }
 
 /**
- * Problems of constraints on resources in a clone. They would count for the whole clone, so a
- * person has to name the clone itself.
+ * Problems of constraints on resources in a clone. They would apply to the whole clone, so a person
+ * has to name the clone itself.
  */
 export function checkOutsideClones(cib: Cib, ids: readonly ResourceId[]): readonly Problem[] {
   return [...new Set(ids)].flatMap((id) => {

@@ -85,8 +85,8 @@ export function namedTwice(path: string, id: string): Problem {
   return { code: "named-twice", path, found: "", expected: `${quote(id)} is named twice` };
 }
 
-/** The problem of a resource that does not exist; `wanting` names the use for it, or is "". */
-export function missingResource(cib: Cib, id: ResourceId, wanting = ""): Problem {
+/** The problem of a resource that does not exist; `clause` says what refers to it, or is "". */
+export function missingResource(cib: Cib, id: ResourceId, clause = ""): Problem {
   const known = listResources(cib).map((resource) => resource.id);
   const rest =
     known.length === 0
@@ -96,16 +96,16 @@ export function missingResource(cib: Cib, id: ResourceId, wanting = ""): Problem
     code: "no-such-resource",
     path: `resource ${quote(id)}`,
     found: "",
-    expected: `does not exist${wanting}; ${rest}`,
+    expected: `does not exist${clause}; ${rest}`,
   };
 }
 
-/** The problem of a node that is not in the cluster; `wanting` names the use for it, or is "". */
-export function missingNode(nodes: readonly NodeName[], name: NodeName, wanting = ""): Problem {
+/** The problem of a node that is not in the cluster; `clause` says what refers to it, or is "". */
+export function missingNode(nodes: readonly NodeName[], name: NodeName, clause = ""): Problem {
   return {
     code: "no-such-node",
     path: `node ${quote(name)}`,
     found: "",
-    expected: `is not in this cluster${wanting}; the nodes are ${renderNearNames(name, nodes)}`,
+    expected: `is not in this cluster${clause}; the nodes are ${renderNearNames(name, nodes)}`,
   };
 }

@@ -6,8 +6,8 @@ import { type Edit, edited, namesResource, removeConstraints, withList } from ".
 import { rulesOf, setsOf, withSets } from "./named-in-constraint.ts";
 
 /**
- * Removes every mention of the ids: constraints between single resources go whole, sets lose the
- * resource, and whatever is left empty by that (sets, constraints, tags, fencing levels) goes too.
+ * Removes every mention of the ids. Constraints between single resources are removed, and sets lose
+ * the resource. Sets, constraints, tags and fencing levels that become empty are removed too.
  */
 export function forgetIds(cib: Cib, ids: readonly string[]): Edit {
   if (ids.length === 0) return edited(cib);
@@ -21,7 +21,7 @@ export function forgetIds(cib: Cib, ids: readonly string[]): Edit {
   return edited(tags.cib, notes);
 }
 
-/** Takes ids that no longer exist out of tags; a tag left empty goes with its mentions. */
+/** Takes ids that no longer exist out of tags; a tag left empty is removed with its mentions. */
 export function forgetInTags(cib: Cib): Edit {
   const { tags } = cib;
   if (tags === undefined) return edited(cib);
@@ -54,7 +54,7 @@ export function renameMentions(cib: Cib, from: ResourceId, to: ResourceId): Edit
   );
 }
 
-/** True when the constraint asks of the resource what only a promotable clone can do. */
+/** True when the constraint gives the resource a role or action of promotable clones. */
 export function needsPromotion(constraint: Constraint, id: ResourceId): boolean {
   switch (constraint.kind) {
     case "location":

@@ -10,7 +10,7 @@ import {
 import { checkAlert } from "../alerts/check-alert.ts";
 import { missingNode } from "../change/edit.ts";
 import { operationId } from "../define-operation.ts";
-import { type BorneId, listIds } from "../listed-ids.ts";
+import { listIds, type UsedId } from "../listed-ids.ts";
 import { checkAttributeValues, checkUtilization, checkValues } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
@@ -23,7 +23,7 @@ import { checkScore } from "./check-scores.ts";
 /** Longest id, in characters. */
 export const ID_LENGTH_MAX = 300;
 
-// As XML has it for ids, so that a CIB can always be exported to Pacemaker.
+// The syntax of XML ids, so that a CIB can always be exported to Pacemaker.
 const ID = /^[A-Za-z_][A-Za-z0-9._-]*$/;
 
 /** Node attributes that the cluster itself reads: `on` or absent. */
@@ -103,9 +103,9 @@ function badSwitch(path: string, attribute: string, text: string): Problem {
 }
 
 function checkIds(cib: Cib): readonly Problem[] {
-  const bearers = new Map<string, BorneId[]>();
-  for (const borne of listIds(cib)) {
-    bearers.set(borne.id, [...(bearers.get(borne.id) ?? []), borne]);
+  const bearers = new Map<string, UsedId[]>();
+  for (const used of listIds(cib)) {
+    bearers.set(used.id, [...(bearers.get(used.id) ?? []), used]);
   }
   const repeated = listRepeatedMistakes(cib);
   const own = [...bearers].filter(([id]) => !repeated.has(id));
@@ -113,8 +113,8 @@ function checkIds(cib: Cib): readonly Problem[] {
 }
 
 /**
- * Ids made for operations that only repeat a mistake reported elsewhere: the id of the resource is
- * wrong itself, or it has an operation of this name and interval already (`checkResources`).
+ * Generated operation ids whose problem is already reported elsewhere: the resource's own id is
+ * invalid, or it has two operations of this name and interval (`checkResources`).
  */
 function listRepeatedMistakes(cib: Cib): ReadonlySet<string> {
   return new Set(
@@ -129,7 +129,7 @@ function listRepeatedMistakes(cib: Cib): ReadonlySet<string> {
 }
 
 // Pacemaker lets one set of values or one rule be used in several places under its one id.
-function isShared(all: readonly BorneId[]): boolean {
+function isShared(all: readonly UsedId[]): boolean {
   const contents = all.map(({ content }) => content);
   return (
     !contents.includes(undefined) &&
@@ -145,7 +145,7 @@ function checkIdSyntax(id: string): readonly Problem[] {
   return [{ code: "bad-id", path: `id ${quote(id)}`, found: "", expected }];
 }
 
-function checkIdUse(id: string, all: readonly BorneId[]): readonly Problem[] {
+function checkIdUse(id: string, all: readonly UsedId[]): readonly Problem[] {
   if (all.length < 2 || isShared(all)) return [];
   const bearers = all.map(({ bearer }) => bearer);
   const found = bearers.slice(0, 3).join(", ");

@@ -29,8 +29,8 @@ export const RESOURCE_SETS_MAX = 50;
 
 /**
  * Problems of constraints: resources and nodes that do not exist, a resource related to itself or
- * to what it is in, scores, rules and patterns that mean nothing, orders that form a loop.
- * Colocations may contradict each other: then a resource has no place, which `status` explains.
+ * to its container, invalid scores, rules and patterns, orders that form a loop. Colocations may
+ * contradict each other: then a resource has no place, which `status` explains.
  */
 export function checkConstraints(cib: Cib, nodes: readonly NodeName[]): readonly Problem[] {
   const { constraints } = cib;
@@ -46,7 +46,8 @@ export function checkConstraints(cib: Cib, nodes: readonly NodeName[]): readonly
       ...checkSets(constraint),
     ]),
   ];
-  // The search for loops is as deep as the chains are long: it only looks at what is within limits.
+  // The search for loops recurses as deep as the chains are long, so it runs only within the
+  // limits.
   if (tooMany.length > 0 || listResources(cib).length > 3 * PRIMITIVES_MAX) return problems;
   const orders = constraints.filter((constraint) => checkSelf(cib, constraint).length === 0);
   return [...problems, ...checkOrderLoops(cib, orders)];
@@ -57,15 +58,15 @@ function checkReferences(
   constraint: Constraint,
   nodes: readonly NodeName[],
 ): readonly Problem[] {
-  const wanting = `, but constraint ${constraint.id} names it`;
+  const clause = `, but constraint ${constraint.id} names it`;
   const others = new Set([...(cib.tags ?? []), ...(cib.templates ?? [])].map(({ id }) => id));
   const absent = [...new Set(resourcesNamedIn(constraint))].filter(
     (id) => findResource(cib, id) === null && !others.has(id),
   );
-  const problems = absent.map((id) => missingResource(cib, id, wanting));
+  const problems = absent.map((id) => missingResource(cib, id, clause));
   const node = nodeOf(constraint);
   if (node === null || nodes.includes(node)) return problems;
-  return [...problems, missingNode(nodes, node, wanting)];
+  return [...problems, missingNode(nodes, node, clause)];
 }
 
 function nodeOf(constraint: Constraint): NodeName | null {
@@ -91,7 +92,7 @@ function checkSelf(cib: Cib, constraint: Constraint): readonly Problem[] {
       "orders its members";
     return [{ code: "self-constraint", path, found: "", expected }];
   }
-  // A resource in a clone has no place of its own: a constraint on it counts for the whole clone.
+  // A resource in a clone has no place of its own: a constraint on it applies to the whole clone.
   if (clone === one || clone !== outermostId(cib, other)) return [];
   const expected = `relates ${quote(one)} to ${quote(other)}, both of clone ${quote(clone)}`;
   return [{ code: "self-constraint", path, found: "", expected }];

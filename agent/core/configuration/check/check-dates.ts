@@ -1,4 +1,4 @@
-/** Problems of dates, durations and fields of the calendar, as rules have them. */
+/** Problems of dates, durations and fields of the calendar, in rules. */
 import type { NameValues, Problem } from "../../model/index.ts";
 import { quote, renderNearNames } from "../near-names.ts";
 
@@ -7,7 +7,7 @@ type Bounds = readonly [min: number, max: number];
 
 const YEARS: Bounds = [0, 9999];
 
-/** Fields that a date may be asked for, each with its bounds: one number or a range of them. */
+/** Fields of a `date_spec`, each with its bounds; a value is one number or a range. */
 export const DATE_SPEC_FIELDS: Readonly<Record<string, Bounds>> = {
   years: YEARS,
   months: [1, 12],
@@ -24,7 +24,7 @@ export const DATE_SPEC_FIELDS: Readonly<Record<string, Bounds>> = {
 
 const LONG: Bounds = [0, 1_000_000];
 
-/** Fields that a duration adds up from, each with its bounds. */
+/** Fields of a duration, each with its bounds. */
 export const DURATION_FIELDS: Readonly<Record<string, Bounds>> = {
   years: LONG,
   months: LONG,

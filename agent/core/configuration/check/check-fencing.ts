@@ -38,7 +38,7 @@ export function checkTags(cib: Cib): readonly Problem[] {
   return [...checkCount("tags", tags.length, TAGS_MAX), ...problems];
 }
 
-/** Problems of fencing levels: indexes, targets, devices, and two levels for the same. */
+/** Problems of fencing levels: indexes, targets, devices, and duplicates. */
 export function checkFencingLevels(cib: Cib, nodes: readonly NodeName[]): readonly Problem[] {
   const { fencingLevels = [] } = cib;
   const problems = fencingLevels.flatMap((level, index) => [

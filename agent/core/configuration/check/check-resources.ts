@@ -35,7 +35,7 @@ const STANDARDS: readonly string[] = ["ocf", "systemd", "lsb", "service", "stoni
 // Provider and type become parts of a path, so neither a slash nor a leading dot may be in them.
 const AGENT_PART = /^[A-Za-z0-9_][A-Za-z0-9_.@:\\-]*$/;
 
-// These change the state of the resource; repeating one by itself would fight the scheduler.
+// These change the state of the resource; a recurring one would fight the scheduler.
 const RUN_ONCE: readonly string[] = ["start", "stop", "promote", "demote"];
 
 /** Problems inside resources and templates: agents, parameters, meta, operations, sizes. */

@@ -13,21 +13,19 @@ import { OPERATION_NAMES } from "../operation-names.ts";
 import { checkDate, checkDateFields, DATE_SPEC_FIELDS, DURATION_FIELDS } from "./check-dates.ts";
 import { checkCount, checkScore } from "./check-scores.ts";
 
-/** Most conditions that one rule may have, those of rules in it not counted. */
+/** Most conditions that one rule may have, not counting those of nested rules. */
 export const CONDITIONS_MAX = 100;
 
-/** Most sets of values that one bearer may have. */
+/** Most sets of values that one owner may have. */
 export const VALUE_SETS_MAX = 50;
 
-/**
- * Place of a rule: only rules of defaults may ask for the resource or operation that they are for.
- */
+/** Place of a rule: only rules of defaults may have resource or operation conditions. */
 export type RuleScope = "resourceDefaults" | "operationDefaults" | "other";
 
 type AttributeCondition = Condition & { readonly kind: "attribute" };
 type DateCondition = Condition & { readonly kind: "date" };
 
-/** Problems of sets of values; `check` looks at the values of each. */
+/** Problems of sets of values; `check` checks the values of each. */
 export function checkValueSets(
   path: string,
   sets: readonly ValueSet[] | undefined,

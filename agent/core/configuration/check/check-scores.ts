@@ -20,7 +20,7 @@ export function checkPattern(path: string, pattern: string): readonly Problem[] 
   return [{ code: "bad-pattern", path, found: quote(pattern), expected }];
 }
 
-/** The problem of more things than there may be; none up to `most`. */
+/** The problem of a count above `most`. */
 export function checkCount(path: string, count: number, most: number): readonly Problem[] {
   if (count <= most) return [];
   return [

@@ -45,8 +45,8 @@ type Graph = Map<string, Edge[]>;
 /**
  * Problems of orders that wait for each other in a circle: each names the whole chain. Nothing in
  * such a loop could ever start or stop. Orders within groups count, and so does the promotion of a
- * clone's instance after its start; `Serialize` has no direction and does not count. A clone waits
- * as a whole: an order of something in it is one of the clone. Constraints other than orders are
+ * clone's instance after its start; `Serialize` has no direction and does not count. An order of a
+ * resource in a clone counts as an order of the whole clone. Constraints other than orders are
  * ignored.
  */
 export function checkOrderLoops(cib: Cib, constraints: readonly Constraint[]): readonly Problem[] {
@@ -62,7 +62,9 @@ export function checkOrderLoops(cib: Cib, constraints: readonly Constraint[]): r
 interface Search {
   readonly graph: Graph;
   readonly done: Set<string>;
-  /** By the constraints in it: a symmetrical loop shows up for start and again for stop. */
+  /**
+   * Keyed by their constraints, because a symmetrical loop shows up for start and again for stop.
+   */
   readonly loops: Map<string, readonly Edge[]>;
   readonly path: { readonly key: string; readonly edge: Edge }[];
 }
@@ -92,7 +94,7 @@ function keepLoop(search: Search, loop: readonly Edge[]): void {
   if (!search.loops.has(name)) search.loops.set(name, loop);
 }
 
-// The chain is turned so that it begins with the smallest name, whatever order the orders came in.
+// The chain is rotated so that it begins with the smallest name, whatever order the orders came in.
 function renderLoop(loop: readonly Edge[]): Problem {
   const smallest = loop.reduce(
     (best, edge, index) => (compareText(edge.to.key, loop[best]?.to.key ?? "") < 0 ? index : best),
@@ -204,7 +206,9 @@ function addPair(graph: Graph, cib: Cib, pair: Pair): void {
   }
 }
 
-/** The resources that a name stands for: of a tag, of a template, or of what is in a clone. */
+/**
+ * The resources that an id stands for: a tag's members, a template's users, or the enclosing clone.
+ */
 function bearersOf(cib: Cib, id: ResourceId): readonly ResourceId[] {
   const tag = cib.tags?.find((each) => each.id === id);
   const ofTemplate = listPrimitives(cib).filter(({ template }) => template === id);
