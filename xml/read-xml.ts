@@ -8,11 +8,11 @@ export const DEPTH_MAX = 100;
 /** Characters that are parsed at a time, so that parsing ends soon after the first mistake. */
 const CHUNK_LENGTH = 64 * 1024;
 
-// A `&` that begins no entity, and the parts in which one may stand: comments and the like.
+// Matches a `&` that begins no entity, and the parts that may contain one: comments and the like.
 const BARE_AMPERSAND =
   /<!--[\s\S]*?(?:-->|$)|<!\[CDATA\[[\s\S]*?(?:\]\]>|$)|<\?[\s\S]*?(?:\?>|$)|&(?![^\s&;<>"']+;)/g;
 
-/** Mistakes that leave the elements or their values in doubt, in the words of saxes. */
+/** Error messages of saxes after which the elements or their values cannot be trusted. */
 const BROKEN_STRUCTURE: readonly string[] = [
   "attribute without value",
   "document must contain a root element",
@@ -25,10 +25,10 @@ const BROKEN_STRUCTURE: readonly string[] = [
 ];
 
 /**
- * `strict` refuses all that is not well-formed, and any document type. `lenient` is for XML that
- * scripts print: it ignores a document type and text around the root, keeps unknown entities and a
- * bare `&` as they are written, and refuses only a broken structure. Neither mode expands entities
- * that a document defines: they could make a small file huge.
+ * `strict` refuses anything that is not well-formed, and any document type. `lenient` is for XML
+ * that scripts print: it ignores a document type and text around the root, keeps unknown entities
+ * and a bare `&` as they are written, and refuses only a broken structure. Neither mode expands
+ * entities that a document defines: they could make a small file huge.
  */
 export type XmlMode = "strict" | "lenient";
 
@@ -65,7 +65,7 @@ export function readXml(given: string, mode: XmlMode): XmlReading {
     if (refusal !== null) return;
     const mistake = error.message.replace(/^[\d:]*\s*/, "").replace(/\.$/, "");
     if (mode === "lenient" && !BROKEN_STRUCTURE.some((each) => mistake.startsWith(each))) return;
-    // The parser takes all from a bare `&` to the next semicolon for the name of an entity.
+    // The parser reads everything from a bare `&` to the next semicolon as the name of an entity.
     refusal = findBareAmpersand(text.slice(0, parser.position));
     refuse(`is not XML: ${mistake}`);
   });

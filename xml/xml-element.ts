@@ -4,7 +4,7 @@ export interface XmlElement {
   readonly attributes: Readonly<Record<string, string>>;
   readonly children: readonly XmlElement[];
   readonly line: number;
-  /** Its own text with all blanks, without the text of its children. */
+  /** Its own text, including white space but not the text of its children. */
   readonly text: string;
 }
 

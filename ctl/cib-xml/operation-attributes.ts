@@ -1,4 +1,4 @@
-/** Options that operations of a CIB file have as attributes; others are meta attributes there. */
+/** Operation options that a CIB file writes as XML attributes; the rest are meta attributes. */
 export const OPERATION_ATTRIBUTES: readonly string[] = [
   "on-fail",
   "role",
@@ -9,5 +9,5 @@ export const OPERATION_ATTRIBUTES: readonly string[] = [
   "description",
 ];
 
-/** The option that the model keeps among the others although agents get it as a parameter. */
+/** An operation option in the model, although resource agents get it as a parameter. */
 export const CHECK_LEVEL = "OCF_CHECK_LEVEL";

@@ -8,12 +8,12 @@ export { attributeOf, childOf, childrenOf, type XmlElement } from "../../xml/ind
 export const DOCUMENT_LENGTH_MAX = 64 * 1024 * 1024;
 
 /**
- * Most elements of a document that is read, by default. A cluster of 1000 resources, five times as
- * many as one may have here, has 9000 with its state.
+ * Default limit on the elements of a document. A cluster of 1000 resources, five times the limit of
+ * lb-cluster, has 9000 with its status.
  */
 export const ELEMENTS_MAX = 20_000;
 
-// An element in a comment, which may have no end, does not count.
+// Comments are matched too, even unclosed ones, so that elements in them are not counted.
 const ELEMENT = /<!--(?:[\s\S]*?-->|[\s\S]*)|<[^!?/]/g;
 
 /** The root element and how many comments the document has, or why it cannot be read. */

@@ -18,7 +18,7 @@ export type XmlText =
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are the point.
 const NOT_IN_XML = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/u;
 
-/** An element in short. */
+/** Builds an element. */
 export function xml(
   name: string,
   attributes: XmlTree["attributes"],
@@ -27,7 +27,12 @@ export function xml(
   return { name, attributes, children };
 }
 
-/** The document with this root, two spaces for each depth. */
+/** A list with one element around these children; an empty list when there are none. */
+export function xmlUnlessEmpty(name: string, children: readonly XmlTree[]): readonly XmlTree[] {
+  return children.length === 0 ? [] : [xml(name, {}, children)];
+}
+
+/** The document with this root, indented by two spaces a level. */
 export function renderXml(root: XmlTree): XmlText {
   const lines: string[] = [];
   const problems: Problem[] = [];
@@ -50,7 +55,7 @@ function write(
       const expected = "contains a character that XML cannot represent";
       out.problems.push({ code: "not-in-xml", path, found, expected });
     }
-    // A reader turns tabs and line ends in an attribute into spaces, unless they come as numbers.
+    // A parser turns tabs and line ends in an attribute into spaces unless they are escaped.
     const escaped = escapeXml(text).replace(/[\t\n\r]/g, (each) => `&#${each.charCodeAt(0)};`);
     return [` ${attribute}="${escaped}"`];
   });

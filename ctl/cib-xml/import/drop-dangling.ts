@@ -1,15 +1,14 @@
-/** Leaves out everything that names a missing resource, just as Pacemaker ignores it. */
+/** Drops everything that refers to a missing resource, which Pacemaker ignores too. */
 import { listResources, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import type { Cib } from "../../../agent/core/model/index.ts";
 import type { ImportLine } from "./import-line.ts";
 
 /** The configuration without dangling constraints, tag members and fencing levels. */
 export function dropDangling(cib: Cib, tell: (line: ImportLine) => void): Cib {
-  const resources = new Set([
-    ...listResources(cib).map(({ id }) => id),
-    ...(cib.templates ?? []).map(({ id }) => id),
-  ]);
+  const resources = new Set([...listResources(cib), ...(cib.templates ?? [])].map(({ id }) => id));
   const names = new Set([...resources, ...(cib.tags ?? []).map(({ id }) => id)]);
+  // A tag may name a constraint too.
+  const taggable = new Set([...names, ...cib.constraints.map(({ id }) => id)]);
   const drop = (subject: string, absent: string): void => {
     tell({ kind: "dropped", subject, text: `names ${absent}, which does not exist` });
   };
@@ -21,8 +20,7 @@ export function dropDangling(cib: Cib, tell: (line: ImportLine) => void): Cib {
   const tags = cib.tags?.map((tag) => ({
     ...tag,
     members: tag.members.filter((member) => {
-      // A tag may name anything that has an id.
-      if (isBorne(cib, resources, member)) return true;
+      if (taggable.has(member)) return true;
       drop(`tag ${tag.id}`, member);
       return false;
     }),
@@ -38,12 +36,4 @@ export function dropDangling(cib: Cib, tell: (line: ImportLine) => void): Cib {
     ...(tags === undefined ? {} : { tags: tags.filter(({ members }) => members.length > 0) }),
     ...(fencingLevels === undefined ? {} : { fencingLevels }),
   };
-}
-
-function isBorne(cib: Cib, resources: ReadonlySet<string>, id: string): boolean {
-  return (
-    resources.has(id) ||
-    cib.constraints.some((constraint) => constraint.id === id) ||
-    (cib.tags ?? []).some((tag) => tag.id === id)
-  );
 }

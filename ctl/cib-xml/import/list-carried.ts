@@ -1,4 +1,4 @@
-/** Names everything that a configuration holds, one line each. */
+/** Lists everything that a configuration contains, for the report of an import. */
 import {
   type Cib,
   type Constraint,
@@ -10,7 +10,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import type { ImportLine } from "./import-line.ts";
 
-/** One line for each thing, in the order of the parts. */
+/** One line for each item, section by section. */
 export function listCarried(cib: Cib): readonly ImportLine[] {
   return [
     ...values("property", cib.properties),

@@ -1,25 +1,28 @@
-/** Puts the nodes of a document in the place of a cluster's nodes. */
-import type {
-  Cib,
-  CibNode,
-  Condition,
-  Constraint,
-  LocationRules,
-  NodeName,
-  Problem,
-  Rule,
-  ValueSet,
+/** Maps the nodes of an imported document to the nodes of this cluster. */
+import {
+  type Cib,
+  type CibNode,
+  type Condition,
+  type Constraint,
+  type FencingLevel,
+  type Group,
+  type LocationRules,
+  listPrimitives,
+  type NodeName,
+  type Primitive,
+  type Problem,
+  type ResourceTemplate,
+  type Rule,
 } from "../../../agent/core/model/index.ts";
-import { listPrimitives } from "../../../agent/core/model/index.ts";
 import type { ImportLine } from "./import-line.ts";
 
-/** New names of nodes by the names in the document. */
+/** New node names, keyed by the names in the document. */
 export type NodeMap = ReadonlyMap<NodeName, NodeName>;
 
-/** Parameters of fence devices that name nodes in a form of their own. */
+/** Parameters of fence devices that list node names; these are reported, not rewritten. */
 const NODE_PARAMETERS: readonly string[] = ["pcmk_host_list", "pcmk_host_map"];
 
-/** Number of nodes in a cluster here. */
+/** Most nodes that a cluster can have. */
 const NODES_MAX = 2;
 
 /** The configuration with the names of the cluster's nodes, and the problems with the mapping. */
@@ -61,7 +64,7 @@ export function mapNodes(
   return {
     problems,
     cib: {
-      ...mapRules(cib, (rule) => mapRule(rule, rename)),
+      ...mapParameterRules(cib, rename),
       nodes: [...mapped, ...absent],
       constraints,
       ...(fencingLevels === undefined ? {} : { fencingLevels }),
@@ -102,9 +105,9 @@ function checkNodes(
   return given
     .filter((name) => !map.has(name) && !nodes.includes(name))
     .map((name, index) => {
-      const hint = free[index] ?? nodes[0] ?? "";
+      const hint = free[index];
       const expected =
-        free[index] === undefined
+        hint === undefined
           ? `this cluster has no node left for it; its nodes are ${nodes.join(", ")}`
           : `is not in this cluster; say which one it is, such as --map ${name}=${hint}`;
       return { code: "unmapped-node", path: `node ${name}`, found: "", expected };
@@ -146,10 +149,7 @@ function mapLocationNodes(nodes: LocationRules["nodes"], rename: Rename): Locati
   return { kind: "rules", rules };
 }
 
-function mapLevel(
-  level: NonNullable<Cib["fencingLevels"]>[number],
-  rename: Rename,
-): NonNullable<Cib["fencingLevels"]>[number] {
+function mapLevel(level: FencingLevel, rename: Rename): FencingLevel {
   const { target } = level;
   if (target.kind !== "node") return level;
   return { ...level, target: { kind: "node", node: rename(target.node) } };
@@ -169,27 +169,21 @@ function mapCondition(condition: Condition, rename: Rename): Condition {
   return isName ? { ...condition, value: rename(condition.value) } : condition;
 }
 
-/** Maps the rules of values that can differ between nodes: those of resources. */
-function mapRules(cib: Cib, map: (rule: Rule) => Rule): Cib {
-  const inSets = (sets: readonly ValueSet[] | undefined): readonly ValueSet[] | undefined =>
-    sets?.map((set) => (set.rule === null ? set : { ...set, rule: map(set.rule) }));
-  const inBearer = <Bearer extends { readonly parameterSets?: readonly ValueSet[] }>(
-    bearer: Bearer,
-  ): Bearer => {
-    const parameterSets = inSets(bearer.parameterSets);
-    return parameterSets === undefined ? bearer : { ...bearer, parameterSets };
+/** Renames nodes in the rules of parameters, the only values that can differ between nodes. */
+function mapParameterRules(cib: Cib, rename: Rename): Cib {
+  const inBody = <Body extends Primitive | ResourceTemplate>(body: Body): Body => {
+    const parameterSets = body.parameterSets?.map((set) =>
+      set.rule === null ? set : { ...set, rule: mapRule(set.rule, rename) },
+    );
+    return parameterSets === undefined ? body : { ...body, parameterSets };
   };
+  const inChild = (child: Primitive | Group): Primitive | Group =>
+    child.kind === "group" ? { ...child, members: child.members.map(inBody) } : inBody(child);
   return {
     ...cib,
-    ...(cib.templates === undefined ? {} : { templates: cib.templates.map(inBearer) }),
-    resources: cib.resources.map((resource) => {
-      if (resource.kind === "primitive") return inBearer(resource);
-      if (resource.kind === "group") {
-        return { ...resource, members: resource.members.map(inBearer) };
-      }
-      const { child } = resource;
-      if (child.kind === "primitive") return { ...resource, child: inBearer(child) };
-      return { ...resource, child: { ...child, members: child.members.map(inBearer) } };
-    }),
+    ...(cib.templates === undefined ? {} : { templates: cib.templates.map(inBody) }),
+    resources: cib.resources.map((each) =>
+      each.kind === "clone" ? { ...each, child: inChild(each.child) } : inChild(each),
+    ),
   };
 }

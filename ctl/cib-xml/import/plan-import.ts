@@ -1,4 +1,4 @@
-/** Plans how a CIB document becomes the configuration of this cluster, a line for each thing. */
+/** Plans the import of a CIB document as the configuration of this cluster. */
 import {
   checkCib,
   checkSize,
@@ -24,23 +24,23 @@ const KNOWN_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
   "operation option": namesOf(OPERATION_DEFAULTS, ["description"]),
 };
 
-/** The configuration and a line for each thing, or the problems to fix first. */
+/** The new configuration, the lines of the report, and the problems to fix first. */
 export interface ImportPlan {
   readonly cib: Cib;
   readonly lines: readonly ImportLine[];
-  /** Empty: it may become the configuration. */
+  /** Empty if `cib` can become the configuration. */
   readonly problems: readonly Problem[];
 }
 
-/** The parts of a document that an import is about. */
+/** The parts of a document that an import uses. */
 export type ReadDocument = Pick<
   Extract<CibDocument, { readonly kind: "cib" }>,
   "input" | "notes" | "comments"
 >;
 
 /**
- * Plans the import for a cluster of these nodes; null: they are not known, and the document's own
- * nodes are taken for them. `map` renames nodes of the document.
+ * Plans the import for a cluster with these `nodes`. If they are unknown (null), the document's own
+ * nodes are used. `map` renames nodes of the document.
  */
 export function planImport(
   document: ReadDocument,
@@ -62,14 +62,14 @@ export function planImport(
   const known = mapValues(mapped.cib, knownValues(tell));
   const cib = dropDangling(known, tell);
   const nodes = target.nodes ?? cib.nodes.map(({ name }) => name);
-  // A node without a place here is reported only once.
+  // An unmapped node is reported only once.
   const unmapped = new Set(mapped.problems.map(({ path }) => path.replaceAll('"', "")));
   const others = checkCib(cib, nodes).filter(({ path }) => !unmapped.has(path.replaceAll('"', "")));
   const problems = [...mapped.problems, ...others, ...checkSize(cib)];
   return { cib, lines: [...listCarried(cib), ...lines], problems };
 }
 
-/** Leaves out names that this release does not know and values that say nothing. */
+/** Drops unknown names, empty values, and properties that the cluster sets itself. */
 function knownValues(tell: (line: ImportLine) => void): ValueMapper {
   return (values, { noun, owner }) => {
     const kept = Object.entries(values).filter(([name, value]) => {

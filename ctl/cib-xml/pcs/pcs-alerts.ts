@@ -1,21 +1,21 @@
 import type { Alert, AlertRecipient } from "../../../agent/core/model/index.ts";
 import type { Commands } from "./pcs-resources.ts";
-import { assignments } from "./pcs-words.ts";
+import { allOrNull, assignments } from "./pcs-words.ts";
 
 /** The commands that create an alert; null when pcs cannot express something in it. */
 export function alertCommands(alert: Alert): Commands | null {
   if (alert.select !== undefined) return null;
   const own = settingWords(alert);
-  const others = alert.recipients.map((recipient) => {
+  const recipients = alert.recipients.map((recipient) => {
     const words = settingWords(recipient);
     const { value } = recipient;
     return words === null
       ? null
       : ["alert", "recipient", "add", alert.id, `value=${value}`, ...words, "--force"];
   });
-  const known = others.filter((words) => words !== null);
-  if (own === null || known.length < others.length) return null;
-  return [["alert", "create", `path=${alert.path}`, ...own], ...known];
+  const others = allOrNull(recipients);
+  if (own === null || others === null) return null;
+  return [["alert", "create", `path=${alert.path}`, ...own], ...others];
 }
 
 function settingWords({

@@ -1,18 +1,18 @@
 /** pcs commands that create a constraint. */
 import { optionWords } from "../../../agent/core/configuration/index.ts";
-import type {
-  ColocationConstraint,
-  ColocationSets,
-  Constraint,
-  ConstraintRole,
-  LocationConstraint,
-  LocationRules,
-  OrderConstraint,
-  OrderSets,
-  ResourceSet,
+import {
+  type ColocationConstraint,
+  type ColocationSets,
+  type Constraint,
+  type LocationConstraint,
+  type LocationRules,
+  type OrderConstraint,
+  type OrderSets,
+  type ResourceSet,
+  renderScore,
 } from "../../../agent/core/model/index.ts";
 import type { Commands } from "./pcs-resources.ts";
-import { ruleWords, scoreWord } from "./pcs-words.ts";
+import { allOrNull, ruleWords } from "./pcs-words.ts";
 
 /** The commands for a constraint; null when pcs cannot express something in it. */
 export function constraintCommands(constraint: Constraint): Commands | null {
@@ -34,15 +34,10 @@ export function constraintCommands(constraint: Constraint): Commands | null {
 
 function locationCommands(constraint: LocationConstraint): Commands | null {
   const { id, resource, node, score, role } = constraint;
-  // Only rules have a role.
+  // In pcs, only rules can have a role.
   if (role !== undefined) return null;
-  return [
-    [
-      ...["constraint", "location", "add", id, resource, node, scoreWord(score)],
-      ...optionWords(constraint),
-      "--force",
-    ],
-  ];
+  const words = ["constraint", "location", "add", id, resource, node, renderScore(score)];
+  return [[...words, ...optionWords(constraint), "--force"]];
 }
 
 function locationRulesCommands(constraint: LocationRules): Commands | null {
@@ -53,12 +48,12 @@ function locationRulesCommands(constraint: LocationRules): Commands | null {
   const options = optionWords(constraint);
   if (nodes.kind === "node") {
     const words = ["constraint", "location", "add", id, whom, nodes.node];
-    return [[...words, scoreWord(nodes.score), ...options, "--force"]];
+    return [[...words, renderScore(nodes.score), ...options, "--force"]];
   }
   const [first, ...others] = nodes.rules;
   if (first === undefined || others.length > 0) return null;
   const expression = ruleWords(first.rule);
-  const isRoleKnown = first.role === null || isPromotionRole(first.role);
+  const isRoleKnown = [null, "Promoted", "Unpromoted"].includes(first.role);
   if (expression === null || !isRoleKnown) return null;
   return [
     [
@@ -66,7 +61,7 @@ function locationRulesCommands(constraint: LocationRules): Commands | null {
       ...options,
       ...(first.role === null ? [] : [`role=${first.role}`]),
       typeof first.score === "number"
-        ? `score=${scoreWord(first.score)}`
+        ? `score=${renderScore(first.score)}`
         : `score-attribute=${first.score.attribute}`,
       ...expression,
       "--force",
@@ -83,7 +78,7 @@ function colocationWords(constraint: ColocationConstraint): readonly string[] {
     "with",
     ...(withRole === undefined ? [] : [withRole]),
     withResource,
-    scoreWord(score),
+    renderScore(score),
     `id=${id}`,
     ...optionWords(constraint),
     "--force",
@@ -104,39 +99,24 @@ function orderWords(constraint: OrderConstraint): readonly string[] {
 
 function colocationSetsCommands(constraint: ColocationSets): Commands | null {
   const { id, score, sets } = constraint;
-  const isMore = optionWords(constraint).length > 0;
-  const words = sets.map((set) =>
-    set.needsAll && set.action === null ? setWords(set, { hasRole: true }) : null,
-  );
-  if (isMore || words.includes(null)) return null;
-  return [
-    [
-      ...["constraint", "colocation"],
-      ...words.filter((each) => each !== null).flat(),
-      ...["setoptions", `id=${id}`, `score=${scoreWord(score)}`, "--force"],
-    ],
-  ];
+  if (optionWords(constraint).length > 0) return null;
+  if (sets.some((set) => !set.needsAll || set.action !== null)) return null;
+  const words = allOrNull(sets.map(setWords));
+  if (words === null) return null;
+  const options = [`id=${id}`, `score=${renderScore(score)}`];
+  return [["constraint", "colocation", ...words.flat(), "setoptions", ...options, "--force"]];
 }
 
 function orderSetsCommands(constraint: OrderSets): Commands | null {
   const { id, strength, isSymmetrical, sets } = constraint;
-  const words = sets.map((set) => (set.role === null ? setWords(set, { hasRole: false }) : null));
-  if (words.includes(null)) return null;
-  return [
-    [
-      ...["constraint", "order"],
-      ...words.filter((each) => each !== null).flat(),
-      ...["setoptions", `id=${id}`, `kind=${strength}`],
-      ...(isSymmetrical ? [] : ["symmetrical=false"]),
-      "--force",
-    ],
-  ];
+  if (sets.some((set) => set.role !== null)) return null;
+  const words = allOrNull(sets.map(setWords));
+  if (words === null) return null;
+  const options = [`id=${id}`, `kind=${strength}`, ...(isSymmetrical ? [] : ["symmetrical=false"])];
+  return [["constraint", "order", ...words.flat(), "setoptions", ...options, "--force"]];
 }
 
-function setWords(
-  set: ResourceSet,
-  { hasRole }: { readonly hasRole: boolean },
-): readonly string[] | null {
+function setWords(set: ResourceSet): readonly string[] | null {
   if (set.score !== null || set.ordering !== null || set.strength !== null) return null;
   return [
     "set",
@@ -144,10 +124,6 @@ function setWords(
     ...(set.isSequential && set.saysSequential === false ? [] : [`sequential=${set.isSequential}`]),
     ...(set.needsAll ? [] : ["require-all=false"]),
     ...(set.action === null ? [] : [`action=${set.action}`]),
-    ...(hasRole && set.role !== null ? [`role=${set.role}`] : []),
+    ...(set.role === null ? [] : [`role=${set.role}`]),
   ];
-}
-
-function isPromotionRole(role: ConstraintRole): boolean {
-  return role === "Promoted" || role === "Unpromoted";
 }

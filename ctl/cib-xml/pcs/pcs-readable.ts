@@ -1,20 +1,18 @@
-/** Gives a configuration a form that all releases from pcs 0.11 and Pacemaker 2.1 on accept. */
+/** Adapts a configuration to what every release from pcs 0.11 and Pacemaker 2.1 on accepts. */
 import type { Cib, Constraint, LocationRules, Problem } from "../../../agent/core/model/index.ts";
 import { idPool } from "../write/id-pool.ts";
 
 /**
- * The same with one rule in each location constraint: Pacemaker 3 takes no more, and each rule has
- * always counted by itself.
+ * Splits location constraints so that each has one rule, the most that Pacemaker 3 accepts. The
+ * meaning stays, because each rule has always counted by itself.
  */
 export function withSingleRules(cib: Cib): Cib {
   const pool = idPool(cib);
-  const taken = new Set(cib.constraints.map(({ id }) => id));
   const split = (constraint: LocationRules): readonly Constraint[] => {
     const { nodes } = constraint;
     if (nodes.kind !== "rules" || nodes.rules.length < 2) return [constraint];
     return nodes.rules.map((rule, index) => {
-      let id = index === 0 ? constraint.id : pool.take(constraint.id, "rule", String(index + 1));
-      while (index > 0 && taken.has(id)) id = pool.take(constraint.id, "rule", String(index + 1));
+      const id = index === 0 ? constraint.id : pool.take(constraint.id, "rule", String(index + 1));
       return { ...constraint, id, nodes: { ...nodes, rules: [rule] } };
     });
   };
@@ -25,9 +23,8 @@ export function withSingleRules(cib: Cib): Cib {
 }
 
 /**
- * Characters that the tools of Pacemaker 2.1 write back as something else: control characters and,
- * after a letter outside ASCII, those that XML writes as an entity. The tools of Pacemaker 3 keep
- * all.
+ * Characters that the tools of Pacemaker 2.1 corrupt: control characters and, after a non-ASCII
+ * letter, those that XML writes as an entity. The tools of Pacemaker 3 keep all of them.
  */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are the point.
 const LOST = /[\u0000-\u001f\u007f\ufffe\uffff]|\p{Surrogate}|[^\u0000-\u007f][\s\S]*[<&"]/u;
@@ -38,7 +35,7 @@ export function findLostValues(cib: Cib): readonly Problem[] {
   return listLost(content, "configuration");
 }
 
-/** `owner`: the nearest thing around the value that has an id or a name. */
+/** `owner` is the id or name of the nearest enclosing object that has one. */
 function listLost(value: unknown, owner: string): readonly Problem[] {
   if (typeof value !== "object" || value === null) return [];
   const entries = Object.entries(value);

@@ -11,7 +11,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
 import { writeInterval } from "../write/write-values.ts";
-import { assignments } from "./pcs-words.ts";
+import { allOrNull, assignments } from "./pcs-words.ts";
 
 /** Commands, each a list of words after `pcs -f FILE`. */
 export type Commands = readonly (readonly string[])[];
@@ -22,7 +22,7 @@ const STANDARDS: readonly string[] = ["ocf", "systemd", "lsb", "service", "stoni
 /** Options that can follow an operation on pcs's command line. */
 const OPERATION_OPTIONS: readonly string[] = [...OPERATION_ATTRIBUTES, CHECK_LEVEL];
 
-/** All commands for a resource with all in it; null when pcs cannot express something in it. */
+/** The commands for a resource and its contents; null when pcs cannot express a part of it. */
 export function resourceCommands(resource: Resource): Commands | null {
   switch (resource.kind) {
     case "primitive":
@@ -39,18 +39,18 @@ function cloneCommands(clone: Clone): Commands | null {
   const { id, child, meta, metaSets, parameters } = clone;
   const options = assignments(meta);
   if (child.kind === "group" || options === null) return null;
-  if (hasMore(metaSets, parameters) || hasAttribute(clone) || hasDevice(clone)) return null;
+  if (hasAny(metaSets, parameters) || hasAttribute(clone) || hasDevice(clone)) return null;
   return primitiveCommands(child, ["clone", id, ...options]);
 }
 
 function groupCommands(group: Group): Commands | null {
   const { id, meta, metaSets, parameters, members } = group;
-  const inner = members.map((member) => primitiveCommands(member));
+  const inner = allOrNull(members.map((member) => primitiveCommands(member)));
   const options = assignments(meta);
-  if (inner.includes(null) || options === null || hasMore(metaSets, parameters)) return null;
+  if (inner === null || options === null || hasAny(metaSets, parameters)) return null;
   if (hasAttribute(group) || hasDevice(group)) return null;
   return [
-    ...inner.filter((commands) => commands !== null).flat(),
+    ...inner.flat(),
     ["resource", "group", "add", id, ...members.map((member) => member.id)],
     ...(options.length === 0 ? [] : [["resource", "meta", id, ...options]]),
   ];
@@ -62,12 +62,11 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
   const parameters = assignments(primitive.parameters);
   const meta = assignments(primitive.meta);
   const capacities = assignments(primitive.utilization ?? {});
-  const words = operations.map((operation) => operationWords(operation));
+  const words = allOrNull(operations.map(operationWords));
   if (hasAttribute(primitive) || !STANDARDS.includes(agent.standard)) return null;
-  if (parameters === null || meta === null || capacities === null) return null;
-  if (words.includes(null) || hasMore(parameterSets, undefined)) return null;
+  if (parameters === null || meta === null || capacities === null || words === null) return null;
+  if (hasAny(parameterSets, metaSets, primitive.utilizationSets)) return null;
   if (hasRepeatedInterval(operations)) return null;
-  if (hasMore(metaSets, undefined) || hasMore(primitive.utilizationSets, undefined)) return null;
   const spare = spareMonitor(primitive);
   const isDevice = agent.standard === "stonith";
   const name = isDevice ? agent.type : renderResourceAgentName(agent);
@@ -78,10 +77,7 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
       id,
       name,
       ...parameters,
-      ...[...words.filter((each) => each !== null), ...spare.words].flatMap((each) => [
-        "op",
-        ...each,
-      ]),
+      ...[...words, ...spare.words].flatMap((each) => ["op", ...each]),
       ...(meta.length === 0 ? [] : ["meta", ...meta]),
       ...more,
       "--force",
@@ -92,7 +88,7 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
   ];
 }
 
-// pcs adds its own monitor when none is named, so one is named here and removed afterwards.
+// pcs adds its own monitor if none is given, so a spare one is given here and deleted afterwards.
 function spareMonitor({ id, operations }: Primitive): {
   readonly words: Commands;
   readonly ids: readonly string[];
@@ -104,7 +100,7 @@ function spareMonitor({ id, operations }: Primitive): {
 
 function operationWords(operation: OperationDefinition): readonly string[] | null {
   const { id, name, intervalMs, timeoutMs, options, optionSets, parameters } = operation;
-  if (hasMore(optionSets, parameters)) return null;
+  if (hasAny(optionSets, parameters)) return null;
   if (Object.keys(options).some((option) => !OPERATION_OPTIONS.includes(option))) return null;
   const words = assignments(options);
   if (words === null) return null;
@@ -112,22 +108,23 @@ function operationWords(operation: OperationDefinition): readonly string[] | nul
   return [name, `interval=${writeInterval(intervalMs)}`, ...timeout, ...words, `id=${id}`];
 }
 
-// A template and the like: pcs only shows them.
+// pcs can show XML attributes such as `template`, but cannot set them.
 function hasAttribute(resource: Resource): boolean {
   return Object.keys(attributesOf(resource.kind, resource)).length > 0;
 }
 
-// pcs wants fence devices outside of groups and clones.
+// pcs refuses fence devices in groups and clones.
 function hasDevice(resource: Resource): boolean {
   return primitivesOf(resource).some(({ agent }) => agent.standard === "stonith");
 }
 
-// pcs refuses this although roles can tell such operations apart.
+// pcs refuses two operations with the same name and interval, even if their roles differ.
 function hasRepeatedInterval(operations: readonly OperationDefinition[]): boolean {
   const keys = operations.map(({ name, intervalMs }) => `${name} ${intervalMs}`);
   return new Set(keys).size < keys.length;
 }
 
-function hasMore(sets: readonly unknown[] | undefined, values: object | undefined): boolean {
-  return (sets ?? []).length > 0 || Object.keys(values ?? {}).length > 0;
+/** True when one of these lists or records has an entry. */
+function hasAny(...collections: readonly (object | undefined)[]): boolean {
+  return collections.some((each = {}) => Object.keys(each).length > 0);
 }

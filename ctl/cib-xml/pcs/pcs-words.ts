@@ -1,28 +1,26 @@
-/** Words of pcs commands: quoting for the shell, and rules in pcs's own form. */
+/** Words of pcs commands: assignments, and rules in pcs's own syntax. */
 
 import type { Condition, DateSpec, NameValues, Rule } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
 import { writeInterval } from "../write/write-values.ts";
 
 /** `name=value` words; null when pcs could not tell where a name ends. */
 export function assignments(values: NameValues): readonly string[] | null {
   const entries = Object.entries(values);
-  // An empty value would remove the name instead of setting it; with a hyphen an option begins.
+  // An empty value would remove the name, and pcs would read a leading hyphen as an option.
   const isPlain = entries.every(([name, value]) => /^[^-=\s][^=\s]*$/.test(name) && value !== "");
   return isPlain ? entries.map(([name, value]) => `${name}=${value}`) : null;
 }
 
-/** A score as pcs takes it. */
-export function scoreWord(score: number): string {
-  return renderScore(score);
+/** The same list if pcs can express every part; null if it cannot express one of them. */
+export function allOrNull<Part>(parts: readonly (Part | null)[]): readonly Part[] | null {
+  return parts.every((part) => part !== null) ? parts : null;
 }
 
 /** A rule in pcs's words; null when pcs cannot express something in it. */
 export function ruleWords(rule: Rule): readonly string[] | null {
-  const parts = rule.conditions.map((condition) => conditionWords(condition));
-  if (parts.length === 0 || parts.includes(null)) return null;
-  const known = parts.filter((words) => words !== null);
-  return known.flatMap((words, index) => (index === 0 ? words : [rule.combine, ...words]));
+  const parts = allOrNull(rule.conditions.map(conditionWords));
+  if (parts === null || parts.length === 0) return null;
+  return parts.flatMap((words, index) => (index === 0 ? words : [rule.combine, ...words]));
 }
 
 function conditionWords(condition: Condition): readonly string[] | null {
@@ -58,7 +56,7 @@ function attributeWords(condition: AttributeCondition): readonly string[] | null
   return [attribute, operation, ...(type === null ? [] : [type]), value];
 }
 
-// pcs refuses values that are not of their type, Pacemaker compares them as texts.
+// pcs refuses a value that does not match its type, whereas Pacemaker compares it as a string.
 function isOfType(value: string, type: AttributeCondition["type"]): boolean {
   switch (type) {
     case "integer":
@@ -92,7 +90,7 @@ function dateWords({ operation, start, end, duration, spec }: DateCondition) {
   }
 }
 
-// Pacemaker takes blanks between day, time and zone, and seconds since 1970; pcs takes neither.
+// Pacemaker accepts spaces between day, time and zone, and seconds since 1970; pcs does not.
 function isPcsDate(text: string): boolean {
   return /^\d+[T-][\dTWZ:.+-]*$/.test(text);
 }
@@ -101,7 +99,7 @@ function fieldWords(fields: DateSpec): readonly string[] {
   return Object.entries(fields).map(([name, value]) => `${name}=${value}`);
 }
 
-// pcs splits other words, or takes them for its own.
+// pcs splits a word at spaces, parentheses and quotes, and has keywords of its own.
 function isPlainWord(word: string): boolean {
   const own = ["and", "or", "date", "date-spec", "defined", "not_defined", "resource", "op", "to"];
   return /^[^\s()'"]+$/.test(word) && !own.includes(word.toLowerCase());

@@ -3,20 +3,13 @@ import { visibleLine } from "../../../agent/core/base/index.ts";
 import {
   listResources,
   PROPERTIES,
+  renderLevelTarget,
   resourcesNamedIn,
 } from "../../../agent/core/configuration/index.ts";
-import type {
-  Cib,
-  CibNode,
-  FencingLevel,
-  NameValues,
-  Problem,
-  Tag,
-  ValueSet,
-} from "../../../agent/core/model/index.ts";
+import type { Cib, CibNode, FencingLevel, Problem, Tag } from "../../../agent/core/model/index.ts";
 import { commandLine } from "../../command-line.ts";
 import { OWN_PROPERTIES } from "../read/old-names.ts";
-import { writeSections } from "../write/write-cib.ts";
+import { REQUIRED_SECTIONS, writeSections } from "../write/write-cib.ts";
 import { checkWritable } from "../write/write-constraints.ts";
 import { renderXml, type XmlText, type XmlTree, xml } from "../xml-text.ts";
 import { alertCommands } from "./pcs-alerts.ts";
@@ -67,15 +60,12 @@ if [ $# -eq 0 ]; then
 fi
 `;
 
-/** The sections that every CIB has. */
-const ALWAYS_THERE: readonly string[] = ["crm_config", "nodes", "resources", "constraints"];
-
-/** Properties that pcs sets: the known ones without those in which a cluster describes itself. */
+/** Properties that the script sets: all known ones but those that a cluster sets itself. */
 const PROPERTY_NAMES: ReadonlySet<string> = new Set(
   PROPERTIES.map(({ name }) => name).filter((name) => !OWN_PROPERTIES.includes(name)),
 );
 
-/** A script that makes the whole configuration; refused where a value would be lost on the way. */
+/** A script that recreates the whole configuration; refused if it would lose a value. */
 export function renderPcsScript(given: Cib): XmlText {
   const lost = findLostValues(given);
   if (lost.length > 0) return { kind: "refused", problems: lost };
@@ -95,7 +85,7 @@ export function renderPcsScript(given: Cib): XmlText {
   return { kind: "text", text: `${HEAD}${script.lines.join("\n")}\n${TAIL}` };
 }
 
-/** The lines so far. Things that pcs cannot express are taken from their XML form. */
+/** Collects the lines of the script. Anything that pcs cannot express is pushed as XML. */
 class Script {
   readonly lines: string[] = [];
   readonly problems: Problem[] = [];
@@ -118,43 +108,37 @@ class Script {
     const settable = Object.entries(properties).filter(([name]) => PROPERTY_NAMES.has(name));
     const left = Object.keys(properties).filter((name) => !PROPERTY_NAMES.has(name));
     if (left.length > 0) this.#comment(`Set by the cluster itself: ${left.join(", ")}.`);
-    this.#assign(["property", "set"], Object.fromEntries(settable), {
-      more: ["--force"],
-      xml: () => this.#push("crm_config", this.#children("crm_config"), "such values"),
-    });
+    const words = assignments(Object.fromEntries(settable));
+    if (words === null) this.#push("crm_config", this.#children("crm_config"), "such values");
+    else if (words.length > 0) this.#pcs(["property", "set", ...words, "--force"]);
   }
 
   addDefaults(what: "resource defaults" | "operation defaults"): void {
     const isResource = what === "resource defaults";
     const section = isResource ? "rsc_defaults" : "op_defaults";
     const values = isResource ? this.#cib.resourceDefaults : this.#cib.operationDefaults;
-    const sets: readonly ValueSet[] =
+    const sets =
       (isResource ? this.#cib.resourceDefaultSets : this.#cib.operationDefaultSets) ?? [];
-    if (sets.length > 0) {
-      this.#title(`Defaults, ${what}`);
-      this.#push(section, this.#children(section), `${what} with rules`);
-      return;
-    }
-    if (Object.keys(values).length === 0) return;
+    if (sets.length === 0 && Object.keys(values).length === 0) return;
     this.#title(`Defaults, ${what}`);
     const family = isResource ? ["resource"] : ["resource", "op"];
-    this.#assign([...family, "defaults", "update"], values, {
-      xml: () => this.#push(section, this.#children(section), "such values"),
-    });
+    const words = assignments(values);
+    if (sets.length > 0) this.#push(section, this.#children(section), `${what} with rules`);
+    else if (words === null) this.#push(section, this.#children(section), "such values");
+    else this.#pcs([...family, "defaults", "update", ...words]);
   }
 
   addNode(node: CibNode): void {
     const { name, attributes, attributeSets = [], utilization = {}, utilizationSets = [] } = node;
-    const isMore = attributeSets.length > 0 || utilizationSets.length > 0;
-    const capacities = assignments(utilization);
-    const isPlain = capacities !== null && assignments(attributes) !== null;
-    if (isMore || node.score !== undefined || !isPlain) {
+    const hasSets = attributeSets.length > 0 || utilizationSets.length > 0;
+    const [words, capacities] = [assignments(attributes), assignments(utilization)];
+    if (hasSets || node.score !== undefined || words === null || capacities === null) {
       const entry = this.#children("nodes").find(({ attributes: own }) => own["uname"] === name);
       this.#title(`Node ${name}`);
       if (entry !== undefined) this.#pushToNode(name, entry);
       return;
     }
-    this.#assign(["node", "attribute", name], attributes, { more: ["--force"] });
+    if (words.length > 0) this.#pcs(["node", "attribute", name, ...words, "--force"]);
     if (capacities.length > 0) this.#pcs(["node", "utilization", name, ...capacities]);
   }
 
@@ -177,12 +161,8 @@ class Script {
   }
 
   addFencingLevel({ target, index, devices }: FencingLevel): void {
-    const whom =
-      target.kind === "node"
-        ? target.node
-        : target.kind === "pattern"
-          ? `regexp%${target.pattern}`
-          : `attrib%${target.attribute}=${target.value}`;
+    const prefix = { node: "", pattern: "regexp%", attribute: "attrib%" }[target.kind];
+    const whom = `${prefix}${renderLevelTarget(target)}`;
     this.#pcs(["stonith", "level", "add", String(index), whom, ...devices, "--force"]);
   }
 
@@ -210,17 +190,6 @@ class Script {
     else for (const words of commands) this.#pcs(words);
   }
 
-  #assign(
-    words: readonly string[],
-    values: NameValues,
-    how: { readonly more?: readonly string[]; readonly xml?: () => void },
-  ): void {
-    if (Object.keys(values).length === 0) return;
-    const given = assignments(values);
-    if (given !== null) this.#pcs([...words, ...given, ...(how.more ?? [])]);
-    else how.xml?.();
-  }
-
   #pcs(words: readonly string[]): void {
     this.lines.push(`pcs -f "$CIB" ${commandLine(words)}`);
   }
@@ -239,7 +208,7 @@ class Script {
     for (const element of elements) {
       this.#comment(`pcs cannot express ${what}.`);
       // A section that may be missing is pushed together with its contents.
-      if (ALWAYS_THERE.includes(section)) this.#heredoc(`push ${section}`, element);
+      if (REQUIRED_SECTIONS.includes(section)) this.#heredoc(`push ${section}`, element);
       else this.#heredoc("push configuration", xml(section, {}, [element]));
     }
   }

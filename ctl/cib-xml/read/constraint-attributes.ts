@@ -15,7 +15,14 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readScoreText } from "./read-scalars.ts";
-import { note, noteUnread, type Reading, resolvedChildren } from "./reading.ts";
+import {
+  idOf,
+  noteChanged,
+  noteDropped,
+  noteUnread,
+  type Reading,
+  resolvedChildren,
+} from "./reading.ts";
 
 const ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
   ["started", "Started"],
@@ -27,8 +34,8 @@ const ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
 ]);
 
 const SET = {
-  attributes: new Set(["id", "id-ref", ...attributeNames("set")]),
-  children: new Set(["resource_ref"]),
+  attributes: ["id", "id-ref", ...attributeNames("set")],
+  children: ["resource_ref"],
 };
 
 /** A score; 0, with a note, when the text is not a score; null when the attribute is missing. */
@@ -37,12 +44,27 @@ export function readScore(reading: Reading, element: XmlElement, name: string): 
   if (text === null) return null;
   const score = readScoreText(text);
   if (score === null) {
-    note(reading, element, {
-      kind: "changed",
-      text: `${name}="${text}" is not a score: taken as 0`,
-    });
+    noteChanged(reading, element, `${name}="${text}" is not a score: taken as 0`);
   }
   return score ?? 0;
+}
+
+/** The parsed value of an attribute; null when it is missing or, with a note, invalid. */
+function readAttribute<Value>(
+  reading: Reading,
+  element: XmlElement,
+  how: {
+    readonly name: string;
+    readonly parse: (text: string) => Value | null | undefined;
+    /** The end of the note about an invalid value. */
+    readonly mistake: string;
+  },
+): Value | null {
+  const text = attributeOf(element, how.name);
+  if (text === null) return null;
+  const value = how.parse(text) ?? null;
+  if (value === null) noteDropped(reading, element, `${how.name}="${text}" ${how.mistake}`);
+  return value;
 }
 
 /** A role in the model's terms; null when it is missing or, with a note, invalid. */
@@ -51,14 +73,11 @@ export function readRole(
   element: XmlElement,
   name: string,
 ): ConstraintRole | null {
+  const parse = (text: string) => ROLES.get(text.toLowerCase());
+  const role = readAttribute(reading, element, { name, parse, mistake: "is not a role" });
   const text = attributeOf(element, name);
-  if (text === null) return null;
-  const role = ROLES.get(text.toLowerCase()) ?? null;
-  if (role === null) {
-    note(reading, element, { kind: "dropped", text: `${name}="${text}" is not a role` });
-  } else if (role !== text) {
-    note(reading, element, { kind: "changed", text: `${name}="${text}" is named ${role}` });
-  }
+  if (role !== null && role !== text)
+    noteChanged(reading, element, `${name}="${text}" is named ${role}`);
   return role;
 }
 
@@ -68,16 +87,11 @@ export function readAction(
   element: XmlElement,
   name: string,
 ): OrderAction | null {
-  const text = attributeOf(element, name);
-  if (text === null) return null;
-  const action = ORDER_ACTIONS.find((each) => each === text) ?? null;
-  if (action === null) {
-    note(reading, element, { kind: "dropped", text: `${name}="${text}" is not an action` });
-  }
-  return action;
+  const parse = (text: string) => ORDER_ACTIONS.find((each) => each === text);
+  return readAttribute(reading, element, { name, parse, mistake: "is not an action" });
 }
 
-/** A kind of order; anything else is mandatory, with a note. */
+/** The kind of an order; an invalid one is taken as Mandatory, with a note. */
 export function readStrength(
   reading: Reading,
   element: XmlElement,
@@ -85,40 +99,28 @@ export function readStrength(
 ): OrderConstraint["strength"] {
   const strength = ORDER_STRENGTHS.find((each) => each.toLowerCase() === text.toLowerCase());
   if (strength !== undefined) return strength;
-  const problem = `kind="${text}" is not valid: taken as Mandatory`;
-  note(reading, element, { kind: "changed", text: problem });
+  noteChanged(reading, element, `kind="${text}" is not valid: taken as Mandatory`);
   return "Mandatory";
 }
 
 /** True or false; null when it is missing or, with a note, neither. */
 export function readTruth(reading: Reading, element: XmlElement, name: string): boolean | null {
-  const text = attributeOf(element, name);
-  if (text === null) return null;
-  const truth = parseBoolean(text);
-  if (truth === null) {
-    const problem = `${name}="${text}" is neither true nor false`;
-    note(reading, element, { kind: "dropped", text: problem });
-  }
-  return truth;
+  const mistake = "is neither true nor false";
+  return readAttribute(reading, element, { name, parse: parseBoolean, mistake });
 }
 
-/** One of these words, whatever the case; null when it is missing or, with a note, another one. */
+/** One of these words, ignoring case; null when it is missing or, with a note, invalid. */
 export function readWord<Word extends string>(
   reading: Reading,
   element: XmlElement,
   { name, words }: { readonly name: string; readonly words: readonly Word[] },
 ): Word | null {
-  const text = attributeOf(element, name);
-  if (text === null) return null;
-  const word = words.find((each) => each === text.toLowerCase()) ?? null;
-  if (word === null) {
-    const problem = `${name}="${text}" is not one of ${words.join(", ")}`;
-    note(reading, element, { kind: "dropped", text: problem });
-  }
-  return word;
+  const parse = (text: string) => words.find((each) => each === text.toLowerCase());
+  const mistake = `is not one of ${words.join(", ")}`;
+  return readAttribute(reading, element, { name, parse, mistake });
 }
 
-/** The options of a constraint that the element has; with a note, without those that are wrong. */
+/** The options of a constraint. Invalid ones are left out, with a note. */
 export function readOptions<All extends Members>(
   reading: Reading,
   element: XmlElement,
@@ -128,7 +130,7 @@ export function readOptions<All extends Members>(
     options,
     (name) => attributeOf(element, name),
     ({ name, text, expected }) => {
-      note(reading, element, { kind: "dropped", text: `${name}="${text}" is not ${expected}` });
+      noteDropped(reading, element, `${name}="${text}" is not ${expected}`);
     },
   );
 }
@@ -137,18 +139,16 @@ export function readOptions<All extends Members>(
 export function readSets(reading: Reading, constraint: XmlElement): readonly ResourceSet[] {
   return resolvedChildren(reading, constraint, "resource_set").flatMap((element) => {
     noteUnread(reading, element, SET);
-    const resources = childrenOf(element, "resource_ref").map(
-      (each) => attributeOf(each, "id") ?? "",
-    );
+    const resources = childrenOf(element, "resource_ref").map(idOf);
     if (resources.length === 0) {
-      note(reading, element, { kind: "dropped", text: "is a set without resources" });
+      noteDropped(reading, element, "is a set without resources");
       return [];
     }
     const sequential = readTruth(reading, element, "sequential");
     const kind = attributeOf(element, "kind");
     return [
       {
-        id: attributeOf(element, "id") ?? "",
+        id: idOf(element),
         resources,
         isSequential: sequential ?? true,
         ...(sequential === null ? { saysSequential: false } : {}),

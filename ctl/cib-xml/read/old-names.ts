@@ -1,40 +1,40 @@
-/** Names of options that releases of Pacemaker have changed, and the ones that the model uses. */
+/** Option names that changed between releases of Pacemaker, and their names in the model. */
 
-/** The new form of an old name: another name, or a default of resources or operations under it. */
+/** The new name of an old option, and the defaults to which it moves, if any. */
 export interface Renaming {
   readonly name: string;
   readonly moveTo?: "resourceDefaults" | "operationDefaults";
-  /** The value under the new name; null: it has none, and is dropped. Absent: it stays. */
+  /** Converts the value; a result of null drops the option. Absent: the value stays. */
   readonly translate?: (value: string) => string | null;
 }
 
-/** The pair that takes the place of one with an old name, and what to say of it. */
+/** The value of a renamed option, and the text of the note about it. */
 export interface RenamedValue {
   /** Null: it is dropped. */
   readonly value: string | null;
-  /** A clause for people, after the old name. */
+  /** Continues a sentence that begins with the old name. */
   readonly text: string;
 }
 
-/** Names of options, by the names that a document may give them. */
+/** Renamings, keyed by the name in the document. */
 export type Renamings = ReadonlyMap<string, Renaming>;
 
 /**
- * Each failure lowered a score by this value. Only -INFINITY has an equivalent: with it, one
- * failure forbade the node.
+ * Each failure used to lower the node's score by this value. Only -INFINITY has an equivalent: one
+ * failure bans the node.
  */
 const FAILURE_STICKINESS = {
   name: "migration-threshold",
   translate: (value: string) => (value === "-INFINITY" ? "1" : null),
 } satisfies Renaming;
 
-/** Pacemaker has never honoured this name, and forgets it when it upgrades a document. */
+/** Pacemaker has never honoured this name, and drops it when it upgrades a document. */
 const NEVER_COUNTED = {
   name: "migration-threshold",
   translate: () => null,
 } satisfies Renaming;
 
-/** A resource that ran in its own container is disabled, because it is untried outside of it. */
+/** A resource that ran in its own container is disabled, because it is untested outside one. */
 const ISOLATION = { name: "target-role", translate: () => "Stopped" } satisfies Renaming;
 
 /** Properties in which a cluster describes itself; only the cluster sets them. */
@@ -46,7 +46,7 @@ export const OWN_PROPERTIES: readonly string[] = [
   "last-lrm-refresh",
 ];
 
-/** Properties that every release of the schema may name differently from the model. */
+/** Properties that are renamed in documents of any schema. */
 export const PROPERTY_NAMES: Renamings = renamings({
   "cancel-removed-actions": "stop-orphan-actions",
   "crmd-finalization-timeout": "join-finalization-timeout",
@@ -63,7 +63,7 @@ export const PROPERTY_NAMES: Renamings = renamings({
 });
 
 /**
- * The same with the names of schemas before pacemaker-3.0. Later releases ignore these names in a
+ * `PROPERTY_NAMES` plus the names of schemas before pacemaker-3.0. Pacemaker ignores those in a
  * document of a later schema, so they count in old documents only.
  */
 export const OLD_PROPERTY_NAMES: Renamings = new Map([
@@ -100,13 +100,13 @@ export const OLD_PROPERTY_NAMES: Renamings = new Map([
   ["default_resource_failure_stickiness", { ...FAILURE_STICKINESS, moveTo: "resourceDefaults" }],
 ]);
 
-/** Meta attributes whose names changed with the words for the roles. */
+/** Meta attributes that were renamed when "master" became "promoted". */
 export const META_NAMES: Renamings = renamings({
   "master-max": "promoted-max",
   "master-node-max": "promoted-node-max",
 });
 
-/** The same with the names of schemas before pacemaker-3.0. */
+/** `META_NAMES` plus the names of schemas before pacemaker-3.0. */
 export const OLD_META_NAMES: Renamings = new Map([
   ...META_NAMES,
   ...renamings({
@@ -131,9 +131,6 @@ export const OLD_META_NAMES: Renamings = new Map([
   ["isolation-wrapper", ISOLATION],
 ]);
 
-/** No renamings: names stay as they are. */
-export const NO_RENAMINGS: Renamings = new Map();
-
 /** Parameters of fence devices of schemas before pacemaker-3.0. */
 export const OLD_DEVICE_NAMES: Renamings = new Map([
   ...renamings({
@@ -147,7 +144,7 @@ export const OLD_DEVICE_NAMES: Renamings = new Map([
   ["pcmk_arg_map", { name: "pcmk_host_argument", translate: readHostArgument }],
 ]);
 
-/** The value that an old pair has under its new name; `kind` is the kind of that name. */
+/** Converts the value of a renamed option. `kind` is for the note: "resource default" or "". */
 export function renameValue(
   { name, translate }: Renaming,
   { value, kind }: { readonly value: string; readonly kind: string },
@@ -161,7 +158,7 @@ export function renameValue(
   return { value: null, text: `means nothing with the value "${value}": set ${place}${name}` };
 }
 
-/** The argument for the node, the only one that can still be renamed; null: the value has none. */
+/** The argument that `port:` is mapped to, the only mapping with an equivalent; else null. */
 function readHostArgument(value: string): string | null {
   const [, argument] = /^port:(.+)$/.exec(value) ?? [];
   return argument ?? null;

@@ -6,25 +6,25 @@ import {
   type AlertRecipient,
 } from "../../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
-import { readPlainValues } from "./read-values.ts";
-import { note, noteUnread, type Reading } from "./reading.ts";
+import { byName, readPlainValues } from "./read-values.ts";
+import { idOf, noteDropped, noteUnread, type Reading, withoutEmpty } from "./reading.ts";
 
 const VALUE_SETS = ["instance_attributes", "meta_attributes"];
 const ALERT = {
-  attributes: new Set(["id", "description", "path"]),
-  children: new Set([...VALUE_SETS, "select", "recipient"]),
+  attributes: ["id", "description", "path"],
+  children: [...VALUE_SETS, "select", "recipient"],
 };
 const RECIPIENT = {
-  attributes: new Set(["id", "description", "value"]),
-  children: new Set(VALUE_SETS),
+  attributes: ["id", "description", "value"],
+  children: VALUE_SETS,
 };
 const SELECT = {
-  attributes: new Set<string>(),
-  children: new Set(ALERT_SUBJECTS.map((subject) => `select_${subject}`)),
+  attributes: [],
+  children: ALERT_SUBJECTS.map((subject) => `select_${subject}`),
 };
-const META = new Map(ALERT_META.map((definition) => [definition.name, definition]));
+const META = byName(ALERT_META);
 
-/** The alerts of the section of that name. */
+/** Reads the `alerts` section. */
 export function readAlerts(reading: Reading, section: XmlElement | null): readonly Alert[] {
   return childrenOf(section, "alert").map((element) => {
     noteUnread(reading, element, ALERT);
@@ -45,11 +45,11 @@ function readSettings(reading: Reading, element: XmlElement): Omit<AlertRecipien
   const given = readPlainValues(reading, element, { name: "meta_attributes", definitions: META });
   const meta = Object.entries(given).filter(([name]) => {
     const text = `${name} is not a meta attribute of alerts`;
-    if (!META.has(name)) note(reading, element, { kind: "dropped", text });
+    if (!META.has(name)) noteDropped(reading, element, text);
     return META.has(name);
   });
   return {
-    id: attributeOf(element, "id") ?? "",
+    id: idOf(element),
     ...(description === null ? {} : { description }),
     options: readPlainValues(reading, element, { name: "instance_attributes" }),
     meta: Object.fromEntries(meta),
@@ -66,5 +66,5 @@ function readSelect(
   const attributes = childrenOf(childOf(element, "select_attributes"), "attribute").map(
     (each) => attributeOf(each, "name") ?? "",
   );
-  return { select, ...(attributes.length === 0 ? {} : { attributes }) };
+  return { select, ...withoutEmpty({ attributes }) };
 }

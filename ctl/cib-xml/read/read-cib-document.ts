@@ -6,30 +6,30 @@ import { readConfiguration } from "./read-configuration.ts";
 import { readPresenceRules } from "./read-presence.ts";
 import { readSecondsAsMs, readTimeText } from "./read-scalars.ts";
 import { readStatus } from "./read-status.ts";
-import { beginReading, type Note, note, type Reading } from "./reading.ts";
+import { beginReading, type Note, noteDropped, noteOutOfScope, type Reading } from "./reading.ts";
 
 /** Facts that the document alone does not give. */
 export interface CibReadOptions {
   /** Most elements that the document may have; absent: the usual limit. */
   readonly elementsMax?: number | undefined;
   /**
-   * The present: seconds since 1970, or ISO 8601 as a text. Absent: `execution-date` of the
-   * document, else `clockMs`, else the latest time that the document mentions.
+   * The current time: seconds since 1970, or an ISO 8601 text. Absent: the document's
+   * `execution-date`, else `clockMs`, else the latest time that the document mentions.
    */
   readonly now?: number | string;
   /** The wall clock in milliseconds, for a document that names no time. */
   readonly clockMs?: number;
 }
 
-/** The document as the scheduler sees it, with what was not carried over; or why it is refused. */
+/** The scheduler's input with notes on what was not carried over, or the reasons for a refusal. */
 export type CibDocument =
   | {
       readonly kind: "cib";
       readonly input: SchedulerInput;
-      /** False: the document says nothing about quorum; it is supposed where all nodes are up. */
+      /** False: the document has no `have-quorum`, and quorum is assumed if all nodes are up. */
       readonly saysQuorum: boolean;
       readonly notes: readonly Note[];
-      /** XML comments, which are not carried over. */
+      /** Number of XML comments, which are not carried over. */
       readonly comments: number;
     }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -37,8 +37,8 @@ export type CibDocument =
 const TIMES = ["last-rc-change", "last-run", "in_ccm", "crmd", "shutdown-lock"] as const;
 
 /**
- * Reads configuration and status. `now` and `wallNowMs` of the input are the same, milliseconds
- * since 1970, and so are all times of the histories.
+ * Reads configuration and status. `now`, `wallNowMs` and all times in the histories are
+ * milliseconds since 1970.
  */
 export function readCibDocument(text: string, options: CibReadOptions = {}): CibDocument {
   const parsed = parseXml(text, options.elementsMax);
@@ -74,7 +74,7 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
   };
 }
 
-/** True when no node is missing, so that there is quorum whatever its rules are. */
+/** True when all nodes are online, which means quorum under any rules. */
 export function areAllUp(nodes: SchedulerInput["nodes"]): boolean {
   return nodes.length > 0 && nodes.every(({ presence }) => presence === "online");
 }
@@ -98,11 +98,11 @@ function noteSections(reading: Reading, root: XmlElement): void {
     const isPart = child.name === "configuration" || child.name === "status";
     if (isPart && childOf(root, child.name) === child) continue;
     const text = isPart ? "is a duplicate and is ignored" : "is not part of a CIB";
-    note(reading, child, { kind: "dropped", text });
+    noteDropped(reading, child, text);
   }
   for (const child of childOf(root, "status")?.children ?? []) {
     if (child.name !== "tickets") continue;
-    note(reading, child, { kind: "outOfScope", text: "tickets of multi-site clusters" });
+    noteOutOfScope(reading, child, "tickets of multi-site clusters");
   }
 }
 

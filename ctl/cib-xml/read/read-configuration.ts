@@ -14,22 +14,32 @@ import {
   OLD_META_NAMES,
   OLD_PROPERTY_NAMES,
   PROPERTY_NAMES,
-  type Renaming,
+  type Renamings,
   renameValue,
 } from "./old-names.ts";
 import { readAlerts } from "./read-alerts.ts";
 import { readConstraints } from "./read-constraints.ts";
-import { readResources, withSets } from "./read-resources.ts";
-import { readScoreText, readWholeNumber } from "./read-scalars.ts";
+import { readResources } from "./read-resources.ts";
+import { readWholeNumber } from "./read-scalars.ts";
 import {
   META_DEFINITIONS,
   normalText,
   OPERATION_DEFINITIONS,
   PROPERTY_DEFINITIONS,
   readValues,
+  type ValueReading,
   type Values,
 } from "./read-values.ts";
-import { note, noteUnread, type Reading } from "./reading.ts";
+import {
+  idOf,
+  note,
+  noteDropped,
+  noteOutOfScope,
+  noteUnread,
+  type Reading,
+  scoreOf,
+  withoutEmpty,
+} from "./reading.ts";
 
 /** A node of the configuration with the id that the status section knows it by. */
 export interface ConfiguredNode {
@@ -43,7 +53,7 @@ export interface Configuration {
   readonly nodes: readonly ConfiguredNode[];
 }
 
-/** The sections and the elements in them; null: all, which are checked when they are read. */
+/** The element that each section holds; null: several kinds, which its reader checks. */
 const SECTIONS: ReadonlyMap<string, string | null> = new Map([
   ["crm_config", "cluster_property_set"],
   ["nodes", "node"],
@@ -56,14 +66,14 @@ const SECTIONS: ReadonlyMap<string, string | null> = new Map([
   ["alerts", "alert"],
 ]);
 
-const TAG = { attributes: new Set(["id"]), children: new Set(["obj_ref"]) };
+const TAG = { attributes: ["id"], children: ["obj_ref"] };
 
 const NODE = {
-  attributes: new Set(["id", "uname", "type", "score"]),
-  children: new Set(["instance_attributes", "utilization"]),
+  attributes: ["id", "uname", "type", "score"],
+  children: ["instance_attributes", "utilization"],
 };
 
-const LEVEL = new Set([
+const LEVEL = [
   "id",
   "index",
   "devices",
@@ -71,12 +81,12 @@ const LEVEL = new Set([
   "target-pattern",
   "target-attribute",
   "target-value",
-]);
+];
 
 /** The set of properties that takes precedence over all others. */
 const FIRST_PROPERTIES = "cib-bootstrap-options";
 
-/** Node attributes that the model knows as `on` or absent. */
+/** Node attributes that are either `on` or absent in the model. */
 const SWITCHES = ["standby", "maintenance"] as const;
 
 /** Reads the configuration of a whole document. */
@@ -108,12 +118,10 @@ export function readConfiguration(reading: Reading, root: XmlElement): Configura
       },
       ...options,
       nodes: nodes.map(({ node }) => node),
-      ...(templates.length === 0 ? {} : { templates }),
+      ...withoutEmpty({ templates }),
       resources,
       constraints: readConstraints(reading, childOf(section, "constraints")),
-      ...(tags.length === 0 ? {} : { tags }),
-      ...(fencingLevels.length === 0 ? {} : { fencingLevels }),
-      ...(alerts.length === 0 ? {} : { alerts }),
+      ...withoutEmpty({ tags, fencingLevels, alerts }),
     },
   };
 }
@@ -123,13 +131,10 @@ function noteSections(reading: Reading, section: XmlElement | null): void {
     const content = SECTIONS.get(child.name);
     if (content !== undefined) {
       noteContents(reading, child, { content, isFirst: childOf(section, child.name) === child });
-      continue;
-    }
-    const isKnown = child.name === "acls";
-    if (!isKnown) note(reading, child, { kind: "dropped", text: "is not a section of a CIB" });
-    for (const each of isKnown ? child.children : []) {
-      note(reading, each, { kind: "outOfScope", text: "access lists are not supported" });
-    }
+    } else if (child.name === "acls") {
+      for (const each of child.children)
+        noteOutOfScope(reading, each, "access lists are not supported");
+    } else noteDropped(reading, child, "is not a section of a CIB");
   }
 }
 
@@ -141,7 +146,7 @@ function noteContents(
   for (const each of section.children) {
     const isRead = isFirst && (content === null || each.name === content);
     const place = isFirst ? section.name : `a second ${section.name}`;
-    if (!isRead) note(reading, each, { kind: "dropped", text: `does not belong in ${place}` });
+    if (!isRead) noteDropped(reading, each, `does not belong in ${place}`);
   }
 }
 
@@ -157,7 +162,7 @@ type Options = Pick<
 
 function readOptions(reading: Reading, section: XmlElement | null): Options {
   const names = reading.isOldSchema ? OLD_PROPERTY_NAMES : PROPERTY_NAMES;
-  const read = (name: string, how: Parameters<typeof readValues>[2]): Values => {
+  const read = (name: string, how: ValueReading): Values => {
     const element = childOf(section, name);
     return element === null ? { values: {}, sets: [] } : readValues(reading, element, how);
   };
@@ -182,22 +187,19 @@ function readOptions(reading: Reading, section: XmlElement | null): Options {
   });
   return {
     properties: moved.properties,
-    ...withSets("propertySets", properties),
+    ...withoutEmpty({ propertySets: properties.sets }),
     resourceDefaults: { ...moved.resourceDefaults, ...resourceDefaults.values },
-    ...withSets("resourceDefaultSets", resourceDefaults),
+    ...withoutEmpty({ resourceDefaultSets: resourceDefaults.sets }),
     operationDefaults: { ...moved.operationDefaults, ...operationDefaults.values },
-    ...withSets("operationDefaultSets", operationDefaults),
+    ...withoutEmpty({ operationDefaultSets: operationDefaults.sets }),
   };
 }
 
-/** Takes out the properties that are defaults of resources and operations in the model. */
+/** Moves old properties to the resource or operation defaults that replaced them. */
 function splitMoved(
   reading: Reading,
   section: XmlElement | null,
-  given: {
-    readonly properties: NameValues;
-    readonly names: ReadonlyMap<string, Renaming>;
-  },
+  given: { readonly properties: NameValues; readonly names: Renamings },
 ): Pick<Options, "properties" | "resourceDefaults" | "operationDefaults"> {
   const properties = new Map<string, string>();
   const resourceDefaults = new Map<string, string>();
@@ -228,28 +230,27 @@ function splitMoved(
 
 function readNode(reading: Reading, element: XmlElement): readonly ConfiguredNode[] {
   noteUnread(reading, element, NODE);
-  const id = attributeOf(element, "id") ?? "";
+  const id = idOf(element);
   const type = attributeOf(element, "type")?.toLowerCase() ?? "member";
   if (type === "remote" || type === "ping") {
-    note(reading, element, { kind: "outOfScope", text: `is a ${type} node` });
+    noteOutOfScope(reading, element, `is a ${type} node`);
     return [];
   }
   const attributes = readValues(reading, element, { name: "instance_attributes" });
   const utilization = readValues(reading, element, { name: "utilization" });
-  const score = readScoreText(attributeOf(element, "score") ?? "0") ?? 0;
+  const score = scoreOf(element);
   const node: CibNode = {
     name: attributeOf(element, "uname") ?? id,
     ...(id === "" ? {} : { id }),
     attributes: normalSwitches(attributes.values, attributes.sets),
-    ...withSets("attributeSets", attributes),
-    ...(Object.keys(utilization.values).length === 0 ? {} : { utilization: utilization.values }),
-    ...withSets("utilizationSets", utilization),
+    ...withoutEmpty({ attributeSets: attributes.sets }),
+    ...withoutEmpty({ utilization: utilization.values, utilizationSets: utilization.sets }),
     ...(score === 0 ? {} : { score }),
   };
   return [{ id, node }];
 }
 
-// A switch that is off is the same as none, unless a set with a rule could turn it on.
+// An attribute that is off is left out, unless a set with a rule could turn it on.
 function normalSwitches(values: NameValues, sets: readonly ValueSet[]): NameValues {
   const normal: Record<string, string> = { ...values };
   for (const name of SWITCHES) {
@@ -264,29 +265,20 @@ function normalSwitches(values: NameValues, sets: readonly ValueSet[]): NameValu
 
 function readTag(reading: Reading, element: XmlElement): Tag {
   noteUnread(reading, element, TAG);
-  return {
-    id: attributeOf(element, "id") ?? "",
-    members: childrenOf(element, "obj_ref").map((each) => attributeOf(each, "id") ?? ""),
-  };
+  return { id: idOf(element), members: childrenOf(element, "obj_ref").map(idOf) };
 }
 
 function readFencingLevels(reading: Reading, section: XmlElement | null): readonly FencingLevel[] {
   return childrenOf(section, "fencing-level").flatMap((element) => {
-    noteUnread(reading, element, { attributes: LEVEL, children: new Set() });
+    noteUnread(reading, element, { attributes: LEVEL });
     const target = readLevelTarget(element);
     if (target === null) {
-      note(reading, element, { kind: "dropped", text: "names no target" });
+      noteDropped(reading, element, "names no target");
       return [];
     }
-    const devices = attributeOf(element, "devices") ?? "";
-    return [
-      {
-        id: attributeOf(element, "id") ?? "",
-        target,
-        index: readWholeNumber(attributeOf(element, "index")),
-        devices: devices.split(/[\s,]+/).filter((device) => device !== ""),
-      },
-    ];
+    const index = readWholeNumber(attributeOf(element, "index"));
+    const devices = attributeOf(element, "devices")?.match(/[^\s,]+/g) ?? [];
+    return [{ id: idOf(element), target, index, devices }];
   });
 }
 

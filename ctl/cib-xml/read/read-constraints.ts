@@ -20,16 +20,26 @@ import {
 } from "./constraint-attributes.ts";
 import { readLocation } from "./read-locations.ts";
 import { readScoreText } from "./read-scalars.ts";
-import { note, noteBesideSets, noteUnread, type Reading } from "./reading.ts";
+import {
+  idOf,
+  noteBesideSets,
+  noteChanged,
+  noteDropped,
+  noteOutOfScope,
+  noteUnread,
+  type Reading,
+} from "./reading.ts";
 
-const COLOCATION = new Set(["id", ...attributeNames("colocation")]);
-// Pacemaker has no node attribute for colocations of sets.
-const COLOCATION_OF_SETS = new Set(
-  ["id", ...attributeNames("colocationSets")].filter((name) => name !== "node-attribute"),
-);
-const ORDER = new Set(["id", "score", ...attributeNames("order")]);
-const SETS = new Set(["resource_set"]);
-const NONE = new Set<string>();
+const COLOCATION = { attributes: ["id", ...attributeNames("colocation")] };
+const COLOCATION_OF_SETS = {
+  // Pacemaker has no node attribute for colocations of sets.
+  attributes: ["id", ...attributeNames("colocationSets")].filter(
+    (name) => name !== "node-attribute",
+  ),
+  children: ["resource_set"],
+};
+const ORDER = { attributes: ["id", "score", ...attributeNames("order")] };
+const ORDER_OF_SETS = { ...ORDER, children: ["resource_set"] };
 
 /** Reads the constraints section in document order. */
 export function readConstraints(
@@ -42,7 +52,7 @@ export function readConstraints(
 function readConstraint(reading: Reading, element: XmlElement): readonly Constraint[] {
   if (childOf(element, "lifetime") !== null) {
     const text = "has a lifetime element; write its rule into a location rule instead";
-    note(reading, element, { kind: "dropped", text });
+    noteDropped(reading, element, text);
     return [];
   }
   switch (element.name) {
@@ -53,10 +63,10 @@ function readConstraint(reading: Reading, element: XmlElement): readonly Constra
     case "rsc_order":
       return [readOrder(reading, element)];
     case "rsc_ticket":
-      note(reading, element, { kind: "outOfScope", text: "tickets of multi-site clusters" });
+      noteOutOfScope(reading, element, "tickets of multi-site clusters");
       return [];
     default:
-      note(reading, element, { kind: "dropped", text: "is not a known kind of constraint" });
+      noteDropped(reading, element, "is not a known kind of constraint");
       return [];
   }
 }
@@ -66,23 +76,14 @@ function readColocation(
   element: XmlElement,
 ): ColocationConstraint | ColocationSets {
   const hasSets = childOf(element, "resource_set") !== null;
-  noteUnread(
-    reading,
-    element,
-    hasSets
-      ? { attributes: COLOCATION_OF_SETS, children: SETS }
-      : { attributes: COLOCATION, children: NONE },
-  );
-  const id = attributeOf(element, "id") ?? "";
-  const score = readScore(reading, element, "score");
+  noteUnread(reading, element, hasSets ? COLOCATION_OF_SETS : COLOCATION);
+  const id = idOf(element);
+  const score = readScore(reading, element, "score") ?? 0;
   if (hasSets) {
     const sets = readSets(reading, element);
-    const { nodeAttribute: _, ...options } = readOptions(
-      reading,
-      element,
-      CONSTRAINT_OPTIONS.colocationSets,
-    );
-    return { kind: "colocationSets", id, ...options, score: score ?? 0, sets };
+    const given = readOptions(reading, element, CONSTRAINT_OPTIONS.colocationSets);
+    const { nodeAttribute: _, ...options } = given;
+    return { kind: "colocationSets", id, ...options, score, sets };
   }
   const role = readRole(reading, element, "rsc-role");
   const withRole = readRole(reading, element, "with-rsc-role");
@@ -92,7 +93,7 @@ function readColocation(
     ...readOptions(reading, element, CONSTRAINT_OPTIONS.colocation),
     resource: attributeOf(element, "rsc") ?? "",
     withResource: attributeOf(element, "with-rsc") ?? "",
-    score: score ?? 0,
+    score,
     ...(role === null ? {} : { role }),
     ...(withRole === null ? {} : { withRole }),
   };
@@ -100,8 +101,8 @@ function readColocation(
 
 function readOrder(reading: Reading, element: XmlElement): OrderConstraint | OrderSets {
   const hasSets = childOf(element, "resource_set") !== null;
-  noteUnread(reading, element, { attributes: ORDER, children: hasSets ? SETS : NONE });
-  const id = attributeOf(element, "id") ?? "";
+  noteUnread(reading, element, hasSets ? ORDER_OF_SETS : ORDER);
+  const id = idOf(element);
   const strength = readOrderStrength(reading, element);
   // A serializing order does not say which resource comes first, so it has no reverse either.
   const isSymmetrical =
@@ -132,8 +133,7 @@ function readOrderStrength(reading: Reading, element: XmlElement): OrderConstrai
   if (kind !== null) return readStrength(reading, element, kind);
   const strength = score !== null && readScoreText(score) === 0 ? "Optional" : "Mandatory";
   if (score !== null) {
-    const text = `score="${score}" is kind ${strength}`;
-    note(reading, element, { kind: "changed", text });
+    noteChanged(reading, element, `score="${score}" is kind ${strength}`);
   }
   return strength;
 }

@@ -2,7 +2,7 @@
 import type { OperationOutcome, OperationRecord } from "../../../agent/core/model/index.ts";
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readSecondsAsMs, readWholeNumber } from "./read-scalars.ts";
-import { note, type Reading } from "./reading.ts";
+import { idOf, noteDropped, type Reading } from "./reading.ts";
 
 const PENDING = -1;
 const TIMED_OUT = 2;
@@ -13,14 +13,14 @@ const KEPT_FAILURE = /_last_failure_0$/;
 /** `ACTION:TRANSITION:EXPECTED:UUID`. */
 const TRANSITION_KEY = /^-?\d+:-?\d+:(-?\d+):.+$/;
 
-/** One entry as a record; none, with a note, when it names no operation. */
+/** One entry as a record. An entry without an operation is dropped with a note. */
 export function readOperationRecord(
   reading: Reading,
   entry: XmlElement,
 ): readonly OperationRecord[] {
   const operation = attributeOf(entry, "operation");
   if (operation === null) {
-    note(reading, entry, { kind: "dropped", text: "names no operation" });
+    noteDropped(reading, entry, "names no operation");
     return [];
   }
   const [execStatus, exitStatus, transitionKey] = readResult(entry);
@@ -41,7 +41,7 @@ export function readOperationRecord(
       ranForMs: readWholeNumber(attributeOf(entry, "exec-time")),
       reason: attributeOf(entry, "exit-reason") ?? "",
       ...(source === null || target === null ? {} : { migration: { source, target } }),
-      ...(KEPT_FAILURE.test(attributeOf(entry, "id") ?? "") ? { isKeptFailure: true } : {}),
+      ...(KEPT_FAILURE.test(idOf(entry)) ? { isKeptFailure: true } : {}),
       pacemaker: {
         execStatus,
         exitStatus,
@@ -57,7 +57,7 @@ export function readOperationRecord(
   ];
 }
 
-/** Status, exit status and transition key, each from its attribute or else from the magic. */
+/** Execution status, exit status and transition key; `transition-magic` supplies missing ones. */
 function readResult(
   entry: XmlElement,
 ): readonly [execStatus: number, exitStatus: number, transitionKey: string | null] {

@@ -6,12 +6,14 @@ import {
   type LocationRule,
   type LocationRules,
 } from "../../../agent/core/model/index.ts";
-import { attributeOf, childOf, type XmlElement } from "../xml-document.ts";
+import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readOptions, readRole, readScore, readSets } from "./constraint-attributes.ts";
 import { readRule } from "./read-rules.ts";
 import {
-  note,
+  idOf,
   noteBesideSets,
+  noteChanged,
+  noteDropped,
   noteUnread,
   type Reading,
   resolvedChildren,
@@ -19,22 +21,21 @@ import {
 } from "./reading.ts";
 
 const READ = {
-  attributes: new Set(["id", "rsc-pattern", ...attributeNames("location")]),
-  children: new Set(["rule", "resource_set"]),
+  attributes: ["id", "rsc-pattern", ...attributeNames("location")],
+  children: ["rule", "resource_set"],
 };
 
-/** Reads one location constraint; none, with a note, when it says nothing. */
+/** Reads one location constraint. An incomplete one is dropped with a note. */
 export function readLocation(
   reading: Reading,
   element: XmlElement,
 ): readonly (LocationConstraint | LocationRules)[] {
   noteUnread(reading, element, READ);
-  const id = attributeOf(element, "id") ?? "";
+  const id = idOf(element);
   const target = readTarget(reading, element);
   const nodes = readNodes(reading, element);
   if (target === null || nodes === null) {
-    const text = "names no resource, or neither a node with a score nor a rule";
-    note(reading, element, { kind: "dropped", text });
+    noteDropped(reading, element, "names no resource, or neither a node with a score nor a rule");
     return [];
   }
   const role = readRole(reading, element, "role");
@@ -47,10 +48,9 @@ export function readLocation(
   }
   const simple = readSimpleRule(nodes.rules);
   if (simple === null) return [{ kind: "locationRules", ...shared, target, nodes }];
-  const text = `rule ${simple.rule.id} stands for node ${simple.node}`;
-  note(reading, element, { kind: "changed", text });
-  const ruleRole = simple.rule.role === null ? {} : { role: simple.rule.role };
-  const { node, score } = simple;
+  const { node, score, rule } = simple;
+  noteChanged(reading, element, `rule ${rule.id} stands for node ${node}`);
+  const ruleRole = simple.role === null ? {} : { role: simple.role };
   return [{ kind: "location", ...shared, ...ruleRole, resource, node, score }];
 }
 
@@ -71,9 +71,8 @@ function readNodes(reading: Reading, element: XmlElement): LocationRules["nodes"
   const node = attributeOf(element, "node");
   const score = readScore(reading, element, "score");
   if (node !== null && score !== null) {
-    for (const rule of element.children.filter(({ name }) => name === "rule")) {
-      const text = `is overridden by node="${node}" in ${subjectOf(element)}`;
-      note(reading, rule, { kind: "dropped", text });
+    for (const rule of childrenOf(element, "rule")) {
+      noteDropped(reading, rule, `is overridden by node="${node}" in ${subjectOf(element)}`);
     }
     return { kind: "node", node, score };
   }
@@ -94,12 +93,10 @@ function readLocationRule(reading: Reading, element: XmlElement): readonly Locat
   ];
 }
 
-/** The node and score of a single rule that asks for nothing but the name of a node. */
-function readSimpleRule(rules: readonly LocationRule[]): {
-  readonly node: string;
-  readonly score: number;
-  readonly rule: { readonly id: string; readonly role: LocationRule["role"] };
-} | null {
+/** The node and score of a single rule that only tests the node's name; else null. */
+function readSimpleRule(
+  rules: readonly LocationRule[],
+): (LocationRule & { readonly node: string; readonly score: number }) | null {
   const [first, ...others] = rules;
   if (first === undefined || others.length > 0 || typeof first.score !== "number") return null;
   const [condition, ...more] = first.rule.conditions;
@@ -107,5 +104,5 @@ function readSimpleRule(rules: readonly LocationRule[]): {
   const { attribute, operation, value, type, valueSource } = condition;
   if (attribute !== "#uname" || operation !== "eq" || value === null) return null;
   if ((type !== null && type !== "string") || valueSource !== "literal") return null;
-  return { node: value, score: first.score, rule: { id: first.rule.id, role: first.role } };
+  return { ...first, node: value, score: first.score };
 }

@@ -7,23 +7,34 @@ import type {
   ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
-import { attributeOf, type XmlElement } from "../xml-document.ts";
+import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readIntervalText } from "./read-scalars.ts";
 import { normalText, OPERATION_DEFINITIONS, readPlainValues, readValues } from "./read-values.ts";
-import { note, noteUnread, type Reading, resolve, resolvedChildren, subjectOf } from "./reading.ts";
+import {
+  idOf,
+  note,
+  noteChanged,
+  noteDropped,
+  noteUnread,
+  type Reading,
+  resolve,
+  resolvedChildren,
+  subjectOf,
+  withoutEmpty,
+} from "./reading.ts";
 
 const READ = {
-  attributes: new Set<string>(["id", "name", "interval", "timeout", ...OPERATION_ATTRIBUTES]),
-  children: new Set(["meta_attributes", "instance_attributes"]),
+  attributes: ["id", "name", "interval", "timeout", ...OPERATION_ATTRIBUTES],
+  children: ["meta_attributes", "instance_attributes"],
 };
 
-// Before pacemaker-3.0 an operation could have this option, which its resource has today.
+// Before pacemaker-3.0 this was an option of operations; later schemas have it on the resource.
 const REQUIRES = "requires";
-const READ_OF_OLD = { ...READ, attributes: new Set([...READ.attributes, REQUIRES]) };
+const READ_OF_OLD = { ...READ, attributes: [...READ.attributes, REQUIRES] };
 
-const OPERATIONS = { attributes: new Set(["id", "id-ref"]), children: new Set(["op"]) };
+const OPERATIONS = { attributes: ["id", "id-ref"], children: ["op"] };
 
-// Before pacemaker-3.0 these could stand among the parameters of an operation.
+// Before pacemaker-3.0 these options could be written among the parameters of an operation.
 const OPTIONS_AMONG_PARAMETERS: readonly string[] = [...OPERATION_ATTRIBUTES, "timeout", REQUIRES];
 
 /** Reads all operations below an element, references followed. */
@@ -33,8 +44,8 @@ export function readOperations(
 ): readonly OperationDefinition[] {
   return resolvedChildren(reading, element, "operations").flatMap((holder) => {
     noteUnread(reading, holder, OPERATIONS);
-    return holder.children.flatMap((child) => {
-      const operation = child.name === "op" ? resolve(reading, child) : null;
+    return childrenOf(holder, "op").flatMap((child) => {
+      const operation = resolve(reading, child);
       if (operation === null || !isKnown(reading, operation)) return [];
       return [readOperation(reading, operation)];
     });
@@ -44,8 +55,7 @@ export function readOperations(
 function isKnown(reading: Reading, element: XmlElement): boolean {
   const name = attributeOf(element, "name") ?? "";
   if (OPERATION_NAMES.includes(name)) return true;
-  const text = `name="${name}" is not an operation that lb-cluster runs`;
-  note(reading, element, { kind: "dropped", text });
+  noteDropped(reading, element, `name="${name}" is not an operation that lb-cluster runs`);
   return false;
 }
 
@@ -63,19 +73,18 @@ function readOperation(reading: Reading, element: XmlElement): OperationDefiniti
   noteOverridden(reading, element, meta.values);
   const optionSets = withoutOverridden(reading, element, meta.sets);
   return {
-    id: attributeOf(element, "id") ?? "",
+    id: idOf(element),
     name: attributeOf(element, "name") ?? "",
     intervalMs: readTime(reading, element, ["interval", attributeOf(element, "interval")]) ?? 0,
     timeoutMs: readTime(reading, element, ["timeout", timeout ?? null]),
     options: { ...moved, ...metaOptions, ...readOptions(reading, element) },
-    ...(optionSets.length === 0 ? {} : { optionSets }),
-    ...(Object.keys(parameters).length === 0 ? {} : { parameters }),
+    ...withoutEmpty({ optionSets, parameters }),
   };
 }
 
 /**
- * Takes `requires` out of the operations of an old document. That of the first start or promotion
- * goes to the resource, unless the resource's own meta attributes say something else.
+ * Removes `requires` from the operations of an old document. The value of the first start or
+ * promote operation becomes a meta attribute of the resource, unless it already has one.
  */
 export function moveRequires(
   reading: Reading,
@@ -85,12 +94,12 @@ export function moveRequires(
   if (!reading.isOldSchema) return given;
   let { meta } = given;
   const operations = given.operations.map((operation) => {
-    const { [REQUIRES]: said, ...options } = operation.options;
-    if (said === undefined) return operation;
-    const isTold = operation.name === "start" || operation.name === "promote";
-    const counts = isTold && meta[REQUIRES] === undefined;
-    if (counts) meta = { ...meta, [REQUIRES]: said };
-    const why = isTold
+    const { [REQUIRES]: required, ...options } = operation.options;
+    if (required === undefined) return operation;
+    const isStarting = operation.name === "start" || operation.name === "promote";
+    const counts = isStarting && meta[REQUIRES] === undefined;
+    if (counts) meta = { ...meta, [REQUIRES]: required };
+    const why = isStarting
       ? `${subjectOf(owner)} already requires ${meta[REQUIRES]}`
       : "only a start or a promotion requires anything";
     note(reading, owner, {
@@ -109,8 +118,7 @@ function noteOverridden(reading: Reading, element: XmlElement, values: NameValue
     const own = attributeOf(element, name);
     if (own === null || normalText(OPERATION_DEFINITIONS.get(name), own) === value) continue;
     const reason = `is ignored: ${name}="${own}" comes first`;
-    const text = `its meta attribute ${name}="${value}" ${reason}`;
-    note(reading, element, { kind: "dropped", text });
+    noteDropped(reading, element, `its meta attribute ${name}="${value}" ${reason}`);
   }
 }
 
@@ -124,7 +132,7 @@ function withoutOverridden(
     const kept = entries.filter(([name]) => attributeOf(element, name) === null);
     if (kept.length < entries.length) {
       const text = `gives values that ${set.id} gives too: the set's values are never used`;
-      note(reading, element, { kind: "changed", text });
+      noteChanged(reading, element, text);
     }
     return { ...set, values: Object.fromEntries(kept) };
   });
@@ -132,9 +140,8 @@ function withoutOverridden(
 
 function readOptions(reading: Reading, element: XmlElement): NameValues {
   const options: Record<string, string> = {};
-  for (const name of reading.isOldSchema
-    ? [...OPERATION_ATTRIBUTES, REQUIRES]
-    : OPERATION_ATTRIBUTES) {
+  const names = reading.isOldSchema ? [...OPERATION_ATTRIBUTES, REQUIRES] : OPERATION_ATTRIBUTES;
+  for (const name of names) {
     const text = attributeOf(element, name);
     if (text !== null) options[name] = normalText(OPERATION_DEFINITIONS.get(name), text);
   }
@@ -166,10 +173,7 @@ function readTime(
     const isMonitor = attributeOf(element, "name") === "monitor";
     const repeated = isMonitor ? "the resource is not monitored by it" : "it is not repeated";
     const outcome = name === "interval" ? repeated : "the default timeout applies";
-    note(reading, element, {
-      kind: "dropped",
-      text: `${name}="${text}" is not a duration: ${outcome}`,
-    });
+    noteDropped(reading, element, `${name}="${text}" is not a duration: ${outcome}`);
   }
   return milliseconds;
 }

@@ -1,9 +1,9 @@
 /**
- * Reads the state of a node from its entry in the status section. The rules are those of Pacemaker
- * 3.0's scheduler: they ask whether the node is a member of the cluster (`in_ccm`), whether its
+ * Reads the state of a node from its entry in the status section, by the rules of Pacemaker 3.0's
+ * scheduler. They ask whether the node is a member of the cluster (`in_ccm`), whether its
  * controller is in the process group (`crmd`), how far it has joined (`join`) and what was expected
- * of it (`expected`). From 2.1.7 on, the first two are times, where 0 means no; before, they were
- * words.
+ * of it (`expected`). From 2.1.7 on, the first two are times, where 0 means no; earlier releases
+ * write words.
  */
 
 import { parseBoolean } from "../../../agent/core/base/index.ts";
@@ -17,7 +17,7 @@ export interface PresenceRules {
   readonly hasFencing: boolean;
   readonly fencesUnseen: boolean;
   readonly pendingTimeoutMs: number;
-  /** Nodes that are online must be fenced: no quorum, and that is the policy. */
+  /** Online nodes must be fenced, because quorum is lost and `no-quorum-policy` says so. */
   readonly fencesWithoutQuorum: boolean;
   readonly nowMs: number;
 }
@@ -96,18 +96,17 @@ export function readPresence(rules: PresenceRules, facts: NodeFacts): NodeState 
 
 function readEvidence(rules: PresenceRules, state: XmlElement, attributes: NameValues): Evidence {
   const shutdown = attributes["shutdown"];
-  const isLeaving = shutdown !== undefined && shutdown !== "0";
   return {
     memberSinceMs: readMemberSince(attributeOf(state, "in_ccm"), rules.nowMs),
     isInGroup: isInGroup(attributeOf(state, "crmd")),
     join: attributeOf(state, "join"),
     isExpectedUp: (attributeOf(state, "expected") ?? "down") !== "down",
-    isLeaving,
+    isLeaving: shutdown !== undefined && shutdown !== "0",
     isFencingWanted: isFencingWanted(attributes["terminate"] ?? ""),
   };
 }
 
-/** Without fencing a node is a member in full or it is down. */
+/** Without fencing, a node is either a full member or down. */
 function judge({ memberSinceMs, isInGroup, join, isExpectedUp, isLeaving }: Evidence): Standing {
   if (memberSinceMs === null || memberSinceMs <= 0) return DOWN;
   if (isInGroup) return { ...DOWN, isOnline: join === "member" };
@@ -118,7 +117,7 @@ function judge({ memberSinceMs, isInGroup, join, isExpectedUp, isLeaving }: Evid
 /** With fencing, a node that is down has to be fenced unless it is known to have left cleanly. */
 function judgeWithFencing(rules: PresenceRules, evidence: Evidence): Standing {
   const { memberSinceMs, isInGroup, join } = evidence;
-  // A dead node cannot be shut down: only its controller counts.
+  // A node that is shutting down is never fenced: only the state of its controller counts.
   if (evidence.isLeaving) return { ...DOWN, isOnline: isInGroup };
   if (memberSinceMs === null) {
     return { ...DOWN, uncleanReason: "the peer has not been seen by the cluster" };
@@ -161,7 +160,7 @@ function isPendingTooLong(
 function readMemberSince(text: string | null, nowMs: number): number | null {
   if (text === null) return null;
   const isMember = parseBoolean(text);
-  // The true time is not known, so now is taken; at least 1, because 0 means no member.
+  // The real time is unknown, so the current one is used; at least 1, as 0 means "not a member".
   if (isMember !== null) return isMember ? Math.max(nowMs, 1) : 0;
   return /^\d{1,15}$/.test(text) ? Number(text) * 1000 : null;
 }

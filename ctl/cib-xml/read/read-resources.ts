@@ -8,28 +8,32 @@ import type {
   Resource,
   ResourceAgentName,
   ResourceTemplate,
-  ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { META_NAMES, OLD_DEVICE_NAMES, OLD_META_NAMES } from "./old-names.ts";
 import { moveRequires, readOperations } from "./read-operations.ts";
 import { META_DEFINITIONS, readPlainValues, readValues, type Values } from "./read-values.ts";
-import { note, noteUnread, type Reading, subjectOf } from "./reading.ts";
+import {
+  idOf,
+  noteChanged,
+  noteDropped,
+  noteOutOfScope,
+  noteUnread,
+  type Reading,
+  subjectOf,
+  withoutEmpty,
+} from "./reading.ts";
 
-const AGENT_ATTRIBUTES = new Set([
-  "id",
-  ...attributeNames("agent"),
-  ...attributeNames("primitive"),
-]);
-const PRIMITIVE_CHILDREN = new Set([
-  "instance_attributes",
-  "meta_attributes",
-  "operations",
-  "utilization",
-]);
-const SET_OF_RESOURCES = new Set(["id", ...attributeNames("group")]);
-const GROUP_CHILDREN = new Set(["primitive", "instance_attributes", "meta_attributes"]);
-const CLONE_CHILDREN = new Set([...GROUP_CHILDREN, "group"]);
+const VALUE_SETS = ["instance_attributes", "meta_attributes"];
+const PRIMITIVE = {
+  attributes: ["id", ...attributeNames("agent"), ...attributeNames("primitive")],
+  children: [...VALUE_SETS, "operations", "utilization"],
+};
+const GROUP = {
+  attributes: ["id", ...attributeNames("group")],
+  children: [...VALUE_SETS, "primitive"],
+};
+const CLONE = { ...GROUP, children: [...GROUP.children, "group"] };
 
 /** Parts that a primitive and a template have in common. */
 type Body = Omit<ResourceTemplate, "agent">;
@@ -67,10 +71,10 @@ function readResource(context: Context, element: XmlElement): readonly Resource[
     case "template":
       return [];
     case "bundle":
-      note(reading, element, { kind: "outOfScope", text: "container bundles are not supported" });
+      noteOutOfScope(reading, element, "container bundles are not supported");
       return [];
     default:
-      note(reading, element, { kind: "dropped", text: "is not a known kind of resource" });
+      noteDropped(reading, element, "is not a known kind of resource");
       return [];
   }
 }
@@ -80,75 +84,59 @@ function readPrimitive(context: Context, element: XmlElement): readonly Primitiv
   const template = attributeOf(element, "template");
   const base = template === null ? undefined : context.templates.get(template);
   if (template !== null && base === undefined) {
-    const text = `has the template ${template}, which does not exist`;
-    note(reading, element, { kind: "dropped", text });
+    noteDropped(reading, element, `has the template ${template}, which does not exist`);
     return [];
   }
   const agent = base?.agent ?? readResourceAgent(reading, element);
   if (agent.standard === "ocf" && agent.provider === "pacemaker" && agent.type === "remote") {
-    note(reading, element, { kind: "outOfScope", text: "is a remote node, which is not managed" });
+    noteOutOfScope(reading, element, "is a remote node, which is not managed");
     return [];
   }
-  return [
-    {
-      kind: "primitive",
-      ...readBody(reading, element),
-      agent,
-      ...(base === undefined ? {} : { template: base.id }),
-    },
-  ];
+  const inherited = base === undefined ? {} : { template: base.id };
+  return [{ kind: "primitive", ...readBody(reading, element), agent, ...inherited }];
 }
 
 function readGroup(context: Context, element: XmlElement): readonly Group[] {
   const { reading } = context;
-  noteUnread(reading, element, { attributes: SET_OF_RESOURCES, children: GROUP_CHILDREN });
+  noteUnread(reading, element, GROUP);
   const members = childrenOf(element, "primitive").flatMap((each) => readPrimitive(context, each));
   if (members.length === 0) {
-    note(reading, element, { kind: "dropped", text: "is a group without members" });
+    noteDropped(reading, element, "is a group without members");
     return [];
   }
-  return [
-    {
-      kind: "group",
-      id: attributeOf(element, "id") ?? "",
-      ...readDescription(element),
-      ...readMeta(reading, element),
-      ...readSharedParameters(reading, element),
-      members,
-    },
-  ];
+  return [{ kind: "group", ...readCollective(reading, element), members }];
 }
 
 function readClone(context: Context, element: XmlElement): readonly Clone[] {
   const { reading } = context;
-  noteUnread(reading, element, { attributes: SET_OF_RESOURCES, children: CLONE_CHILDREN });
+  noteUnread(reading, element, CLONE);
   const isChild = ({ name }: XmlElement): boolean => name === "primitive" || name === "group";
   const [first, ...others] = element.children.filter(isChild);
   for (const other of others) {
     const text = `is the second one in ${subjectOf(element)}, which holds one resource`;
-    note(reading, other, { kind: "dropped", text });
+    noteDropped(reading, other, text);
   }
   const [child] = first === undefined ? [] : readChild(context, first);
   if (child === undefined) {
-    note(reading, element, { kind: "dropped", text: "is an empty clone" });
+    noteDropped(reading, element, "is an empty clone");
     return [];
   }
-  const { meta, metaSets } = readMeta(reading, element);
-  if (element.name === "master") {
-    const text = "is a clone with the meta attribute promotable=true";
-    note(reading, element, { kind: "changed", text });
-  }
-  return [
-    {
-      kind: "clone",
-      id: attributeOf(element, "id") ?? "",
-      ...readDescription(element),
-      meta: element.name === "master" ? { ...meta, promotable: "true" } : meta,
-      ...(metaSets === undefined ? {} : { metaSets }),
-      ...readSharedParameters(reading, element),
-      child,
-    },
-  ];
+  const clone: Clone = { kind: "clone", ...readCollective(reading, element), child };
+  if (element.name !== "master") return [clone];
+  noteChanged(reading, element, "is a clone with the meta attribute promotable=true");
+  return [{ ...clone, meta: { ...clone.meta, promotable: "true" } }];
+}
+
+/** Reads the parts that groups and clones have in common. */
+function readCollective(reading: Reading, element: XmlElement): Omit<Group, "kind" | "members"> {
+  const meta = readMeta(reading, element);
+  const parameters = readPlainValues(reading, element, { name: "instance_attributes" });
+  return {
+    id: idOf(element),
+    ...readDescription(element),
+    meta: meta.values,
+    ...withoutEmpty({ metaSets: meta.sets, parameters }),
+  };
 }
 
 function readChild(context: Context, element: XmlElement): readonly (Primitive | Group)[] {
@@ -159,38 +147,37 @@ function readResourceAgent(reading: Reading, element: XmlElement): ResourceAgent
   const standard = attributeOf(element, "class") ?? "";
   const provider = attributeOf(element, "provider");
   if (standard === "ocf" && provider === null) {
-    note(reading, element, { kind: "changed", text: "has the provider heartbeat" });
+    noteChanged(reading, element, "has the provider heartbeat");
   }
   return resourceAgentOf({ standard, provider, type: attributeOf(element, "type") ?? "" });
 }
 
-/** The agent that Pacemaker runs for a name: OCF agents without provider are of heartbeat. */
+/** The agent that Pacemaker runs for a name: the default OCF provider is heartbeat. */
 export function resourceAgentOf(name: ResourceAgentName): ResourceAgentName {
   if (name.standard !== "ocf" || name.provider !== null) return name;
   return { ...name, provider: "heartbeat" };
 }
 
 function readBody(reading: Reading, element: XmlElement): Body {
-  noteUnread(reading, element, { attributes: AGENT_ATTRIBUTES, children: PRIMITIVE_CHILDREN });
+  noteUnread(reading, element, PRIMITIVE);
   const isDevice = attributeOf(element, "class") === "stonith";
   const parameters = readValues(reading, element, {
     name: "instance_attributes",
     ...(reading.isOldSchema && isDevice ? { renamings: OLD_DEVICE_NAMES } : {}),
   });
   const utilization = readValues(reading, element, { name: "utilization" });
-  const { meta, ...metaSets } = readMeta(reading, element);
+  const meta = readMeta(reading, element);
   const operations = readOperations(reading, element);
-  const body = moveRequires(reading, element, { meta, operations });
+  const body = moveRequires(reading, element, { meta: meta.values, operations });
   return {
-    id: attributeOf(element, "id") ?? "",
+    id: idOf(element),
     ...readDescription(element),
     parameters: parameters.values,
-    ...withSets("parameterSets", parameters),
+    ...withoutEmpty({ parameterSets: parameters.sets }),
     meta: body.meta,
-    ...metaSets,
+    ...withoutEmpty({ metaSets: meta.sets }),
     operations: uniqueIds(reading, element, body.operations),
-    ...(Object.keys(utilization.values).length === 0 ? {} : { utilization: utilization.values }),
-    ...withSets("utilizationSets", utilization),
+    ...withoutEmpty({ utilization: utilization.values, utilizationSets: utilization.sets }),
   };
 }
 
@@ -199,10 +186,7 @@ function readDescription(element: XmlElement): { readonly description?: string }
   return description === null ? {} : { description };
 }
 
-function readMeta(
-  reading: Reading,
-  element: XmlElement,
-): { readonly meta: Values["values"]; readonly metaSets?: readonly ValueSet[] } {
+function readMeta(reading: Reading, element: XmlElement): Values {
   const meta = readValues(reading, element, {
     name: "meta_attributes",
     renamings: reading.isOldSchema ? OLD_META_NAMES : META_NAMES,
@@ -210,30 +194,12 @@ function readMeta(
   });
   if (meta.values["remote-node"] !== undefined) {
     const text = `defines the guest node ${meta.values["remote-node"]}, which is not managed`;
-    note(reading, element, { kind: "outOfScope", text });
+    noteOutOfScope(reading, element, text);
   }
-  return { meta: meta.values, ...withSets("metaSets", meta) };
+  return meta;
 }
 
-function readSharedParameters(
-  reading: Reading,
-  element: XmlElement,
-): { readonly parameters?: Values["values"] } {
-  const values = readPlainValues(reading, element, { name: "instance_attributes" });
-  return Object.keys(values).length === 0 ? {} : { parameters: values };
-}
-
-/** The sets under the name of a member, which is left out when there are none. */
-export function withSets<Name extends string>(
-  name: Name,
-  { sets }: Values,
-): Readonly<Partial<Record<Name, readonly ValueSet[]>>> {
-  const members: Partial<Record<Name, readonly ValueSet[]>> = {};
-  if (sets.length > 0) members[name] = sets;
-  return members;
-}
-
-// Operations that came by reference bring the ids of the place that they came from.
+// Operations that are included by reference need new ids, because the originals keep theirs.
 function uniqueIds(
   reading: Reading,
   element: XmlElement,
@@ -243,8 +209,8 @@ function uniqueIds(
     (each) => attributeOf(each, "id-ref") !== null,
   );
   if (!isReference) return operations;
-  note(reading, element, { kind: "changed", text: "has a copy of the operations it refers to" });
-  const owner = attributeOf(element, "id") ?? "";
+  noteChanged(reading, element, "has a copy of the operations it refers to");
+  const owner = idOf(element);
   return operations.map((operation) => ({
     ...operation,
     id: `${owner}-${operation.name}-interval-${operation.intervalMs}ms`,

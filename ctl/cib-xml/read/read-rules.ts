@@ -11,32 +11,24 @@ import {
 import { attributeOf, childOf, type XmlElement } from "../xml-document.ts";
 import { readWord } from "./constraint-attributes.ts";
 import { readIntervalText } from "./read-scalars.ts";
-import { note, noteUnread, type Reading, resolve } from "./reading.ts";
+import { idOf, noteChanged, noteDropped, noteUnread, type Reading, resolve } from "./reading.ts";
 
 const COMBINATIONS = ["and", "or"] as const;
 
-const RULE_ATTRIBUTES = new Set(["id", "boolean-op", "score", "score-attribute", "role"]);
-const NONE = new Set<string>();
+const CONDITIONS = ["rule", "expression", "date_expression", "rsc_expression", "op_expression"];
+const RULE = {
+  attributes: ["id", "boolean-op", "score", "score-attribute", "role"],
+  children: CONDITIONS,
+};
 const EXPRESSION = {
-  attributes: new Set(["id", "attribute", "operation", "value", "type", "value-source"]),
-  children: NONE,
+  attributes: ["id", "attribute", "operation", "value", "type", "value-source"],
 };
 const DATE_EXPRESSION = {
-  attributes: new Set(["id", "operation", "start", "end"]),
-  children: new Set(["duration", "date_spec"]),
+  attributes: ["id", "operation", "start", "end"],
+  children: ["duration", "date_spec"],
 };
-const RESOURCE_EXPRESSION = {
-  attributes: new Set(["id", "class", "provider", "type"]),
-  children: NONE,
-};
-const OPERATION_EXPRESSION = { attributes: new Set(["id", "name", "interval"]), children: NONE };
-const CONDITIONS = new Set([
-  "rule",
-  "expression",
-  "date_expression",
-  "rsc_expression",
-  "op_expression",
-]);
+const RESOURCE_EXPRESSION = { attributes: ["id", "class", "provider", "type"] };
+const OPERATION_EXPRESSION = { attributes: ["id", "name", "interval"] };
 
 /**
  * Reads a rule and its conditions, following references. Returns null, with a note, for a broken or
@@ -50,17 +42,17 @@ export function readRule(
 ): Rule | null {
   const reference = attributeOf(given, "id-ref");
   if (reference !== null && outerIds.includes(reference)) {
-    note(reading, given, { kind: "dropped", text: `refers to "${reference}", which contains it` });
+    noteDropped(reading, given, `refers to "${reference}", which contains it`);
     return null;
   }
   const ids = [...outerIds, reference ?? attributeOf(given, "id")];
   const element = resolve(reading, given);
   if (element === null) return null;
-  noteUnread(reading, element, { attributes: RULE_ATTRIBUTES, children: CONDITIONS });
+  noteUnread(reading, element, RULE);
   const combine = readWord(reading, element, { name: "boolean-op", words: COMBINATIONS });
   return {
     kind: "rule",
-    id: attributeOf(element, "id") ?? "",
+    id: idOf(element),
     combine: combine ?? "and",
     conditions: element.children.flatMap((child) =>
       child.name === "rule" ? (readRule(reading, child, ids) ?? []) : readCondition(reading, child),
@@ -69,7 +61,7 @@ export function readRule(
 }
 
 function readCondition(reading: Reading, given: XmlElement): readonly Condition[] {
-  if (!CONDITIONS.has(given.name)) return [];
+  if (!CONDITIONS.includes(given.name)) return [];
   const element = resolve(reading, given);
   if (element === null) return [];
   switch (element.name) {
@@ -97,8 +89,7 @@ function readExpression(reading: Reading, element: XmlElement): Condition {
   const operation = attributeOf(element, "operation")?.toLowerCase();
   const known = COMPARISONS.find((each) => each === operation);
   if (known === undefined) {
-    const text = `operation "${operation ?? ""}" is not valid: taken as eq`;
-    note(reading, element, { kind: "changed", text });
+    noteChanged(reading, element, `operation "${operation ?? ""}" is not valid: taken as eq`);
   }
   return {
     kind: "attribute",
@@ -116,8 +107,7 @@ function readDateExpression(reading: Reading, element: XmlElement): Condition {
   const operation = attributeOf(element, "operation")?.toLowerCase() ?? "in_range";
   const known = DATE_OPERATIONS.find((each) => each === operation);
   if (known === undefined) {
-    const text = `operation "${operation}" is not valid: taken as in_range`;
-    note(reading, element, { kind: "changed", text });
+    noteChanged(reading, element, `operation "${operation}" is not valid: taken as in_range`);
   }
   return {
     kind: "date",
@@ -134,10 +124,7 @@ function readOperationExpression(reading: Reading, element: XmlElement): Conditi
   const interval = attributeOf(element, "interval");
   const intervalMs = interval === null ? null : readIntervalText(interval);
   if (interval !== null && intervalMs === null) {
-    note(reading, element, {
-      kind: "changed",
-      text: `interval="${interval}" is not valid: taken as 0`,
-    });
+    noteChanged(reading, element, `interval="${interval}" is not valid: taken as 0`);
   }
   return {
     kind: "operation",

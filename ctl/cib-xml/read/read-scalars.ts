@@ -9,7 +9,7 @@ const UNITS_MS: readonly (readonly [prefix: string, factor: number])[] = [
   ["h", 3_600_000],
 ];
 
-// Units of a duration; those of a day can come without the T before them, as Pacemaker reads them.
+// Units of an ISO 8601 duration. Like Pacemaker, this accepts hours and seconds without the T.
 const ISO_UNITS_MS: Readonly<Record<string, number>> = {
   W: 604_800_000,
   D: 86_400_000,
@@ -45,7 +45,7 @@ export function readScoreText(text: string): number | null {
   return sign === "-" && size !== 0 ? -size : size;
 }
 
-/** Milliseconds of an interval or timeout: a bare number is in seconds; null: no interval. */
+/** Milliseconds of an interval or timeout; a bare number is in seconds. Null when invalid. */
 export function readIntervalText(text: string): number | null {
   const [, digits, unit = ""] = /^\s*\+?(\d{1,15})\s*([a-z]*)\s*$/i.exec(text) ?? [];
   if (digits === undefined) return readIsoDuration(text.trim());
@@ -55,9 +55,9 @@ export function readIntervalText(text: string): number | null {
 }
 
 /**
- * Milliseconds since 1970 of a point in time: seconds since 1970, or ISO 8601 with a calendar
- * (2026-07-01), ordinal (2026-182) or week date (2026-W27-3), a time of day if wanted, UTC unless
- * it names an offset. Null when it is not a time, or names a day or an hour that does not exist.
+ * Parses a time into milliseconds since 1970. Accepts seconds since 1970, or ISO 8601: a calendar
+ * (2026-07-01), ordinal (2026-182) or week date (2026-W27-3) with an optional time of day, in UTC
+ * unless it has an offset. Null when the text is invalid, or the day or hour does not exist.
  */
 export function readTimeText(text: string): number | null {
   if (/^\d{9,}$/.test(text)) return asTime(Number(text) * 1000);

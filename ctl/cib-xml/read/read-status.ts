@@ -12,7 +12,7 @@ import { readOperationRecord } from "./read-history-entry.ts";
 import { type PresenceRules, readPresence } from "./read-presence.ts";
 import { resourceAgentOf } from "./read-resources.ts";
 import { readScoreText, readSecondsAsMs, readWholeNumber } from "./read-scalars.ts";
-import { note, type Reading } from "./reading.ts";
+import { idOf, noteDropped, type Reading, scoreOf, withoutEmpty } from "./reading.ts";
 
 /** Contents of the status section. */
 export interface Status {
@@ -23,10 +23,10 @@ export interface Status {
 const FAILCOUNT = "fail-count-";
 const LAST_FAILURE = "last-failure-";
 
-/** From this feature set on, failures are counted per operation and other counts are not read. */
+/** From this feature set on, failures are counted per operation and other counters are ignored. */
 const PER_OPERATION_SINCE: readonly number[] = [3, 0, 13];
 
-/** Reads every configured node; entries of others are noted. */
+/** Reads the status of every configured node. Entries of other nodes get a note. */
 export function readStatus(
   reading: Reading,
   root: XmlElement,
@@ -42,7 +42,7 @@ export function readStatus(
     const attributes = { ...permanent, ...readTransientAttributes(state) };
     return readPresence(given.rules, { name, state, attributes });
   });
-  // In the order of the section, which decides between entries of the same time.
+  // Document order is kept, because it breaks ties between entries with the same time.
   const histories = states.flatMap((state): readonly NodeHistory[] => {
     const owner = [...byNode].find(([, own]) => own === state)?.[0];
     if (owner === undefined) return [];
@@ -56,7 +56,7 @@ export function readStatus(
         attributes: Object.fromEntries(
           Object.entries(transient).filter(([key]) => !isFailureName(key)),
         ),
-        ...(Object.keys(utilization).length === 0 ? {} : { utilization }),
+        ...withoutEmpty({ utilization }),
       },
     ];
   });
@@ -72,10 +72,9 @@ function assignStates(
   const byName = new Map(configured.map((each) => [each.node.name, each]));
   const byNode = new Map<ConfiguredNode, XmlElement>();
   for (const state of states) {
-    const owner =
-      byId.get(attributeOf(state, "id") ?? "") ?? byName.get(attributeOf(state, "uname") ?? "");
+    const owner = byId.get(idOf(state)) ?? byName.get(attributeOf(state, "uname") ?? "");
     if (owner !== undefined) byNode.set(owner, state);
-    else note(reading, state, { kind: "dropped", text: "does not belong to any configured node" });
+    else noteDropped(reading, state, "does not belong to any configured node");
   }
   return byNode;
 }
@@ -84,10 +83,10 @@ function readTransientAttributes(state: XmlElement | null): NameValues {
   return readTransient(state, "instance_attributes");
 }
 
-// Sets are joined in document order, and here the last value of a name counts.
+// Sets are joined by rising score, then in document order; the last value of a name wins.
 function readTransient(state: XmlElement | null, kind: string): NameValues {
-  const holder = state === null ? null : childOf(state, "transient_attributes");
-  const sets = [...childrenOf(holder, kind)].sort((a, b) => scoreOf(a) - scoreOf(b));
+  const holder = childOf(state, "transient_attributes");
+  const sets = childrenOf(holder, kind).toSorted((a, b) => scoreOf(a) - scoreOf(b));
   const pairs = sets.flatMap((set) =>
     childrenOf(set, "nvpair").map(
       (pair) => [attributeOf(pair, "name") ?? "", attributeOf(pair, "value") ?? ""] as const,
@@ -96,12 +95,8 @@ function readTransient(state: XmlElement | null, kind: string): NameValues {
   return Object.fromEntries(pairs);
 }
 
-function scoreOf(set: XmlElement): number {
-  return readScoreText(attributeOf(set, "score") ?? "0") ?? 0;
-}
-
 function readResourceHistories(reading: Reading, state: XmlElement): readonly ResourceHistory[] {
-  // A node that has not given its name has not told its history either.
+  // The history of an entry without `uname` is ignored.
   if (attributeOf(state, "uname") === null) return [];
   const resources = childOf(childOf(state, "lrm"), "lrm_resources");
   return childrenOf(resources, "lrm_resource").map((element) => {
@@ -112,7 +107,7 @@ function readResourceHistories(reading: Reading, state: XmlElement): readonly Re
       type: attributeOf(element, "type") ?? "",
     });
     return {
-      resource: attributeOf(element, "id") ?? "",
+      resource: idOf(element),
       records: childrenOf(element, "lrm_rsc_op").flatMap((entry) =>
         readOperationRecord(reading, entry),
       ),
@@ -132,7 +127,7 @@ function readFailcounts(values: NameValues, isPerOperation: boolean): readonly F
     if (!name.startsWith(FAILCOUNT)) return [];
     const subject = name.slice(FAILCOUNT.length);
     const [, resource, operation, interval] = /^(.+)#(.+)_(\d+)$/.exec(subject) ?? [];
-    // Releases that count per operation leave the counters of their predecessors alone.
+    // Releases that count per operation ignore the counters that older releases left.
     if (resource === undefined && isPerOperation) return [];
     const lastMs = readSecondsAsMs(values[`${LAST_FAILURE}${subject}`] ?? null);
     return [
@@ -148,7 +143,7 @@ function readFailcounts(values: NameValues, isPerOperation: boolean): readonly F
   });
 }
 
-// A document without a feature set counts as older than all of them.
+// A document without a feature set is treated as an old one.
 function hasFailcountsPerOperation(featureSet: string | null): boolean {
   if (featureSet === null) return false;
   const parts = featureSet.split(".").map(Number);

@@ -8,14 +8,29 @@ import {
   renderDuration,
   type ValueDefinition,
 } from "../../../agent/core/configuration/index.ts";
-import { INFINITY_SCORE, type NameValues, type ValueSet } from "../../../agent/core/model/index.ts";
-import { attributeOf, childOf, type XmlElement } from "../xml-document.ts";
-import { NO_RENAMINGS, type Renamings, renameValue } from "./old-names.ts";
+import {
+  INFINITY_SCORE,
+  type NameValues,
+  renderScore,
+  type ValueSet,
+} from "../../../agent/core/model/index.ts";
+import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
+import { type Renamings, renameValue } from "./old-names.ts";
 import { readRule } from "./read-rules.ts";
 import { readIntervalText, readScoreText } from "./read-scalars.ts";
-import { note, noteUnread, type Reading, resolve, resolvedChildren, subjectOf } from "./reading.ts";
+import {
+  idOf,
+  note,
+  noteDropped,
+  noteUnread,
+  type Reading,
+  resolve,
+  resolvedChildren,
+  scoreOf,
+  subjectOf,
+} from "./reading.ts";
 
-/** Plain values of one owner, and its sets that have rules or must come before or after. */
+/** The plain values of one owner, and the sets that must stay separate because of rules. */
 export interface Values {
   readonly values: NameValues;
   readonly sets: readonly ValueSet[];
@@ -26,7 +41,7 @@ export interface ValueReading {
   /** Name of the elements that hold the sets. */
   readonly name: string;
   readonly renamings?: Renamings;
-  /** The names that have a type; their values are brought to one spelling. */
+  /** Names with a known type; their values are normalized. */
   readonly definitions?: ReadonlyMap<string, ValueDefinition>;
   /** Id of the set that takes precedence over all others, whatever the scores. */
   readonly firstId?: string;
@@ -53,11 +68,10 @@ export const META_DEFINITIONS = byName(META_ATTRIBUTES);
 /** Options of operations by name. */
 export const OPERATION_DEFINITIONS = byName(OPERATION_DEFAULTS);
 
-const SET_ATTRIBUTES = new Set(["id", "id-ref", "score"]);
-const SET_CHILDREN = new Set(["nvpair", "rule", "attributes"]);
-const PAIR_ATTRIBUTES = new Set(["id", "id-ref", "name", "value"]);
+const SET = { attributes: ["id", "id-ref", "score"], children: ["nvpair", "rule", "attributes"] };
+const PAIR = { attributes: ["id", "id-ref", "name", "value"] };
 
-// This value takes back what was set before it.
+// This value unsets an earlier value of the same name.
 const UNSET = "#default";
 
 /** Reads all sets of that name below an element, in Pacemaker's order of precedence. */
@@ -65,15 +79,14 @@ export function readValues(reading: Reading, bearer: XmlElement, how: ValueReadi
   const found = resolvedChildren(reading, bearer, how.name).flatMap((element) =>
     readSet(reading, element, how),
   );
-  if (found.length === 0) return { values: {}, sets: [] };
   // Sorting is stable: equal scores stay in document order.
-  const sorted = [...found].sort(
+  const sorted = found.toSorted(
     (a, b) => Number(b.id === how.firstId) - Number(a.id === how.firstId) || b.score - a.score,
   );
   return split(reading, sorted, how.firstId);
 }
 
-/** The values alone, where the model has no place for rules; sets with rules are noted. */
+/** Reads only the plain values, for elements that cannot have rules; other sets get a note. */
 export function readPlainValues(
   reading: Reading,
   bearer: XmlElement,
@@ -87,13 +100,13 @@ export function readPlainValues(
   return values;
 }
 
-/** One spelling for each value of a known name: roles, booleans, times, scores beyond infinity. */
+/** Normalizes the value of a known name: roles, booleans, durations, scores beyond infinity. */
 export function normalText(definition: ValueDefinition | undefined, text: string): string {
   if (definition === undefined) return text;
   const { type } = definition;
   if (type.kind === "score" || type.kind === "count") {
     const score = readScoreText(text);
-    return score === null ? text : (normalValue(type, scoreText(score)) ?? text);
+    return score === null ? text : (normalValue(type, renderScore(score)) ?? text);
   }
   const normal = normalValue(type, type.kind === "integer" ? leadingNumber(text) : text.trim());
   if (normal === null && (type.kind === "duration" || type.kind === "durationOrAuto")) {
@@ -105,21 +118,16 @@ export function normalText(definition: ValueDefinition | undefined, text: string
 }
 
 function readSet(reading: Reading, element: XmlElement, how: ValueReading): readonly DocumentSet[] {
-  noteUnread(reading, element, { attributes: SET_ATTRIBUTES, children: SET_CHILDREN });
+  noteUnread(reading, element, SET);
   const condition = childOf(element, "rule");
   const rule = condition === null ? null : readRule(reading, condition);
-  // Without the rule that it refers to, the set would always hold.
+  // If its rule cannot be read, the set is dropped: it would otherwise always apply.
   if (condition !== null && rule === null) return [];
-  // An old form wraps the pairs once more.
-  const holders = [element, ...element.children.filter((child) => child.name === "attributes")];
-  const id = attributeOf(element, "id") ?? "";
-  const pairs = holders.flatMap((holder) =>
-    holder.children.flatMap((child) =>
-      child.name === "nvpair" ? readPair(reading, child, { how, owner: element }) : [],
-    ),
-  );
-  const score = readScoreText(attributeOf(element, "score") ?? "0") ?? 0;
-  return [{ id, score, rule, pairs }];
+  // Old schemas wrap the pairs in an `attributes` element.
+  const pairs = [element, ...childrenOf(element, "attributes")]
+    .flatMap((holder) => childrenOf(holder, "nvpair"))
+    .flatMap((child) => readPair(reading, child, { how, owner: element }));
+  return [{ id: idOf(element), score: scoreOf(element), rule, pairs }];
 }
 
 function readPair(
@@ -129,14 +137,14 @@ function readPair(
 ): readonly Pair[] {
   const element = resolve(reading, child);
   if (element === null) return [];
-  noteUnread(reading, element, { attributes: PAIR_ATTRIBUTES, children: new Set() });
+  noteUnread(reading, element, PAIR);
   const given = attributeOf(element, "name");
   const value = attributeOf(element, "value");
   if (given === null || value === null) {
-    note(reading, element, { kind: "dropped", text: "has no name or no value" });
+    noteDropped(reading, element, "has no name or no value");
     return [];
   }
-  const renamed = (how.renamings ?? NO_RENAMINGS).get(given);
+  const renamed = how.renamings?.get(given);
   const name = renamed?.name ?? given;
   const pairOf = (text: string): Pair => {
     return { name, value: normalText(how.definitions?.get(name), text), element };
@@ -144,46 +152,41 @@ function readPair(
   if (renamed === undefined) return [pairOf(value)];
   const now = renameValue(renamed, { value, kind: "" });
   const subject = `${subjectOf(owner)}: ${given}`;
-  note(reading, element, {
-    kind: now.value === null ? "dropped" : "changed",
-    subject,
-    text: now.text,
-  });
+  const kind = now.value === null ? "dropped" : "changed";
+  note(reading, element, { kind, subject, text: now.text });
   return now.value === null ? [] : [pairOf(now.value)];
 }
 
 /**
- * Sets without a rule become the plain values as far as no set with a rule stands between them and
- * the place of the plain values: after the scores above 0, before the others.
+ * Merges sets without a rule into the plain values, which rank below the sets with a score above 0
+ * and above all others. A set stays separate if merging would move it past a set with a rule.
  */
 function split(
   reading: Reading,
   sorted: readonly DocumentSet[],
   firstId: string | undefined,
 ): Values {
-  const scoreOf = (set: DocumentSet): number => (set.id === firstId ? INFINITY_SCORE : set.score);
-  const before = sorted.filter((set) => scoreOf(set) > 0);
-  const after = sorted.filter((set) => scoreOf(set) <= 0);
+  const rankOf = (set: DocumentSet): number => (set.id === firstId ? INFINITY_SCORE : set.score);
+  const before = sorted.filter((set) => rankOf(set) > 0);
+  const after = sorted.filter((set) => rankOf(set) <= 0);
   const lastRuled = before.findLastIndex((set) => set.rule !== null);
   const firstRuled = after.findIndex((set) => set.rule !== null);
   const end = firstRuled < 0 ? after.length : firstRuled;
   const plain = [...before.slice(lastRuled + 1), ...after.slice(0, end)];
   const kept = [...before.slice(0, lastRuled + 1), ...after.slice(end)];
+  const plainPairs = plain.flatMap(({ pairs }) => pairs);
   return {
-    values: joinPairs(
-      reading,
-      plain.flatMap(({ pairs }) => pairs),
-    ),
+    values: joinPairs(reading, plainPairs),
     sets: kept.map((set) => ({
       id: set.id,
-      score: scoreOf(set),
+      score: rankOf(set),
       rule: set.rule,
       values: joinPairs(reading, set.pairs),
     })),
   };
 }
 
-/** The first value of a name counts; another one that comes later is noted. */
+/** The first value of a name wins; a different later one gets a note. */
 function joinPairs(reading: Reading, pairs: readonly Pair[]): NameValues {
   const counting = new Map<string, Pair>();
   for (const pair of pairs) {
@@ -193,8 +196,7 @@ function joinPairs(reading: Reading, pairs: readonly Pair[]): NameValues {
     else if (first === undefined) counting.set(name, pair);
     else if (first.value !== value) {
       const other = `${subjectOf(first.element)} gives "${shownValue(name, first.value)}" first`;
-      const text = `${name}="${shownValue(name, value)}" is ignored: ${other}`;
-      note(reading, element, { kind: "dropped", text });
+      noteDropped(reading, element, `${name}="${shownValue(name, value)}" is ignored: ${other}`);
     }
   }
   return Object.fromEntries([...counting].map(([name, { value }]) => [name, value]));
@@ -210,11 +212,9 @@ function modernRole(text: string): string {
   return text === "Slave" ? "Unpromoted" : text;
 }
 
-function scoreText(score: number): string {
-  if (Math.abs(score) < INFINITY_SCORE) return String(score);
-  return score < 0 ? "-INFINITY" : "INFINITY";
-}
-
-function byName(definitions: readonly ValueDefinition[]): ReadonlyMap<string, ValueDefinition> {
+/** The definitions by their names. */
+export function byName(
+  definitions: readonly ValueDefinition[],
+): ReadonlyMap<string, ValueDefinition> {
   return new Map(definitions.map((definition) => [definition.name, definition]));
 }

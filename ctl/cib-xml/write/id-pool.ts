@@ -1,25 +1,32 @@
-/** Ids for the elements that have none in the model: unique in the document, the same each time. */
+/** Generates ids for elements that have none in the model: unique, and stable between exports. */
 import { canonicalJson } from "../../../agent/core/base/index.ts";
-import { type Cib, type Condition, primitivesOf } from "../../../agent/core/model/index.ts";
+import { listResources } from "../../../agent/core/configuration/index.ts";
+import {
+  type Cib,
+  type Condition,
+  type Constraint,
+  listPrimitives,
+  type Rule,
+} from "../../../agent/core/model/index.ts";
 
-/** Gives ids. */
+/** Hands out the ids of one document. */
 export interface IdPool {
-  /** An id made from the parts, joined by hyphens; a number behind it when it is taken. */
+  /** An id made from the parts, joined by hyphens; a number is appended if it is taken. */
   take(...parts: readonly string[]): string;
-  /** The id itself the first time, another one when it was taken before. */
+  /** The id itself on its first use, a new one after that. */
   keep(id: string): string;
-  /** True when an element of this id and content is there already: it can be referred to. */
+  /** True when an element with this id and content was written before and can be referred to. */
   isThere(id: string, content: unknown): boolean;
 }
 
 /** A pool that knows the ids that the configuration already uses. */
 export function idPool(cib: Cib): IdPool {
-  const borne = new Set(idsOf(cib));
+  const reserved = new Set(idsOf(cib));
   const taken = new Set<string>();
   const contents = new Map<string, string>();
   const free = (id: string): string => {
     let candidate = id;
-    for (let suffix = 1; taken.has(candidate) || borne.has(candidate); suffix++) {
+    for (let suffix = 1; taken.has(candidate) || reserved.has(candidate); suffix++) {
       candidate = `${id}-${suffix}`;
     }
     taken.add(candidate);
@@ -47,71 +54,42 @@ function validId(text: string): string {
   return /^[A-Za-z_]/.test(id) ? id : `_${id}`;
 }
 
+/** All ids that the configuration itself uses. */
 function idsOf(cib: Cib): readonly string[] {
-  const ids: string[] = [];
-  const add = (...more: readonly string[]): void => {
-    ids.push(...more);
-  };
-  for (const resource of cib.resources) {
-    add(resource.id);
-    if (resource.kind === "clone") add(resource.child.id);
-    for (const primitive of primitivesOf(resource)) {
-      add(primitive.id, ...primitive.operations.map(({ id }) => id));
-    }
-  }
-  for (const template of cib.templates ?? []) {
-    add(template.id, ...template.operations.map(({ id }) => id));
-  }
-  for (const constraint of cib.constraints) {
-    add(constraint.id);
-    if ("sets" in constraint) add(...constraint.sets.map(({ id }) => id));
-    if (constraint.kind !== "locationRules") continue;
-    if (constraint.target.kind === "sets") add(...constraint.target.sets.map(({ id }) => id));
-    if (constraint.nodes.kind !== "rules") continue;
-    for (const { rule } of constraint.nodes.rules) add(...ruleIds(rule));
-  }
-  add(...(cib.tags ?? []).map(({ id }) => id));
-  add(...(cib.fencingLevels ?? []).map(({ id }) => id));
-  for (const { id, recipients } of cib.alerts ?? []) add(id, ...recipients.map((each) => each.id));
-  for (const set of valueSetsOf(cib)) {
-    add(set.id, ...(set.rule === null ? [] : ruleIds(set.rule)));
-  }
-  return ids;
-}
-
-function ruleIds(condition: Condition): readonly string[] {
-  if (condition.kind !== "rule") return [];
-  return [condition.id, ...condition.conditions.flatMap(ruleIds)];
-}
-
-function valueSetsOf(
-  cib: Cib,
-): readonly { readonly id: string; readonly rule: Condition | null }[] {
-  const bearers = [
-    ...cib.resources.flatMap((resource) => [
-      resource,
-      ...(resource.kind === "clone" ? [resource.child] : []),
-      ...primitivesOf(resource),
-    ]),
-    ...(cib.templates ?? []),
-  ];
+  const bodies = [...listPrimitives(cib), ...(cib.templates ?? [])];
+  const operations = bodies.flatMap((body) => body.operations);
+  const valueSets = [
+    cib.propertySets,
+    cib.resourceDefaultSets,
+    cib.operationDefaultSets,
+    ...cib.nodes.flatMap((node) => [node.attributeSets, node.utilizationSets]),
+    ...listResources(cib).map((resource) => resource.metaSets),
+    ...bodies.flatMap((body) => [body.metaSets, body.parameterSets, body.utilizationSets]),
+    ...operations.map((operation) => operation.optionSets),
+  ].flatMap((sets) => sets ?? []);
   return [
-    ...(cib.propertySets ?? []),
-    ...(cib.resourceDefaultSets ?? []),
-    ...(cib.operationDefaultSets ?? []),
-    ...cib.nodes.flatMap((node) => [
-      ...(node.attributeSets ?? []),
-      ...(node.utilizationSets ?? []),
-    ]),
-    ...bearers.flatMap((bearer) => [
-      ...(bearer.metaSets ?? []),
-      ...("operations" in bearer
-        ? [
-            ...(bearer.parameterSets ?? []),
-            ...(bearer.utilizationSets ?? []),
-            ...bearer.operations.flatMap(({ optionSets }) => optionSets ?? []),
-          ]
-        : []),
-    ]),
+    ...listResources(cib),
+    ...(cib.templates ?? []),
+    ...operations,
+    ...cib.constraints.flatMap((constraint) => [constraint, ...partsOf(constraint)]),
+    ...(cib.tags ?? []),
+    ...(cib.fencingLevels ?? []),
+    ...(cib.alerts ?? []).flatMap((alert) => [alert, ...alert.recipients]),
+    ...valueSets.flatMap((set) => [set, ...rulesIn(set.rule)]),
+  ].map(({ id }) => id);
+}
+
+/** The resource sets and rules of a constraint. */
+function partsOf(constraint: Constraint): readonly { readonly id: string }[] {
+  if ("sets" in constraint) return constraint.sets;
+  if (constraint.kind !== "locationRules") return [];
+  const { target, nodes } = constraint;
+  return [
+    ...(target.kind === "sets" ? target.sets : []),
+    ...(nodes.kind === "rules" ? nodes.rules.flatMap(({ rule }) => rulesIn(rule)) : []),
   ];
+}
+
+function rulesIn(condition: Condition | null): readonly Rule[] {
+  return condition?.kind === "rule" ? [condition, ...condition.conditions.flatMap(rulesIn)] : [];
 }

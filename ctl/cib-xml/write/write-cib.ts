@@ -18,34 +18,30 @@ const FEATURE_SET = "3.0.13";
 /** The set in which people expect their properties. */
 const PROPERTY_SET = "cib-bootstrap-options";
 
-/** The sections of a configuration, by name, for callers that need only some of them. */
-export type CibSections = Readonly<Record<string, XmlTree>>;
+/** The sections that every CIB has, even when they are empty. */
+export const REQUIRED_SECTIONS = ["crm_config", "nodes", "resources", "constraints"];
 
-/** The whole document; refused when something cannot be said in it. */
+/** The whole document; refused when XML or Pacemaker's schema cannot express a part of it. */
 export function writeCib(cib: Cib): XmlText {
   const problems = checkWritable(cib.constraints);
   if (problems.length > 0) return { kind: "refused", problems };
   const { adminEpoch, epoch, numUpdates } = cib.version;
   const { atWallMs, by } = cib.lastChange;
-  return renderXml(
-    xml(
-      "cib",
-      {
-        crm_feature_set: FEATURE_SET,
-        "validate-with": SCHEMA,
-        admin_epoch: adminEpoch,
-        epoch,
-        num_updates: numUpdates,
-        "cib-last-written": atWallMs === 0 ? null : writeChangeTime(atWallMs),
-        "update-user": by === "" ? null : by,
-      },
-      [xml("configuration", {}, Object.values(writeSections(cib))), xml("status", {})],
-    ),
-  );
+  const attributes = {
+    crm_feature_set: FEATURE_SET,
+    "validate-with": SCHEMA,
+    admin_epoch: adminEpoch,
+    epoch,
+    num_updates: numUpdates,
+    "cib-last-written": atWallMs === 0 ? null : writeChangeTime(atWallMs),
+    "update-user": by === "" ? null : by,
+  };
+  const configuration = xml("configuration", {}, Object.values(writeSections(cib)));
+  return renderXml(xml("cib", attributes, [configuration, xml("status", {})]));
 }
 
-/** All sections; those that the schema does not ask for are left out when they are empty. */
-export function writeSections(cib: Cib): CibSections {
+/** The sections by name; empty optional ones are left out. */
+export function writeSections(cib: Cib): Readonly<Record<string, XmlTree>> {
   const ids = idPool(cib);
   const { templates = [], tags = [], fencingLevels = [], alerts = [] } = cib;
   const defaults = (name: "rsc_defaults" | "op_defaults"): readonly XmlTree[] =>
@@ -77,43 +73,31 @@ export function writeSections(cib: Cib): CibSections {
     ["op_defaults", defaults("op_defaults")],
     ["alerts", alerts.map((alert) => writeAlert(ids, alert))],
   ];
-  const isNeeded = (name: string): boolean =>
-    ["crm_config", "nodes", "resources", "constraints"].includes(name);
   return Object.fromEntries(
     sections
-      .filter(([name, children]) => isNeeded(name) || children.length > 0)
+      .filter(([name, children]) => REQUIRED_SECTIONS.includes(name) || children.length > 0)
       .map(([name, children]) => [name, xml(name, {}, children)]),
   );
 }
 
 function writeNode(ids: IdPool, node: CibNode, number: number): XmlTree {
   const { name, attributes, attributeSets, utilization, utilizationSets, score } = node;
-  return xml(
-    "node",
-    { id: node.id ?? number, uname: name, score: score === undefined ? null : renderScore(score) },
-    [
-      ...writeValues(ids, {
-        name: "instance_attributes",
-        owner: `nodes-${name}`,
-        values: attributes,
-        sets: attributeSets,
-      }),
-      ...writeValues(ids, {
-        name: "utilization",
-        owner: `nodes-${name}`,
-        values: utilization,
-        sets: utilizationSets,
-      }),
-    ],
-  );
+  const owner = `nodes-${name}`;
+  const shownScore = score === undefined ? null : renderScore(score);
+  return xml("node", { id: node.id ?? number, uname: name, score: shownScore }, [
+    ...writeValues(ids, {
+      name: "instance_attributes",
+      owner,
+      values: attributes,
+      sets: attributeSets,
+    }),
+    ...writeValues(ids, { name: "utilization", owner, values: utilization, sets: utilizationSets }),
+  ]);
 }
 
 function writeTag(id: string, members: readonly string[]): XmlTree {
-  return xml(
-    "tag",
-    { id },
-    members.map((member) => xml("obj_ref", { id: member })),
-  );
+  const references = members.map((member) => xml("obj_ref", { id: member }));
+  return xml("tag", { id }, references);
 }
 
 function writeFencingLevel(ids: IdPool, { id, target, index, devices }: FencingLevel): XmlTree {

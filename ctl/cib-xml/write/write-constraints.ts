@@ -11,7 +11,7 @@ import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 import { writeRule } from "./write-values.ts";
 
-/** A problem for each part of the constraints that Pacemaker has no place for. */
+/** A problem for each part of the constraints that Pacemaker's schema cannot express. */
 export function checkWritable(constraints: readonly Constraint[]): readonly Problem[] {
   return constraints.flatMap((constraint) => {
     if (constraint.kind !== "colocationSets" || constraint.nodeAttribute === undefined) return [];
@@ -29,7 +29,7 @@ const TAGS = {
   orderSets: "rsc_order",
 } as const;
 
-/** One constraint with all in it. */
+/** One constraint with its sets and rules. */
 export function writeConstraint(ids: IdPool, constraint: Constraint): XmlTree {
   const id = ids.keep(constraint.id);
   if (constraint.kind === "locationRules") return writeLocationRules(ids, id, constraint);
@@ -56,7 +56,7 @@ function writeLocationRules(ids: IdPool, id: string, constraint: LocationRules):
         ? { "rsc-pattern": `${target.isInverted ? "!" : ""}${target.pattern}` }
         : {};
   const where = nodes.kind === "node" ? { node: nodes.node, score: renderScore(nodes.score) } : {};
-  // The constraint has no role beside sets, but each of them has one.
+  // With resource sets, the role is written on each set instead of on the constraint.
   const noRole = target.kind === "sets" ? { role: null } : {};
   const attributes = {
     id,

@@ -8,9 +8,10 @@ import type {
   Primitive,
   Resource,
   ResourceTemplate,
+  ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
-import { type XmlTree, xml } from "../xml-text.ts";
+import { type XmlTree, xml, xmlUnlessEmpty } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 import { writeInterval, writeValues } from "./write-values.ts";
 
@@ -21,23 +22,17 @@ export function writeResources(
   resources: readonly Resource[],
 ): readonly XmlTree[] {
   return [
-    ...templates.map((template) =>
-      xml(
-        "template",
-        {
-          id: ids.keep(template.id),
-          ...attributesOf("agent", template.agent),
-          ...attributesOf("template", template),
-        },
-        writeBody(ids, template),
-      ),
-    ),
+    ...templates.map((template) => writeTemplate(ids, template)),
     ...resources.map((resource) => writeResource(ids, resource)),
   ];
 }
 
-/** One resource with all in it. */
-export function writeResource(ids: IdPool, resource: Resource): XmlTree {
+function writeTemplate(ids: IdPool, template: ResourceTemplate): XmlTree {
+  const own = { ...attributesOf("agent", template.agent), ...attributesOf("template", template) };
+  return xml("template", { id: ids.keep(template.id), ...own }, writeBody(ids, template));
+}
+
+function writeResource(ids: IdPool, resource: Resource): XmlTree {
   switch (resource.kind) {
     case "primitive":
       return writePrimitive(ids, resource);
@@ -69,35 +64,16 @@ function writeCollective(
 }
 
 function writeBody(ids: IdPool, body: Primitive | ResourceTemplate): readonly XmlTree[] {
-  const { id: owner, operations } = body;
+  const write = (name: string, values?: NameValues, sets?: readonly ValueSet[]) =>
+    writeValues(ids, { name, owner: body.id, values, sets });
   return [
-    ...writeValues(ids, {
-      name: "instance_attributes",
-      owner,
-      values: body.parameters,
-      sets: body.parameterSets,
-    }),
-    ...writeValues(ids, {
-      name: "meta_attributes",
-      owner,
-      values: body.meta,
-      sets: body.metaSets,
-    }),
-    ...(operations.length === 0
-      ? []
-      : [
-          xml(
-            "operations",
-            {},
-            operations.map((operation) => writeOperation(ids, operation)),
-          ),
-        ]),
-    ...writeValues(ids, {
-      name: "utilization",
-      owner,
-      values: body.utilization,
-      sets: body.utilizationSets,
-    }),
+    ...write("instance_attributes", body.parameters, body.parameterSets),
+    ...write("meta_attributes", body.meta, body.metaSets),
+    ...xmlUnlessEmpty(
+      "operations",
+      body.operations.map((each) => writeOperation(ids, each)),
+    ),
+    ...write("utilization", body.utilization, body.utilizationSets),
   ];
 }
 
@@ -107,33 +83,20 @@ function writeOperation(ids: IdPool, operation: OperationDefinition): XmlTree {
   const { [CHECK_LEVEL]: checkLevel, ...options } = operation.options;
   const timeout = timeoutMs === null ? null : writeInterval(timeoutMs);
   const all: NameValues = { ...(timeout === null ? {} : { timeout }), ...options };
-  // An attribute would take precedence over every set, even over those that have to come first.
+  // An XML attribute would override every set, even one whose score ranks it above this value.
   const isOverridden = (option: string): boolean =>
     optionSets.some(({ score, values }) => score > 0 && values[option] !== undefined);
   const isAttribute = ([option]: readonly [string, string]): boolean =>
     (option === "timeout" || OPERATION_ATTRIBUTES.includes(option)) && !isOverridden(option);
   const entries = Object.entries(all);
-  const level = checkLevel === undefined ? {} : { [CHECK_LEVEL]: checkLevel };
-  return xml(
-    "op",
-    {
-      id,
-      name,
-      interval: writeInterval(intervalMs),
-      ...Object.fromEntries(entries.filter(isAttribute)),
-    },
-    [
-      ...writeValues(ids, {
-        name: "meta_attributes",
-        owner: id,
-        values: Object.fromEntries(entries.filter((entry) => !isAttribute(entry))),
-        sets: optionSets,
-      }),
-      ...writeValues(ids, {
-        name: "instance_attributes",
-        owner: id,
-        values: { ...level, ...parameters },
-      }),
-    ],
-  );
+  const attributes = Object.fromEntries(entries.filter(isAttribute));
+  const meta = Object.fromEntries(entries.filter((entry) => !isAttribute(entry)));
+  const values = {
+    ...(checkLevel === undefined ? {} : { [CHECK_LEVEL]: checkLevel }),
+    ...parameters,
+  };
+  return xml("op", { id, name, interval: writeInterval(intervalMs), ...attributes }, [
+    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta, sets: optionSets }),
+    ...writeValues(ids, { name: "instance_attributes", owner: id, values }),
+  ]);
 }

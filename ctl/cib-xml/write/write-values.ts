@@ -17,7 +17,7 @@ export interface WrittenValues {
   readonly id?: string;
 }
 
-/** The sets in their order of precedence, the plain values in their place among them. */
+/** The sets in their order of precedence, with the plain values at their rank among them. */
 export function writeValues(ids: IdPool, written: WrittenValues): readonly XmlTree[] {
   const { name, owner, values = {}, sets = [] } = written;
   const before = sets.filter(({ score }) => score > 0);
@@ -35,8 +35,8 @@ export function writeValues(ids: IdPool, written: WrittenValues): readonly XmlTr
 }
 
 /**
- * A rule with all below it, or a reference to the same one; `more` are attributes that only rules
- * of locations have.
+ * A rule with its conditions, or a reference if the same rule was written before. `more` are the
+ * attributes that only location rules have.
  */
 export function writeRule(ids: IdPool, rule: Rule, more: XmlTree["attributes"] = {}): XmlTree {
   const { id, combine, conditions } = rule;
@@ -49,7 +49,7 @@ export function writeRule(ids: IdPool, rule: Rule, more: XmlTree["attributes"] =
   );
 }
 
-/** An interval as Pacemaker writes it: seconds, or milliseconds where it is finer. */
+/** An interval as Pacemaker writes it: whole seconds if possible, else milliseconds. */
 export function writeInterval(milliseconds: number): string {
   if (milliseconds === 0) return "0";
   return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
