@@ -16,8 +16,8 @@ const KILL_WAIT_MAX_MS = 1000;
 /** Folders in which programs are looked for when the environment names none. */
 export const PATH_DEFAULT = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /**
- * Options by which commands run. Their output is kept here, because a command that writes too much
- * goes on anyway.
+ * Options of execa. The output is collected here instead, so that a command that writes too much
+ * keeps running.
  */
 const IN_A_GROUP_OF_ITS_OWN = {
   detached: true,
@@ -64,20 +64,24 @@ export async function runCommand(
     child.stderr.destroy();
   };
   child.once("exit", () => {
-    // After a pause of this process the timer comes first: the pipes are read before they are
-    // closed.
+    // After a pause of this process, timers fire before I/O. `setImmediate` lets the pipes be read
+    // before they are closed.
     setTimeout(() => setImmediate(closePipes), DRAIN_MAX_MS).unref();
   });
   const killing = killWhenDue(child, { signal, timeoutMs });
   const ended = await Promise.race([child, killing.hasFailed]);
   killing.stop();
   closePipes();
-  const said = { stdout: stdout.text(), stderr: stderr.text() };
-  if (killing.wasKilled()) return { kind: "timedOut", ...said };
+  const output = { stdout: stdout.text(), stderr: stderr.text() };
+  if (killing.wasKilled()) return { kind: "timedOut", ...output };
   if (child.pid === undefined) {
     return { kind: "notSpawned", reason: ended?.originalMessage ?? "no reason given" };
   }
-  return { kind: "exited", status: ended?.exitCode ?? 128 + signalNumber(ended?.signal), ...said };
+  return {
+    kind: "exited",
+    status: ended?.exitCode ?? 128 + signalNumber(ended?.signal),
+    ...output,
+  };
 }
 
 /**
@@ -177,7 +181,7 @@ function signalNumber(signal: NodeJS.Signals | undefined): number {
   return signal === undefined ? 0 : constants.signals[signal];
 }
 
-/** The environment of children: no more than PATH, language and time zone, and what is added. */
+/** The environment of children: only PATH, language and time zone, plus `added`. */
 export function childEnvironment(
   added: Readonly<Record<string, string>> = {},
 ): Record<string, string> {

@@ -22,23 +22,25 @@ export type ResourceAgentActionName =
   | "migrate_from"
   | "repair";
 
-/** One parameter, as OCF metadata names it. `isUnique`: no two resources may share its value. */
+/**
+ * One parameter, as OCF metadata describes it. `isUnique`: no two resources may share its value.
+ */
 export interface ResourceAgentParameter {
   readonly name: string;
   readonly type: "string" | "integer" | "boolean";
   readonly isRequired: boolean;
   readonly isUnique: boolean;
-  /** True when the metadata says that a reload makes a running resource take a new value. */
+  /** True when the metadata says that a reload applies a new value to a running resource. */
   readonly isReloadable?: boolean;
-  /** Two resources must differ in at least one parameter of a group; absent: in this very one. */
+  /** Two resources must differ in at least one parameter of a group; absent: in this one. */
   readonly uniqueGroup?: string;
   /** Still works, and should not be set any more. */
   readonly isDeprecated?: boolean;
-  /** The older name of the same parameter: where that is given, this one is not missing. */
+  /** The older name of the same parameter: a value under that name also satisfies this one. */
   readonly formerName?: string;
   /** Described as a password or the like, which must stay secret. */
   readonly isSecret?: boolean;
-  /** Of interest only when something has to be traced; shown on request. */
+  /** Needed only in special cases, such as tracing; shown on request. */
   readonly isAdvanced?: boolean;
   readonly defaultValue: string | null;
   readonly shortDescription: string;
@@ -69,7 +71,7 @@ export interface ResourceAgentActionMetadata {
   readonly role?: string;
 }
 
-/** The kinds of agents that there are: how their programs are called. */
+/** The standard of an agent, which defines how its program is called. */
 export type ResourceAgentStandard = "ocf" | "systemd" | "lsb" | "service" | "stonith";
 
 /** An agent's description of itself; rendered as OCF metadata. */
@@ -87,8 +89,9 @@ export interface ResourceAgentMetadata {
 }
 
 /**
- * The result of an action. `status` is one of `OCF`; `reason` is one line for people (empty on
- * success, required otherwise), with subject, value and what was expected. Never contains a secret.
+ * The result of an action. `status` is one of `OCF_STATUS`; `reason` is one line for people (empty
+ * on success, required otherwise), with subject, value and what was expected. Never contains a
+ * secret.
  */
 export interface ResourceAgentResult {
   readonly status: number;
@@ -102,7 +105,7 @@ export interface ResourceAgentResult {
  * both nodes: the cluster compares the failures on one with those on the other.
  */
 export interface DeepFinding {
-  /** Checks that fail when this node's server makes them; null: no server here can make them. */
+  /** Checks that fail on this node's server; null: no server here can run them. */
   readonly checks: readonly string[] | null;
   /** Groups of members none of which accepts a connection from this node; null: not known. */
   readonly groups: readonly string[] | null;
@@ -130,7 +133,7 @@ export function parseOcfBoolean(text: string): boolean | null {
   return /^[tf]$/i.test(text) ? /t/i.test(text) : parseBoolean(text);
 }
 
-/** A decimal integer of at most nine digits with a sign at most, or null. */
+/** A decimal integer of at most nine digits, with an optional minus sign; else null. */
 export function parseInteger(text: string): number | null {
   return /^-?[0-9]{1,9}$/.test(text) ? Number(text) : null;
 }
@@ -142,7 +145,7 @@ export function parseDurationMs(text: string): number | null {
   return count === undefined ? null : parseMs(`${count}${unit}`);
 }
 
-/** The end of a child process. `timedOut` and `notSpawned` say nothing about what it did. */
+/** The outcome of a child process. `timedOut` and `notSpawned` say nothing about what it did. */
 export type CommandResult =
   | {
       readonly kind: "exited";
@@ -228,13 +231,13 @@ export interface AddressTable {
    */
   whoHas(ip: string, nic: string, waitMs: number): Promise<string | null>;
   /**
-   * Says that the address may have to be held here: when another one is asked for, it may be asked
-   * for as well, so that many that move together do not wait one after the other.
+   * Announces that this host may have to hold the address. It may then be probed together with
+   * other addresses, so that many that move together do not wait for each other.
    */
   expect?(place: { readonly ip: string; readonly nic: string }): void;
-  /** Tells the hardware addresses of all others that have just answered one question for it. */
+  /** Reports the hardware addresses of all other hosts that just answered one probe for it. */
   noteOwners?(place: { readonly ip: string; readonly nic: string }, macs: readonly string[]): void;
-  /** Tells that another host answers for an address that this one holds for the resource. */
+  /** Reports that another host answers for an address that this host holds for the resource. */
   noteRival?(held: { readonly resource: string; readonly ip: string }, mac: string): void;
   /**
    * Sends gratuitous ARP or an unsolicited neighbour advertisement at once, and repeats it in the
@@ -246,11 +249,11 @@ export interface AddressTable {
   ): void;
 }
 
-/** All of the outside that an action may use. */
+/** Everything in the outside world that an action may use. */
 export interface ResourceAgentContext {
   /** The resource's id, for messages and file names. */
   readonly resource: string;
-  /** Parameters as configured: only those that were given; defaults are the agent's to apply. */
+  /** Parameters as configured: only those that were given; the agent applies its defaults. */
   readonly parameters: Readonly<Record<string, string>>;
   /** A monitor with interval 0: finds out the state, expects nothing. */
   readonly isProbe: boolean;
@@ -260,7 +263,7 @@ export interface ResourceAgentContext {
   readonly meta?: Readonly<Record<string, string>>;
   /** For migrateTo and migrateFrom: names of the nodes. */
   readonly migration?: { readonly source: string; readonly target: string };
-  /** A start right after a stop that went well, on this node or on the other. Absent: no. */
+  /** A start right after a successful stop, on this node or on the other. Absent: no. */
   readonly followsStop?: boolean;
   /**
    * A stop of a server that has failed while its clients waited for an answer: there are no
@@ -273,8 +276,8 @@ export interface ResourceAgentContext {
    */
   readonly removesDouble?: boolean;
   /**
-   * For `validate`: what the parameters take on the network, such as an address, must be free now.
-   * Absent: the resource may run with them already.
+   * For `validate`: anything that the parameters claim on the network, such as an address, must be
+   * free now. Absent: the resource may run with them already.
    */
   readonly mustBeFree?: boolean;
   /** The node that the action runs on, as the cluster calls it. Absent: not known. */
@@ -287,20 +290,20 @@ export interface ResourceAgentContext {
    */
   readonly comingAddresses?: readonly string[];
   /**
-   * For `checkReadiness`: says at which TCP port clients come to this server, on either node, so
-   * that the way there can be tried. Absent: the caller does not need it.
+   * For `checkReadiness`: reports a TCP port at which clients reach this server, on either node, so
+   * that the path to it can be tested. Absent: the caller does not need it.
    */
   readonly noteClientPort?: (port: number) => void;
   /**
-   * Hardware addresses of the other node, in lower case. Absent: it has not told them, and whoever
-   * answers for an address may be that node.
+   * Hardware addresses of the other node, in lower case. Absent: it has not reported them, and any
+   * host that answers for an address may be that node.
    */
   readonly peerMacs?: readonly string[];
-  /** Programs by which agents of Pacemaker speak to the cluster, such as `crm_attribute`. */
+  /** Folder of the tools that agents written for Pacemaker call, such as `crm_attribute`. */
   readonly toolsFolder?: string;
   /**
-   * Sets attributes of the node that last until it leaves; "" removes one. Null: done; else why
-   * not. Absent outside of the daemon: `node-attributes.ts` does the same by a tool.
+   * Sets attributes of the node that last until it leaves; "" removes one. Null on success, else
+   * the reason. Absent outside of the daemon: `node-attributes.ts` does the same by a tool.
    */
   readonly writeAttributes?: (values: Readonly<Record<string, string>>) => Promise<string | null>;
   /** OCF_CHECK_LEVEL of this operation, 0 by default. */
@@ -338,18 +341,18 @@ export interface RunOptions {
 export type Watch =
   | { readonly kind: "process"; readonly pid: number }
   | { readonly kind: "address"; readonly ip: string; readonly nic: string }
-  /** A file or link that is there: told when it goes, or is replaced. */
+  /** An existing file or link; triggers when it is removed or replaced. */
   | { readonly kind: "file"; readonly path: string };
 
 /** An obstacle that a node would meet if it had to take the resource over now. */
 export interface ReadinessFinding {
-  /** `blocks`: a start here would fail. `warns`: it would start, and something is still amiss. */
+  /** `blocks`: a start here would fail. `warns`: it would start, but something needs attention. */
   readonly severity: "blocks" | "warns";
   /** One line: the thing, its value, what was expected. Never a secret. */
   readonly problem: string;
   /**
-   * The command that fixes it, or shows more, as a person types it; where only a person can fix it,
-   * the command that checks afterwards that it is gone; "": none is known.
+   * A shell command that fixes the problem or shows more about it. If it has to be fixed by hand,
+   * the command that verifies the fix. "": none is known.
    */
   readonly remedy: string;
 }
@@ -364,15 +367,17 @@ export function warns(problem: string, remedy = ""): ReadinessFinding {
   return { severity: "warns", problem, remedy };
 }
 
-/** The value of a compared item that could not be found out now: it differs from nothing. */
+/**
+ * The value of a compared item that could not be found out now: it never counts as a difference.
+ */
 export const NOT_KNOWN = "?";
 
 /**
- * Something of a host that the resource needs and that should be the same on both nodes. `name` is
- * a path or a name that means the same on both. A `file` is read by whoever compares; the others
- * carry what is compared as a short text: the target of a `link`, the digest of a `certificate`,
- * the digest of the public part of a `key`, `modules` one by one, a `version`, a setting of the
- * kernel or of systemd, the addresses that /etc/hosts has for a name. Never a secret.
+ * A part of a host that the resource needs and that should be the same on both nodes. `name` is a
+ * path or a name that means the same on both. A `file` is read by the caller; the others carry what
+ * is compared as a short text: the target of a `link`, the digest of a `certificate`, the digest of
+ * the public part of a `key`, `modules` one by one, a `version`, a setting of the kernel or of
+ * systemd, the addresses that /etc/hosts has for a name. Never a secret.
  */
 export type ComparedItem =
   | { readonly kind: "file"; readonly name: string }
@@ -411,7 +416,9 @@ export interface ResourceAgent {
    * is another action than `reload` (which takes changed parameters); absent: they are the same.
    */
   readonly reloadService?: ResourceAgentAction;
-  /** Parameters whose new value a running resource takes by `reload`; all others need a restart. */
+  /**
+   * Parameters whose new value `reload` applies to a running resource; all others need a restart.
+   */
   readonly reloadableParameters?: readonly string[];
   readonly promote?: ResourceAgentAction;
   readonly demote?: ResourceAgentAction;
@@ -419,9 +426,9 @@ export interface ResourceAgent {
   readonly migrateTo?: ResourceAgentAction;
   readonly migrateFrom?: ResourceAgentAction;
   /**
-   * Puts back in place, in milliseconds, what somebody else removed (a deleted address). Tried
-   * once before a failed recurring monitor counts as a failure; success counts as a repair, not a
-   * failure.
+   * Restores, within milliseconds, something that was removed from outside (a deleted address).
+   * Tried once before a failed recurring monitor counts as a failure; success counts as a repair,
+   * not a failure.
    */
   readonly repair?: ResourceAgentAction;
   /**
@@ -431,8 +438,8 @@ export interface ResourceAgent {
   readonly watches?: (context: ResourceAgentContext) => Promise<readonly Watch[]>;
   /**
    * Finds out whether the resource could be started here now, without touching what runs here.
-   * Asked again and again on the passive node: cheap, and no worse than `validate` to what else
-   * runs there.
+   * Called repeatedly on the passive node, so it must be cheap, and must not disturb that node more
+   * than `validate` does.
    */
   readonly checkReadiness?: (context: ResourceAgentContext) => Promise<readonly ReadinessFinding[]>;
   /**

@@ -11,13 +11,13 @@ import {
 /** Agents are asked for their metadata a few at a time: each is a process. */
 const ASKED_AT_ONCE = 4;
 /**
- * Packages install every built-in agent as an executable of this provider. Here such a name is the
- * agent itself: an executable would add an address without a lease.
+ * Packages install every built-in agent as an executable of this provider. Here such a name means
+ * the built-in agent itself, because the executable would add an address without a lease.
  */
 const EXECUTABLES = "ocf:lb";
 const STANDARDS: readonly ResourceAgentStandard[] = ["lsb", "ocf", "service", "systemd"];
 
-/** Filter for the agents that are wanted; absent: everything but fence agents. */
+/** A filter for agents. An empty one matches everything but fence agents. */
 export interface ResourceAgentFilter {
   readonly standard?: ResourceAgentStandard;
   readonly provider?: string;
@@ -25,7 +25,7 @@ export interface ResourceAgentFilter {
   readonly text?: string;
 }
 
-/** An agent by its name and one line. */
+/** An agent's name and its one-line description. */
 export interface ResourceAgentSummary {
   readonly name: string;
   readonly shortDescription: string;
@@ -33,15 +33,15 @@ export interface ResourceAgentSummary {
 
 /** The agents of this host. No promise rejects. */
 export interface KnownResourceAgents {
-  /** Standards of which there are agents, in name order. */
+  /** Standards that have at least one agent, in name order. */
   standards(): Promise<readonly ResourceAgentStandard[]>;
   /** Providers of OCF agents, sorted. */
   providers(): Promise<readonly string[]>;
-  /** Full names, sorted. Nothing is asked for its metadata. */
+  /** Full names, sorted. No agent is run for its metadata. */
   names(filter?: ResourceAgentFilter): Promise<readonly string[]>;
-  /** The same names with a line of each, sorted; those that have no metadata are left out. */
+  /** The same names with their descriptions, sorted; those that have no metadata are left out. */
   describeAll(names: readonly string[]): Promise<readonly ResourceAgentSummary[]>;
-  /** The metadata of an agent by its full name, or in one line why there is none. */
+  /** The metadata of an agent by its full name, or a one-line reason why there is none. */
   describe(name: string): Promise<ResourceAgentMetadata | string>;
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; a text says why there is none. */
   find(name: string): Promise<ResourceAgent | string>;
@@ -49,7 +49,7 @@ export interface KnownResourceAgents {
 
 /** Parts that `KnownResourceAgents` are made of. */
 export interface KnownResourceAgentParts {
-  /** They come before those of this host that have the same name. */
+  /** Built-in agents hide the host's agents of the same name. */
   readonly builtIn: readonly ResourceAgent[];
   readonly run: RunResourceAgentCommand;
   readonly folders: ResourceAgentFolders;

@@ -5,7 +5,7 @@ import { editDistance } from "../agent/core/model/index.ts";
  * Null when none is near. Case does not count.
  */
 export function nearestName(wanted: string, names: readonly string[]): string | null {
-  // Names of one letter have nothing in common where that letter differs.
+  // At least one letter must match, or all one-letter names would be near each other.
   const limit = Math.min(Math.ceil(wanted.length / 3), wanted.length - 1);
   const ranked = names
     .map((name) => ({ name, letters: editDistance(wanted.toLowerCase(), name.toLowerCase()) }))
@@ -22,7 +22,7 @@ const AGENTS_OF_PROGRAMS: ReadonlyMap<string, string> = new Map([
 
 /**
  * The same for full names of agents, by the type alone: standards and providers are so similar that
- * they would hide the difference. Of several with the same type, one of the standard asked for. The
+ * they would hide the difference. If several have the same type, the requested standard wins. The
  * name of a program leads to its OCF agent, unless another standard was asked for.
  */
 export function nearestResourceAgent(wanted: string, names: readonly string[]): string | null {

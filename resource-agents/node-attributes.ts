@@ -12,7 +12,8 @@ export const TOOL_TIMEOUT_MS = 10_000;
 
 /**
  * Sets several attributes, or removes those with an empty value. The daemon takes all at once and
- * starts no program for it; elsewhere the tool is called for each. Null: done; else why not.
+ * starts no program for it; elsewhere the tool is called for each. Null on success, else the
+ * reason.
  */
 export async function writeAttributes(
   context: ResourceAgentContext,
@@ -27,7 +28,7 @@ export async function writeAttributes(
   return null;
 }
 
-/** Calls `attrd_updater`: that of the agent's own tools, or the one in PATH. */
+/** Calls `attrd_updater`: from the cluster's tools folder if there is one, else from PATH. */
 export function callAttributeTool(
   context: ResourceAgentContext,
   args: readonly string[],
@@ -46,10 +47,10 @@ export function pathWith(toolsFolder: string): string {
   return `${toolsFolder}:${process.env["PATH"] ?? PATH_DEFAULT}`;
 }
 
-/** Describes the end of a command, in a few words of its own if it has some. */
+/** Describes the outcome of a command, with its own message if it printed one. */
 export function describeResult(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
   if (result.kind === "timedOut") return "did not finish in time";
-  const said = result.stderr.trim() || result.stdout.trim().split("\n").at(-2) || "";
-  return `${said} (status ${result.status})`.trim();
+  const message = result.stderr.trim() || result.stdout.trim().split("\n").at(-2) || "";
+  return `${message} (status ${result.status})`.trim();
 }

@@ -1,7 +1,7 @@
 /**
  * `lb-ocf NAME ACTION`: runs one action of a built-in agent as an OCF executable (resource agent
- * API 1.1). Parameters come as OCF_RESKEY_*; the reason goes to standard error as `ocf-exit-
- * reason:…`.
+ * API 1.1). Parameters come as OCF_RESKEY_*; the reason goes to standard error as
+ * `ocf-exit-reason:…`.
  */
 import { messageOf, OCF_STATUS, visibleLine, visibleText } from "../agent/core/base/index.ts";
 import { runCommand, waitMs } from "./child-process.ts";

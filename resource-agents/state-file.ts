@@ -17,7 +17,7 @@ import { hasCode } from "./host-checks/index.ts";
 /** A state file, and what it holds. */
 export interface StateFile {
   readonly path: string;
-  /** Its text, or the result of a monitor: not started, or not to be read. */
+  /** Its text, or a monitor's result when the file is missing or unreadable. */
   readonly read: () => Promise<string | ResourceAgentResult>;
   /** Makes or replaces it. */
   readonly write: (text: string) => Promise<ResourceAgentResult>;

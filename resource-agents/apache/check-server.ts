@@ -23,7 +23,8 @@ const HTML_END_OR_AUTO = /<\/ *html *>|BusyWorkers/i;
 
 /**
  * Null when the server's status page is as expected; otherwise what came instead. If neither a page
- * nor `testregex` was given, any answer passes, because another rule may stand before the page.
+ * nor `testregex` was given, any answer passes, because another rule may take precedence over the
+ * page.
  */
 export async function explainStatus(server: Server): Promise<string | null> {
   const { settings } = server;
@@ -44,8 +45,8 @@ export async function explainStatus(server: Server): Promise<string | null> {
 }
 
 /**
- * True when the server works and does not show its status page: that is the configuration's, while
- * an application behind another page may still be starting.
+ * True when the server works but refuses its status page. That is a matter of configuration and
+ * will not change, whereas an application behind any other page may still be starting.
  */
 export async function refusesStatus(server: Server): Promise<boolean> {
   const { statusUrl: url } = server.settings;
@@ -62,10 +63,7 @@ async function explainGivenPage(server: Server, url: URL): Promise<string | null
   return `${problem}${adviseOnStatus(page.status)}`;
 }
 
-/**
- * The monitor of check level 10, after the status page was found good. Ends at `endsAt` at the
- * latest.
- */
+/** Runs the deep checks, after the status page has passed. Ends at `endsAt` at the latest. */
 export function checkDeep(server: Server, endsAt: number): Promise<ResourceAgentResult> {
   const limits = { endsAt, maxMs: REQUEST_TIMEOUT_MAX_MS };
   return runChecksUntil(readServerChecks(server), optionsOf(server), limits);

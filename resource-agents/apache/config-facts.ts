@@ -10,7 +10,7 @@ export interface Listen {
   readonly host: string | null;
   readonly port: number;
   readonly isTls: boolean;
-  /** True: all addresses are those of IPv4 alone. False by default. */
+  /** True: it listens on all IPv4 addresses, but not on IPv6. False by default. */
   readonly isIpv4Only?: boolean;
 }
 
@@ -24,20 +24,20 @@ export interface StatusPage {
   } | null;
 }
 
-/** The facts in the directives, in their order. Paths are whole. */
+/** The facts in the directives, in their order. Paths are absolute. */
 export interface ConfigFacts {
   readonly listens: readonly Listen[];
   readonly statusPages: readonly StatusPage[];
   readonly certificatePairs: readonly CertificatePair[];
-  /** Files of certificates that are no server's own: of authorities, of a proxy for its members. */
+  /** Other certificate files: chains, authorities, and a proxy's client certificates. */
   readonly otherCertificates: readonly string[];
-  /** Places of virtual hosts with TLS and without a certificate. */
+  /** `file:line` of each virtual host that has TLS but no certificate. */
   readonly withoutCertificate: readonly string[];
   /** Hosts that are proxied to. */
   readonly members: readonly string[];
   /** The members of each balancer, and places that are proxied to without one. */
   readonly memberGroups: readonly MemberGroup[];
-  /** Folders whose files are included by a pattern, also when there is none yet. */
+  /** Folders whose files are included by a pattern, even if nothing matches yet. */
   readonly includedFolders: readonly string[];
   /** True when a balancer is used that names no method of its own. */
   readonly usesDefaultMethod: boolean;
@@ -63,7 +63,7 @@ export function findConfigFacts(
   directives: readonly Directive[],
   { serverRoot, modules }: { readonly serverRoot: string; readonly modules: ReadonlySet<string> },
 ): ConfigFacts {
-  const whole = (path: string): string => (isAbsolute(path) ? path : join(serverRoot, path));
+  const absolute = (path: string): string => (isAbsolute(path) ? path : join(serverRoot, path));
   const isFile = (word: string): boolean => word !== "" && !/^(?:-|[a-z0-9]+:)/i.test(word);
   const scopes = [...groupByVhost(directives).values()];
   const certificates = modules.has("ssl_module") ? scopes.map(tlsOf(directives)) : [];
@@ -79,14 +79,14 @@ export function findConfigFacts(
         .filter(({ certificateFile }) => isFile(certificateFile))
         .filter(({ keyFile }) => keyFile === null || isFile(keyFile))
         .map(({ certificateFile, keyFile }) => ({
-          certificateFile: whole(certificateFile),
-          keyFile: keyFile === null ? null : whole(keyFile),
+          certificateFile: absolute(certificateFile),
+          keyFile: keyFile === null ? null : absolute(keyFile),
         })),
     ),
     otherCertificates: unique(
       directives
         .filter(({ name, args }) => OTHER_CERTIFICATES.has(name) && isFile(args[0] ?? ""))
-        .map(({ args }) => whole(args[0] ?? "")),
+        .map(({ args }) => absolute(args[0] ?? "")),
     ),
     // A server that fetches its certificates itself has none in its files.
     withoutCertificate: modules.has("md_module")
@@ -97,7 +97,7 @@ export function findConfigFacts(
     includedFolders: unique(
       directives
         .filter(({ name }) => name === "include" || name === "includeoptional")
-        .map(({ args }) => whole(folderOf(args[0] ?? ""))),
+        .map(({ args }) => absolute(folderOf(args[0] ?? ""))),
     ),
     usesDefaultMethod: usesDefaultMethod(directives),
   };
@@ -115,12 +115,12 @@ export function parseListen(words: string): Listen | null {
   return { host: isAny ? null : host, port, isTls, ...family };
 }
 
-/** The place of the socket, in the form in which the kernel is asked for it. */
+/** A Listen directive in the form that the checks of ports take. */
 export function toWantedPort({ host, port, isIpv4Only }: Listen): WantedPort {
   return { ip: isIpv4Only === true ? "0.0.0.0" : host, port };
 }
 
-/** The part of a pattern's folder that has no pattern in it. */
+/** The deepest folder of a pattern that has no wildcard. */
 function folderOf(pattern: string): string {
   return dirname(pattern.replace(/[*?[].*$/, "x"));
 }
@@ -140,7 +140,7 @@ function groupByVhost(directives: readonly Directive[]): Map<string, Directive[]
   return groups;
 }
 
-/** Certificates and keys are inherited from the main server, each kind by itself. */
+/** Certificates and keys are inherited from the main server, independently of each other. */
 function tlsOf(all: readonly Directive[]) {
   const main = all.filter((directive) => vhostOf(directive) === null);
   return (scope: readonly Directive[]) => {

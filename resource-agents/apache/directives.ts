@@ -1,7 +1,7 @@
 /**
  * The directives of a configuration, as far as readiness and drift need them. The server itself
- * says which files it reads where, which modules it has and what is defined; here only the lines
- * are read. The effect of macros and of conditions on requests is not known.
+ * reports which files it includes where, which modules it has and what is defined; here only the
+ * lines are read. The effect of macros and of conditions on requests is not known.
  */
 import { readText } from "../host-checks/index.ts";
 
@@ -67,7 +67,7 @@ export function readDirectives(
   return files.length === 0 ? [] : new DirectiveReader(files, surroundings).read();
 }
 
-/** Splits a line as httpd does: blanks divide, double or single quotes keep together. */
+/** Splits a line as httpd does: at blanks, except inside double or single quotes. */
 export function splitDirective(text: string): string[] {
   const words = text.match(/"(?:\\.|[^"\\])*"?|'(?:\\.|[^'\\])*'?|\S+/g) ?? [];
   return words.map((word) =>

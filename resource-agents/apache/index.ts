@@ -39,7 +39,7 @@ export const APACHE_AGENT: ResourceAgent = serverAgent({
   listCompared: listServerCompared,
 });
 
-/** The server with its folders, or what is missing of it on this host. */
+/** Describes the server and makes its run folders; a failure when it is not installed here. */
 async function describeInstalled(
   context: ResourceAgentContext,
   settings: ApacheSettings,
@@ -51,7 +51,7 @@ async function describeInstalled(
   return failed(OCF_STATUS.notInstalled, server.problem ?? "no environment");
 }
 
-/** The server after its folders were made: without them its configuration may have been refused. */
+/** Makes the run folders, and asks again if the configuration was refused without them. */
 async function withRunFolders(server: Server): Promise<Server> {
   const wasFolderMissing = await makeRunFolders(server);
   if (server.config !== null || !wasFolderMissing) return server;
@@ -95,7 +95,7 @@ async function validate(
   if (checks?.kind === "refused") return failed(checks.status, checks.reason);
   const refusal = await testConfig(server);
   if (refusal === null) return SUCCEEDED;
-  // The file is this host's: another host may have a good one, so it is not a refusal everywhere.
+  // Not "not configured", which would hold for both nodes: the other host's file may be good.
   return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal));
 }
 

@@ -7,7 +7,7 @@ import {
 } from "../web-checks/index.ts";
 import type { Directive } from "./directives.ts";
 
-/** Ports of places that are proxied to without one, by the scheme. */
+/** Default ports of proxy targets, by scheme. */
 const PORTS: ReadonlyMap<string, number> = new Map([
   ["http", 80],
   ["https", 443],
@@ -23,8 +23,8 @@ const BALANCER = /^balancer:\/\/([^/]+)/i;
 const PLACE = /^([a-z0-9]+):\/\/([^/]+)/i;
 
 /**
- * The members of each balancer, and places that are proxied to without one. What is in a variable,
- * or a socket in a file, is not known.
+ * The members of each balancer, and proxy targets outside of balancers. Targets in variables and
+ * unix sockets are left out.
  */
 export function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
   return gatherGroups(directives.flatMap(membersOf));

@@ -71,7 +71,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   ),
 ];
 
-/** Metadata of ocf:heartbeat:apache; names are those of resource-agents. */
+/** Metadata of ocf:heartbeat:apache; names are those of the resource-agents package. */
 export const APACHE_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",

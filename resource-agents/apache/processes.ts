@@ -13,27 +13,28 @@ import { CONFIG_FILES_DEFAULT } from "./settings.ts";
 
 /** Options of httpd that take a value. */
 const LETTERS_WITH_VALUE = "CcDdEefk";
-/** Options with which httpd prints or tests something and ends: `-T` is none of them. */
+/** Options with which httpd prints or tests something and ends: `-T` is not one of them. */
 const ASKING_LETTERS = /^[tSMvVhlL]$/;
-/** Names that ask for a print, also without `-t`; all other names are only defined. */
+/** Names after `-D` that make httpd print something and end, even without `-t`. */
 const ASKING_NAMES = /^DUMP_(?:VHOSTS|RUN_CFG|MODULES|INCLUDES)$/;
 
 /** Identity of the server's processes: they run this binary with this configuration. */
 export type ServerIdentity = Pick<ApacheSettings, "binary" | "configFile">;
 
 /**
- * Purpose of a command line of httpd. `tells`: a signal to the server that runs; where none does,
- * httpd starts one, which keeps these words.
+ * Purpose of a command line of httpd. `asks`: it prints, tests or stops something, and ends.
+ * `tells`: it signals the running server; if none runs, httpd becomes the server and keeps this
+ * command line.
  */
 export type Purpose = "serves" | "asks" | "tells";
 
-/** The process of that id if it is alive and the server's; zombies are dead. */
+/** The process of that id if it is alive and belongs to the server; zombies are dead. */
 export function readServerProcess(pid: number, identity: ServerIdentity): ServerProcess | null {
   const found = readProcess(pid, identity.binary);
   return found !== null && isOfServer(found.args, identity.configFile) ? found : null;
 }
 
-/** Looks through all processes of this host: milliseconds, so only when nothing else helps. */
+/** Looks through all processes of this host: that takes milliseconds, so it is the last resort. */
 export function findServerProcesses(identity: ServerIdentity): ServerProcesses {
   const all = listProcesses(identity.binary);
   const own = all.filter(({ args }) => isOfServer(args, identity.configFile));
@@ -42,12 +43,12 @@ export function findServerProcesses(identity: ServerIdentity): ServerProcesses {
   );
 }
 
-/** True when the words may be those of the server of this configuration. */
+/** True when the command line may be that of the server with this configuration. */
 export function isOfServer(args: readonly string[], configFile: string): boolean {
   return purposeOf(args) !== "asks" && isOfConfig(args, configFile);
 }
 
-/** The purpose of these words, the first of which is httpd's own name. */
+/** The purpose of a command line, whose first word is httpd's own name. */
 export function purposeOf(args: readonly string[]): Purpose {
   const options = optionsOf(args);
   const isAsking = ({ letter, value }: GivenOption): boolean =>
@@ -70,7 +71,9 @@ export function isOfConfig(args: readonly string[], configFile: string): boolean
   return CONFIG_FILES_DEFAULT.includes(configFile);
 }
 
-/** A process that only tells the server something has no workers, and was left by no parent. */
+/**
+ * True when a `tells` process became the server: it has httpd relatives, or a dead group leader.
+ */
 function hasBecomeServer(
   { pid, parentPid, groupId }: RunningProcess,
   own: readonly RunningProcess[],

@@ -19,16 +19,16 @@ import type { Server } from "./server.ts";
 import { testConfig } from "./start-server.ts";
 
 /**
- * The parent looks for the signal once a second at worst, and ends within another one when it
- * cannot take the new configuration (seen: 1.0 to 2.0 s). One that lives on after this has taken
- * it, even if requests that are parked keep it from making a new worker.
+ * The parent checks for the signal at least once a second, and ends within another second if it
+ * cannot use the new configuration (seen: 1.0 to 2.0 s). A parent that is still alive after this
+ * time has reloaded, even if parked requests keep it from starting a new worker.
  */
 const SETTLE_MAX_MS = 5000;
 const POLL_MS = 20;
 
 /**
- * Makes the running server take its files as they are: a graceful restart, in which no request is
- * cut off. Faults that would end the server are looked for first; with any of them the old
+ * Makes the running server read its files again: a graceful restart, in which no request is cut
+ * off. Faults that would end the server are looked for first; with any of them the old
  * configuration stays.
  */
 export async function reloadServer(
@@ -56,7 +56,7 @@ interface Reload {
   readonly log: LogMark | null;
 }
 
-/** A new worker is made only after the new configuration was taken. */
+/** Waits for a new worker, which starts only after the new configuration has been loaded. */
 async function untilReloaded(
   server: Server,
   { parent, before, log }: Reload,
@@ -82,7 +82,7 @@ function workersOf({ settings }: Server, parent: ServerProcess): number[] {
     .map(({ pid }) => pid);
 }
 
-/** Ports of the new configuration that cannot be had while the server runs: it would end. */
+/** Explains why the running server could not open the new ports, which would end it; or null. */
 function explainListens({ settings }: Server, config: RunConfig): string | null {
   const faults = explainListenFaults(config, settings);
   if (faults !== null) return faults;

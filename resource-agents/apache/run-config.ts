@@ -16,22 +16,22 @@ import type { ApacheSettings } from "./settings.ts";
 
 const DUMP_TIMEOUT_MS = 10_000;
 const CACHED_MAX = 64;
-/** Time for which a refusal counts: its cause may be in no file, such as a missing folder. */
+/** Time for which a refusal is cached: its cause may be in no file, such as a missing folder. */
 const REFUSAL_KEPT_MS = 60_000;
 /** Differs from the stamp of any file. */
 const NOT_STAMPED = "";
-/** A file that changed so shortly before counts as changed: clocks of file systems are coarse. */
+/** A file modified this shortly before it was read counts as changed: file times are coarse. */
 const JUST_BEFORE_MS = 100;
 const DUMPS = ["RUN_CFG", "INCLUDES", "MODULES", "CERTS"].flatMap((name) => ["-D", `DUMP_${name}`]);
 
-/** The server's own facts about its configuration, and those of its files. */
+/** A configuration: the facts that the server reports, and those read from its files. */
 export interface RunConfig extends RunDump {
   /** In the order of reading. */
   readonly files: readonly string[];
   readonly facts: ConfigFacts;
 }
 
-/** The facts that the server tells about itself. */
+/** The facts that the server reports about itself. */
 export interface RunDump {
   readonly pidFile: string | null;
   readonly errorLog: string | null;
@@ -43,7 +43,7 @@ export interface RunDump {
   readonly certificates: readonly string[];
 }
 
-/** A configuration, or the server's words when it refuses it. */
+/** A configuration, or the server's complaint when it refuses it. */
 export type RunConfigResult =
   | { readonly kind: "config"; readonly config: RunConfig }
   | { readonly kind: "refused"; readonly reason: string };
@@ -57,27 +57,25 @@ interface CachedConfig {
   readonly atMs: number;
 }
 
-/** Results while no file or folder of the configuration changes: the server takes 20 ms to tell. */
+/** Results, cached until a file or folder of the configuration changes: asking takes 20 ms. */
 const cached = new Map<string, CachedConfig>();
 
-/** The last answer of each server, whatever has become of its files since. */
+/** The last accepted configuration of each server, even if its files have changed. */
 const lastKnown = new Map<string, RunConfig>();
 
-/**
- * The configuration that the server told last in this process, without asking; null before that.
- */
+/** The last configuration that the server reported to this process, or null. Runs nothing. */
 export function lastRunConfig(settings: ServerFiles): RunConfig | null {
   return lastKnown.get(serverKey(settings)) ?? null;
 }
 
-/** The key of the server that parameters mean, under which facts about it are remembered. */
+/** The key under which facts about this server are cached. */
 export function serverKey({ binary, configFile }: ServerFiles): string {
   return JSON.stringify([binary, configFile]);
 }
 
 /**
  * Asks the server for its PID file, its log, its files and modules, or takes its last answer for
- * the same files. With `isRefusalKept` a refusal counts too while none of its files has changed,
+ * the same files. With `isRefusalKept` a refusal is reused too while none of its files has changed,
  * for a minute at most.
  */
 export async function readRunConfig(
@@ -129,7 +127,7 @@ interface ReadFiles {
   readonly before: { readonly stamps: FileStamps; readonly atMs: number };
 }
 
-/** Keeps an answer of the server until a file changes that it is about. */
+/** Caches an answer of the server until one of its files changes. */
 function keep(key: string, result: RunConfigResult, { paths, before }: ReadFiles): void {
   if (cached.size >= CACHED_MAX) {
     cached.clear();
@@ -149,7 +147,7 @@ function keep(key: string, result: RunConfigResult, { paths, before }: ReadFiles
 export function explainRefusal(result: CommandResult): string {
   if (result.kind !== "exited")
     return result.kind === "notSpawned" ? result.reason : "did not finish in time";
-  // Standard output has the answer; a complaint is there only if it is nowhere else.
+  // Standard output holds the dump, so it is used only when standard error has no complaint.
   const linesOf = (text: string): string[] =>
     text
       .split("\n")
@@ -160,7 +158,7 @@ export function explainRefusal(result: CommandResult): string {
   return placeFirst(lines.join("; ")) || `exit status ${result.status}`;
 }
 
-/** Parses what the server prints of itself. */
+/** Parses the output of `httpd -t -D DUMP_…`. */
 export function parseDump(text: string): RunDump {
   const value = (name: string) => new RegExp(`^${name}: "(.*)"$`, "m").exec(text)?.[1] ?? null;
   const all = (pattern: RegExp) => [...text.matchAll(pattern)];

@@ -9,7 +9,7 @@ const SHELL_TIMEOUT_MS = 5000;
 const CACHED_MAX = 64;
 /**
  * The unit of each distribution, by the folder of its configuration, and the variable whose words
- * it puts on the command line. Debian's variable is one of /etc/apache2/envvars.
+ * it puts on the command line. Debian's variable is set in /etc/apache2/envvars.
  */
 const LAYOUTS = [
   { folder: "/etc/httpd/", unit: "httpd.service", optionsName: "OPTIONS" },
@@ -37,16 +37,15 @@ type Source = Pick<
 >;
 
 /**
- * Results by files and their times: forking a shell at each monitor would be the slowest part of
- * it.
+ * Variables, cached by files and stamps: forking a shell would be the slowest part of a monitor.
  */
 const cached = new Map<string, Readonly<Record<string, string>>>();
 
 /**
  * Reads what the distribution's own start would give the server: the variables of its unit, which
  * people change with `systemctl edit`, and then those of environment files, read as a shell does.
- * Environment files that were given as a parameter count alone. A shell is asked only after a
- * change.
+ * Environment files that were given as a parameter replace the unit's variables. A shell is run
+ * only after a change.
  */
 export async function readServerEnvironment(
   context: ResourceAgentContext,
@@ -67,7 +66,9 @@ export async function readServerEnvironment(
   return withOptions(result, settings);
 }
 
-/** The unit that would start this configuration; null where there is none, or it does not count. */
+/**
+ * The unit that would start this configuration; null where there is none, or `envfiles` is given.
+ */
 export function findServerUnit(
   settings: Pick<Source, "configFile" | "hasOwnEnvironmentFiles">,
 ): (UnitEnvironment & { readonly unit: string }) | null {

@@ -7,7 +7,7 @@ import { lastRunConfig, type RunConfig, readRunConfig, serverKey } from "./run-c
 import { readServerEnvironment } from "./server-environment.ts";
 import type { ApacheSettings } from "./settings.ts";
 
-/** All that an action knows of the server it acts on. */
+/** Everything that an action knows about its server. */
 export interface Server {
   readonly context: ResourceAgentContext;
   readonly settings: ApacheSettings;
@@ -62,7 +62,7 @@ export function findParent(settings: ApacheSettings): ServerProcess | null {
   return findParentOrLeft(settings).parent;
 }
 
-/** The live parent process alone, or without one the workers that it left behind. */
+/** The live parent process without its workers or, if there is none, its leftovers. */
 export function findParentOrLeft(settings: ApacheSettings): ServerProcesses {
   return findKnownParent({
     key: serverKey(settings),

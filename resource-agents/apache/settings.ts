@@ -43,7 +43,7 @@ export interface ApacheSettings {
   readonly gracefulStopTimeoutMs: number;
 }
 
-/** Reads the parameters; of the host only the places of the defaults are looked at. */
+/** Reads the parameters. The host is consulted only to find defaults. */
 export function readApacheSettings(context: ParameterSource): SettingsResult<ApacheSettings> {
   const reading: Reading = { context, problems: [] };
   const settings: ApacheSettings = {

@@ -12,7 +12,7 @@ import { explainRefusal } from "./run-config.ts";
 import { findParentOrLeft, type Server } from "./server.ts";
 import { stopServer } from "./stop-server.ts";
 
-/** A process that was killed just now is out of sight before its sockets are closed. */
+/** A process that was killed just now disappears from /proc before its sockets are closed. */
 const PORT_RETRIES_MAX = 2;
 const PORT_RETRY_MS = 50;
 
@@ -69,19 +69,20 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
   if (isDone(result)) return null;
   // The configuration was refused a moment ago: clients need not wait for another test.
   if (server.problem !== null) return failed(OCF_STATUS.notInstalled, server.problem);
-  // Only a failed start pays for the test; it tells a broken file from a port in use.
+  // The test runs only after a failed start; it distinguishes a broken file from a port in use.
   const refusal = await testConfig(server);
   if (refusal !== null)
     return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal));
-  // Once it has opened its log, it tells its complaints there, and not on standard error.
+  // Once httpd has opened its log, it writes complaints there, and not to standard error.
   const complaints = new Set([explainRefusal(result), findComplaint(readSince(log))]);
   complaints.delete("");
   return diagnose(server, `httpd did not start: ${[...complaints].join("; ")}`);
 }
 
 /**
- * Tells a configuration that passes its test and cannot work on this node from a failure that may
- * pass, such as a port in use; both with what was found.
+ * The result of a failed start, with the faults that were found. A configuration that passes its
+ * test but cannot work on this node is "not installed". A failure that may be temporary, such as a
+ * port in use, is a plain error.
  */
 function diagnose({ config, settings }: Server, problem: string): ResourceAgentResult {
   if (config === null) return failed(OCF_STATUS.error, problem);

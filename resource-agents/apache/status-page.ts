@@ -6,7 +6,7 @@ import type { Server } from "./server.ts";
 const PORT_DEFAULT = 80;
 const PATH_DEFAULT = "/server-status";
 
-/** The place of the status page. `host` is asked for when the page is a named virtual host's. */
+/** The place of the status page. `host` is the Host header for a page of a named virtual host. */
 export interface StatusPlace {
   readonly url: URL;
   readonly host: string | null;
@@ -46,7 +46,7 @@ export function findStatusPlace({ settings, config }: StatusServer): StatusPlace
   return { url: makeUrl({ listen, port, loopback }, path), host };
 }
 
-/** Advice for a request for a status page that got another answer. Empty: none is known. */
+/** Advice for an unexpected HTTP status of the status page; empty when there is none. */
 export function adviseOnStatus(status: number): string {
   if (status === 404) return `; ${STATUS_PAGE_ADVICE}`;
   if (status === 401 || status === 403) return '; expected "Require local" for it';
@@ -54,7 +54,7 @@ export function adviseOnStatus(status: number): string {
   return '; expected "ProxyPass /server-status !" before the other ProxyPass lines';
 }
 
-/** Chooses the surest page: one of every virtual host, else one of a virtual host on loopback. */
+/** Chooses the most reliable page: one that all virtual hosts have, else one on loopback. */
 function choosePage(pages: readonly StatusPage[]): StatusPage | null {
   const isLoopback = ({ vhost }: StatusPage) => /^(?:127\.|\[::1\])/.test(vhost?.address ?? "");
   return pages.find(({ vhost }) => vhost === null) ?? pages.find(isLoopback) ?? pages[0] ?? null;

@@ -11,11 +11,13 @@ import type { Server } from "./server.ts";
 
 /** Longest time that a server may take to end by itself, at most half of the action's time. */
 const TERMINATE_MAX_MS = 5000;
-/** A worker that was just being made loses the first signal; its parent asks again after 3 s. */
+/**
+ * A worker that is just starting misses the first signal, and its parent repeats it only after 3 s.
+ */
 const TERMINATE_AGAIN_MS = 200;
 /**
- * SIGTERM cuts requests off, but a worker waits for those that wait themselves (a proxied request
- * without an answer), and its parent waits for it up to 10 s.
+ * SIGTERM cuts requests off, but a worker waits for blocked ones (a proxied request without an
+ * answer), and its parent waits for it up to 10 s.
  */
 const WORKERS_KILLED_MS = 500;
 
@@ -49,7 +51,7 @@ async function askToEnd(server: Server, family: Family, endsAt: number): Promise
 
 /**
  * Asks for a graceful end: the server closes its ports at once, and each worker ends when its
- * requests are answered; idle connections do not hold it up. The parent looks for that only once a
+ * requests are answered; idle connections do not hold it up. The parent checks on them only once a
  * second, so the workers are watched here. `late`: some had requests left when the time was over.
  */
 async function endWorkers(
@@ -66,7 +68,7 @@ async function endWorkers(
   return (await untilGone(server.context, workers, until)) ? "ended" : "late";
 }
 
-/** Ends the parent in its own way, which removes its PID file, and helps where workers do not. */
+/** Ends the parent by SIGTERM, so that it removes its PID file, and signals workers that linger. */
 async function terminate(
   server: Server,
   { parent, workers }: Family,

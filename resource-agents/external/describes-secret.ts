@@ -5,8 +5,8 @@ const WORDS_BEFORE_MAX = 5;
 
 /**
  * A description that begins by naming a secret: "Password for the web page", "The user's password".
- * Words that would make it speak of something else end the search: "Path of the password file",
- * "Whether a password is needed", "Use an empty password", "Password file".
+ * Words that show another subject end the search: "Path of the password file", "Whether a password
+ * is needed", "Use an empty password", "Password file".
  */
 const NAMES_SECRET = new RegExp(
   [

@@ -64,7 +64,7 @@ export async function loadExternalResourceAgent(
   return unavailable(`agent "${name}": not supported, ${expected}`);
 }
 
-/** The metadata of any agent, fence agents included, or in one line why there is none. */
+/** The metadata of any agent, fence agents included, or a one-line reason why there is none. */
 export async function describeExternalResourceAgent(
   name: string,
   run: RunResourceAgentCommand,

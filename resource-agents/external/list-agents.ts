@@ -15,9 +15,9 @@ import { SYSTEMD_RUNS } from "./systemctl.ts";
 
 const NAMES_MAX = 5000;
 const SYSTEMCTL_TIMEOUT_MS = 10_000;
-/** Programs in the packages of fence agents that are no such agents. */
+/** Programs in the packages of fence agents that are not fence agents. */
 const NOT_FENCE_AGENTS: ReadonlySet<string> = new Set(["fence_ack_manual", "fence_check"]);
-/** Init scripts that begin and end the host itself, and files beside them. */
+/** Init scripts that boot and shut down the host, and helper files beside them. */
 const NOT_SCRIPTS: ReadonlySet<string> = new Set([
   "functions",
   "halt",
@@ -58,7 +58,7 @@ export async function listExternalResourceAgents(
   }
 }
 
-/** A folder that cannot be read holds none. */
+/** The OCF agents below `root`. A folder that cannot be read counts as empty. */
 function ocfNames(root: string): readonly string[] {
   const folder = join(root, "resource.d");
   return entriesOf(folder)

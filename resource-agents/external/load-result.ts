@@ -7,7 +7,7 @@ export type RunResourceAgentCommand = (
   options?: RunOptions,
 ) => Promise<CommandResult>;
 
-/** A loaded agent, or in one line why this host has none of that name (OCF status 5). */
+/** A loaded agent, or a one-line reason why this host has none of that name (OCF status 5). */
 export type ExternalResourceAgent =
   | { readonly kind: "loaded"; readonly agent: ResourceAgent }
   | { readonly kind: "unavailable"; readonly reason: string };

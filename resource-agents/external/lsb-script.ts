@@ -120,8 +120,8 @@ async function monitor(context: ResourceAgentContext, path: string): Promise<Res
   if (result.kind !== "exited") return ended(path, "status", result.kind);
   const status = monitorStatusOf(result.status);
   if (status === OCF_STATUS.ok) return SUCCEEDED;
-  const said = readReason(result.stderr || result.stdout, result.status);
-  return failed(status, `init script "${path}" status: exit status ${result.status} (${said})`);
+  const reason = readReason(result.stderr || result.stdout, result.status);
+  return failed(status, `init script "${path}" status: exit status ${result.status} (${reason})`);
 }
 
 async function act(
@@ -133,8 +133,8 @@ async function act(
   if (result.kind !== "exited") return ended(path, action, result.kind);
   const status = actionStatusOf(result.status);
   if (status === OCF_STATUS.ok) return SUCCEEDED;
-  const said = readReason(result.stderr || result.stdout, result.status);
-  return failed(status, `init script "${path}" ${action}: ${said}`);
+  const reason = readReason(result.stderr || result.stdout, result.status);
+  return failed(status, `init script "${path}" ${action}: ${reason}`);
 }
 
 function ended(path: string, action: string, how: "timedOut" | "notSpawned"): ResourceAgentResult {

@@ -20,13 +20,13 @@ const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
 const STATUS_MAX = OCF_STATUS.failedPromoted;
 const STATUSES_BEYOND: readonly number[] = [OCF_STATUS.degraded, OCF_STATUS.degradedPromoted];
-/** The interval that a recurring monitor is told when its own is not known. */
+/** The interval that is passed to a recurring monitor when the real one is not known. */
 const INTERVAL_DEFAULT_MS = 10_000;
 /** Facts that the scheduler keeps for itself. */
 const INTERNAL_FACT = /^CRM_meta_notify_key_/;
 /**
- * Folders in which agents keep what they need to find again until the next boot, and look for what
- * others keep. Shell agents have these as defaults, agents in other languages do not.
+ * Folders in which agents keep their state and look for that of others. Shell agents have these as
+ * defaults; agents in other languages do not.
  */
 const FOLDERS: Readonly<Record<string, string>> = {
   HA_RSCTMP: "/run/resource-agents",
@@ -69,12 +69,12 @@ interface LoadedResourceAgent {
   readonly loaded: ExternalResourceAgent;
 }
 
-/** By path: each operation needs its agent, and to ask for it takes as long as a monitor. */
+/** Cache by path: each operation needs its agent, and loading one takes as long as a monitor. */
 const known = new Map<string, LoadedResourceAgent>();
 
 /**
- * Loads `ocf:PROVIDER:TYPE` from `root`/resource.d by asking the executable for its metadata; again
- * only when the file is another.
+ * Loads `ocf:PROVIDER:TYPE` from `root`/resource.d by asking the executable for its metadata;
+ * cached until the file changes.
  */
 export async function loadOcfAgent(
   name: { readonly provider: string; readonly type: string; readonly root: string },
@@ -123,8 +123,8 @@ export function readReason(stderr: string, status: number): string {
   const lines = stderr.split("\n").map((line) => line.trim());
   const given = lines.findLast((line) => line.startsWith("ocf-exit-reason:"));
   if (given !== undefined) return given.slice("ocf-exit-reason:".length).trim();
-  const said = lines.findLast((line) => line !== "") ?? `exit status ${status}`;
-  return said.replace(LOG_HEAD, "") || said;
+  const last = lines.findLast((line) => line !== "") ?? `exit status ${status}`;
+  return last.replace(LOG_HEAD, "") || last;
 }
 
 function withTrace(metadata: ResourceAgentMetadata): ResourceAgentMetadata {
@@ -208,7 +208,7 @@ function actionEnvironment(
   }
   if (context.node !== undefined) environment["OCF_RESKEY_CRM_meta_on_node"] = context.node;
   if (context.toolsFolder !== undefined) {
-    // Shell agents call the tools by name, or by the folder that this variable says.
+    // Shell agents call the tools by name, or by the folder in this variable.
     environment["PATH"] = pathWith(context.toolsFolder);
     environment["HA_SBIN_DIR"] = context.toolsFolder;
   }
@@ -225,10 +225,10 @@ function actionEnvironment(
 /** Makes the folder, which is gone after a boot: agents that keep a file would fail without it. */
 async function makeStateFolder(): Promise<void> {
   const folder = FOLDERS["HA_RSCTMP"] ?? "";
-  await mkdir(folder, { recursive: true, mode: 0o1755 }).catch(() => {}); // Then the agent says so.
+  await mkdir(folder, { recursive: true, mode: 0o1755 }).catch(() => {}); // The agent reports it.
 }
 
-/** Agents tell a probe by its interval of 0. */
+/** Agents recognise a probe by its interval of 0. */
 function intervalOf(action: string, { isProbe, intervalMs }: ResourceAgentContext): number {
   if (action !== "monitor" || isProbe) return 0;
   return intervalMs ?? INTERVAL_DEFAULT_MS;

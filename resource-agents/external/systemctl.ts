@@ -13,7 +13,7 @@ export type SystemctlContext = Pick<ResourceAgentContext, "run">;
 /** The state of a unit as systemd sees it, in its own words. */
 export interface UnitState {
   readonly kind: "unit";
-  /** The unit's own name, where the name asked for was another one of it. */
+  /** The unit's own name, which differs when an alias was asked for. */
   readonly id: string;
   readonly load: string;
   readonly active: string;
@@ -82,7 +82,7 @@ export async function showUnit({ run }: SystemctlContext, unit: string): Promise
   return { kind: "unknown", status, reason: `systemctl show ${unit}: ${result.stderr}` };
 }
 
-/** Tells systemd something; null when it was done, else why not. */
+/** Runs a systemctl command; null on success, else the reason. */
 export async function tellSystemd(
   { run }: SystemctlContext,
   words: readonly string[],

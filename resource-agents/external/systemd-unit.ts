@@ -28,7 +28,7 @@ const POLL_MAX_MS = 500;
  */
 const ACTIVE_UNITS_FOLDER = "/run/systemd/units";
 
-/** True for what may be the name of a unit; one of a template needs its instance. */
+/** True for what may be the name of a unit; a template needs its instance. */
 export function isUnitName(name: string): boolean {
   return /^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.\\-]+)?$/.test(name) && name.length <= 255;
 }
@@ -86,8 +86,8 @@ async function stop(context: ResourceAgentContext, unit: string): Promise<Resour
 }
 
 /**
- * The unit is ordered before the cluster's agent, so it would wait for the end of the very agent
- * that waits for this stop.
+ * Options for the stop. The unit is ordered before lb-agent, so while lb-agent shuts down, the stop
+ * would wait for lb-agent to end, and lb-agent would wait for the stop.
  */
 async function stopMode(context: ResourceAgentContext): Promise<readonly string[]> {
   const agent = await showUnit(context, CLUSTER_UNIT);

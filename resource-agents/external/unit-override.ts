@@ -36,7 +36,7 @@ export async function putOverride(context: SystemctlContext, unit: string): Prom
   return tellSystemd(context, ["daemon-reload"]);
 }
 
-/** Takes the drop-in away, so that systemd alone has the unit again; null on success. */
+/** Removes the drop-in, which returns the unit to systemd's control; null on success. */
 export async function removeOverride(
   context: SystemctlContext,
   unit: string,

@@ -3,12 +3,12 @@ import { type HaproxyServer, masterSocket } from "./server.ts";
 
 const ANSWER_TIMEOUT_MAX_MS = 5000;
 /**
- * A master that has loaded its configuration starts itself again (exec), and refuses all meanwhile.
+ * After loading its configuration a master re-executes itself, and refuses connections meanwhile.
  */
 const REFUSES_MAX_MS = 1000;
 const ASK_AGAIN_MS = 5;
 
-/** The processes that the master tells of. */
+/** The processes that the master reports. */
 export interface ProcessList {
   readonly workers: readonly number[];
   readonly oldWorkers: readonly number[];
@@ -38,7 +38,7 @@ async function askThroughMaster(
   return ask(server, socket, `@!${worker} ${command}`);
 }
 
-/** The processes as the master counts them; null without a socket of it, or an answer. */
+/** The master's list of processes; null when it has no socket or gives no answer. */
 export async function listProcesses(server: HaproxyServer): Promise<ProcessList | null> {
   const socket = masterSocket(server);
   if (socket === null) return null;
@@ -66,8 +66,8 @@ export function parseProcesses(text: string): ProcessList {
 export type PeersState = "none" | "learning" | "learnt";
 
 /**
- * Parses what `show peers` prints. The two lowest flags of a section say that nothing more is to be
- * learnt from a process before this one, and from other nodes.
+ * Parses what `show peers` prints. The two lowest flags of a section say that it has finished
+ * learning from the previous process and from other nodes.
  */
 export function parsePeers(text: string): PeersState {
   const sections = text.split(/^(?=0x)/m).filter((part) => /\bid=[^\n]*\bflags=0x/.test(part));

@@ -30,7 +30,7 @@ export async function explainServing(server: HaproxyServer): Promise<string | nu
   if (config.monitorUrl !== null && isReachedHere(config.monitorUrl.hostname)) {
     return checkPage(config.monitorUrl, null, options);
   }
-  // Without a place that can be asked from here, its process has to suffice.
+  // If no socket can be reached from this host, the process has to suffice.
   const bind = config.binds.find(({ host }) => host === null || isReachedHere(host));
   if (bind === undefined) return null;
   const place = { host: bind.host ?? "127.0.0.1", port: bind.port };

@@ -66,6 +66,6 @@ async function validate(
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const refusal = await testHaproxyConfig(describeHaproxy(context, settings));
-  // The files are this host's: another host may have good ones, so it is not a refusal everywhere.
+  // Not "not configured", which would hold for both nodes: the other host's files may be good.
   return refusal === null ? SUCCEEDED : failed(OCF_STATUS.notInstalled, refusal.reason);
 }

@@ -65,7 +65,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
 ];
 
-/** Metadata of ocf:lb:haproxy; there is no agent of resource-agents for this server. */
+/** Metadata of ocf:lb:haproxy; the resource-agents package has no agent for this server. */
 export const HAPROXY_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "lb",

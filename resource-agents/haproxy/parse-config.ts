@@ -47,7 +47,7 @@ export function parseHaproxyConfig(
 
 /**
  * The words of one line: quotes keep blanks, a backslash keeps the next character, `#` begins a
- * comment, variables stand inside of double quotes.
+ * comment, variables are expanded inside double quotes.
  */
 function splitLine(line: string, environment: Readonly<Record<string, string>>): string[] {
   const words: string[] = [];

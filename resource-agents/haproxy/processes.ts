@@ -15,7 +15,7 @@ export function findMaster(identity: HaproxyIdentity): ServerProcess | null {
   return findMasterOrLeft(identity).parent;
 }
 
-/** The live master process alone, or without one the workers that it left behind. */
+/** The live master process without its workers or, if there is none, its leftovers. */
 export function findMasterOrLeft(identity: HaproxyIdentity): ServerProcesses {
   return findKnownParent({
     key: JSON.stringify(["haproxy", identity.binary, identity.configPaths]),
@@ -25,7 +25,7 @@ export function findMasterOrLeft(identity: HaproxyIdentity): ServerProcesses {
   });
 }
 
-/** All processes of the server: the master, its worker, and workers of before a reload. */
+/** All processes of the server: the master, its worker, and old workers from before a reload. */
 export function findHaproxyProcesses(identity: HaproxyIdentity): ServerProcesses {
   return sortOut(listProcesses(identity.binary).filter(({ args }) => isOfConfig(args, identity)));
 }
@@ -42,7 +42,7 @@ const OPTIONS_WITH_VALUE: ReadonlySet<string> = new Set([
   "-n",
   "-N",
 ]);
-/** Options with which it tests or prints something and ends; `-V` only makes a server say more. */
+/** Options with which it tests or prints something and ends; `-V` only makes a server verbose. */
 const ASKING = /^-[chv]/;
 
 /** True when the words name these files and folders in this order, and test or print nothing. */

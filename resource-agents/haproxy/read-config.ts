@@ -57,7 +57,7 @@ export function readHaproxyConfig(settings: HaproxySettings): HaproxyConfig {
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
   const files = settings.configPaths.flatMap((path) => listFiles(path, CONFIG_NAME));
-  // Before they are read: what changes meanwhile is read again.
+  // Stamped before they are read, so that a file that changes meanwhile is read again.
   const stamps = stampFiles([...settings.configPaths, ...files]);
   const lines = files.flatMap((path) => parseHaproxyConfig(readText(path), settings.environment));
   const config = summarize(lines, files);
@@ -77,7 +77,7 @@ function listFiles(path: string, wanted: RegExp): string[] {
   }
 }
 
-/** Parses the place of `bind`: several with commas, ranges of ports, no sockets in files. */
+/** Parses the place of `bind`: several with commas, ranges of ports, no unix sockets. */
 export function parseBind(words: readonly string[]): Bind[] {
   const [places = "", ...flags] = words;
   const isTls = flags.includes("ssl");

@@ -15,13 +15,13 @@ const POLL_MS = 10;
 const PEERS_POLL_MS = 100;
 /** Part of the action's time that is kept for the reload itself while peers are waited for. */
 const RELOAD_MS = 5000;
-/** Time in which a new worker answers as its monitor wants, also on a busy host. */
+/** Time in which a new worker must pass the monitor's check, even on a busy host. */
 const SERVES_WITHIN_MS = 3000;
 
 /**
- * Tests the configuration, waits until the server has learnt from its peers, keeps the state of the
- * members where the configuration loads it from, tells the master to start itself again, and waits
- * until the new worker serves. The old one finishes its requests, so that none is lost.
+ * Tests the configuration, waits until the server has learnt from its peers, saves the state of the
+ * members to the configured file, tells the master to reload, and waits until the new worker
+ * serves. The old one finishes its requests, so that none is lost.
  */
 export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgentResult> {
   const endsAt = deadlineOf(server.context);
@@ -40,8 +40,8 @@ export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgen
 }
 
 /**
- * A worker that is replaced before its peers have taught it leaves its successor nothing: a reload
- * within seconds of a start would lose the stick tables.
+ * Waits while the worker is still learning from its peers. Until then it has nothing to hand to its
+ * successor, so a reload within seconds of a start would lose the stick tables.
  */
 async function waitForPeers(server: HaproxyServer, endsAt: number): Promise<void> {
   const { context, settings } = server;
@@ -58,7 +58,9 @@ async function waitForPeers(server: HaproxyServer, endsAt: number): Promise<void
   }
 }
 
-/** Members that were found dead stay so for the new worker. A failure costs that, no more. */
+/**
+ * Saves the members' state, so that dead ones stay down in the new worker. Failure is only logged.
+ */
 async function keepState(server: HaproxyServer): Promise<void> {
   const { stateFile } = server.config;
   if (stateFile === null) return;
@@ -93,7 +95,7 @@ interface Replacement {
   readonly endsAt: number;
 }
 
-/** Null when a new worker serves; else the reason why not. */
+/** Null when a new worker serves; else the reason. */
 async function untilReplaced(
   server: HaproxyServer,
   { master, old, ...given }: Replacement,

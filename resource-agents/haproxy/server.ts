@@ -12,15 +12,19 @@ import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const TEST_TIMEOUT_MS = 15_000;
-/** A path of a socket has 107 characters at most, and haproxy makes it by a longer name first. */
+/**
+ * A path of a socket has 107 characters at most, and haproxy first creates it under a longer name.
+ */
 const SOCKET_PATH_MAX = 90;
-/** The releases that brought the master (`-W`) and its socket (`-S`). */
+/** The releases that introduced the master (`-W`) and its socket (`-S`). */
 const MASTER_SINCE = [1, 8] as const;
 const SOCKET_SINCE = [1, 9] as const;
-/** Words that say how the server runs, which is this agent's to choose. */
+/**
+ * Options that set the mode of the server. They are dropped, because this agent chooses the mode.
+ */
 const MODES: ReadonlySet<string> = new Set(["-W", "-Ws", "-D", "-db", "-c"]);
 
-/** All that an action knows of the server it acts on. */
+/** Everything that an action knows about its server. */
 export interface HaproxyServer {
   readonly context: ResourceAgentContext;
   readonly settings: HaproxySettings;
@@ -36,8 +40,8 @@ export function describeHaproxy(
 }
 
 /**
- * The words that start the server, a master in the background with a socket of its own where this
- * release has such a one; with `-c` behind them they test the same.
+ * The arguments that start the server: a master in the background, with its own socket if this
+ * release supports one. With `-c` appended they test the same configuration.
  */
 export async function serverWords({ context, settings }: HaproxyServer): Promise<string[]> {
   const { options, pidFile, binary } = settings;
@@ -107,7 +111,7 @@ export function explainOutput(result: CommandResult): string {
   return [...new Set(all.map(placeFirst))].join("; ") || `exit status ${result.status}`;
 }
 
-/** A socket of this server alone: two of them on one host have different files. */
+/** The path of the master's socket; two servers on one host get different paths. */
 function masterSocketPath(context: ResourceAgentContext, settings: HaproxySettings): string {
   const key = JSON.stringify([settings.binary, settings.configPaths]);
   const digest = createHash("sha256").update(key).digest("hex").slice(0, 12);

@@ -51,21 +51,22 @@ export interface HaproxySettings {
   readonly peersWaitMs: number;
 }
 
-/** Reads the parameters; of the host only the places of the defaults are looked at. */
+/** Reads the parameters. The host is consulted only to find defaults. */
 export function readHaproxySettings(context: ParameterSource): SettingsResult<HaproxySettings> {
   const reading: Reading = { context, problems: [] };
   const text = (name: string): string | null => textParameter(context, name);
   const words = (name: string): string[] => readWords(reading, name);
   const { variables: environment, files: environmentFiles } = readEnvironment(context);
-  // Words of the unit, such as -L with the name of the local peer, count unless others are given.
+  // The unit's options, such as -L with the name of the local peer, apply unless `options` is
+  // given.
   const unitWords = splitWords(environment["EXTRAOPTS"] ?? environment["OPTIONS"] ?? "");
-  // Its socket for the master is that of its own configuration: two servers cannot share one.
+  // The unit's master socket belongs to the unit's configuration: two servers cannot share one.
   const ofUnit = text("conffile") === null ? unitWords : withoutSocket(unitWords);
   const settings: HaproxySettings = {
     binary: readPath(reading, "binary", BINARIES_DEFAULT),
     configPaths: [
       ...(text("conffile") === null ? defaultPaths(environment) : words("conffile")),
-      // Written with -f by those who know it as a part of the command line.
+      // People who know it as part of the command line write it with -f.
       ...words("extraconf").filter((word) => word !== "-f"),
     ],
     pidFile: readPath(reading, "pidfile", [PID_FILE_DEFAULT]),

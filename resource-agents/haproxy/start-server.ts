@@ -46,7 +46,7 @@ async function launch(server: HaproxyServer): Promise<ResourceAgentResult | null
   const { environment } = settings;
   const result = await context.run(settings.binary, await serverWords(server), { environment });
   if (isDone(result)) return null;
-  // Only a failed start pays for the test; it tells a broken file from a port in use.
+  // The test runs only after a failed start; it distinguishes a broken file from a port in use.
   const refusal = await testHaproxyConfig(server);
   if (refusal !== null && !refusal.isLate) return failed(OCF_STATUS.notInstalled, refusal.reason);
   const complaint = `haproxy did not start: ${explainOutput(result)}`;

@@ -91,8 +91,8 @@ async function monitor(
 }
 
 /**
- * Removes the colour only when it is green. Where the node's health itself has stopped this
- * resource, the node would otherwise be healthy again, start all, and be overloaded again.
+ * Removes the colour only when it is green. If the node's bad health is what stopped this resource,
+ * the node would otherwise look healthy, start everything, and be overloaded again.
  */
 async function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const file = fileOf(context);
@@ -127,7 +127,7 @@ async function readCpuTime(): Promise<CpuTime | string> {
   return parseCpuTime(await readFile("/proc/stat", "utf8")) ?? expected;
 }
 
-/** Null for a text that is not of this agent, as of a file that was cut off. */
+/** Null for a text that this agent did not write, or that was cut off. */
 function parseState(text: string): LoadState | null {
   let found: unknown;
   try {

@@ -28,20 +28,20 @@ export interface LoadLimits {
   readonly dampeningMs: number;
 }
 
-/** Fewest ticks that say anything: half a second of one processor. */
+/** Fewest ticks that give a meaningful load: half a second of one processor. */
 const TICKS_MIN = 50;
 
 /** Parses the first line of /proc/stat; null: it is not as Linux writes it. */
 export function parseCpuTime(text: string): CpuTime | null {
   const [name, ...counts] = (text.split("\n", 1)[0] ?? "").trim().split(/ +/);
-  // The two after the eighth, time of guests, are part of the first two.
+  // Columns 9 and 10 (guest time) are already included in the first two.
   const ticks = counts.slice(0, 8).map(Number);
   const idle = ticks[3];
   if (name !== "cpu" || idle === undefined || ticks.some(Number.isNaN)) return null;
   return { idle, total: ticks.reduce((sum, each) => sum + each, 0) };
 }
 
-/** The state after another look at the processors. */
+/** The state after another sample of the processor times. */
 export function judgeLoad(
   before: LoadState,
   { time, atSec }: { readonly time: CpuTime; readonly atSec: number },

@@ -5,7 +5,7 @@ import {
 } from "../contract.ts";
 import { describeQuickActions, describeStateFile } from "../state-file.ts";
 
-/** Parameters whose new value is taken at the next monitor. */
+/** Parameters whose new value takes effect at the next monitor. */
 export const HEALTH_CPU_RELOADABLE: readonly string[] = ["yellow_limit", "red_limit", "dampening"];
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [

@@ -44,19 +44,20 @@ export type Read<Facts> =
 const certificates = new Map<string, Read<CertificateFacts>>();
 const keys = new Map<string, Read<KeyFacts>>();
 
-/** Reads the certificates of a PEM file; what was read is kept while the file is the same. */
+/** Reads the certificates of a PEM file; cached until the file changes. */
 export function readCertificates(path: string): Read<CertificateFacts> {
   return remember(certificates, path, parseCertificates);
 }
 
-/** Reads the first private key of a PEM file, of which only the digest of its public part stays. */
+/** Reads the first private key of a PEM file; only the digest of its public part is kept. */
 export function readKey(path: string): Read<KeyFacts> {
   return remember(keys, path, parseKey);
 }
 
 /**
  * Finds what is wrong with a certificate and its key: missing or unreadable, made for another key,
- * expired or soon to be, not yet valid. Servers start with an expired certificate, so that warns.
+ * expired or soon to be, not yet valid. Servers start with an expired certificate, so that is only
+ * a warning.
  */
 export function checkCertificatePair(pair: CertificatePair, nowMs: number): ReadinessFinding[] {
   const { certificateFile } = pair;

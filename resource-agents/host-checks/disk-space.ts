@@ -14,13 +14,13 @@ export interface DiskSpace {
   /** The same for all folders of one file system. */
   readonly device: number;
   readonly totalBytes: number;
-  /** Space that programs without root's rights may still use. */
+  /** Space that programs without root privileges may still use. */
   readonly freeBytes: number;
   readonly fileCountMax: number;
   readonly freeFileCount: number;
 }
 
-/** The free space where the folder is, or where it would be made. Null when that cannot be told. */
+/** The free space where the folder is, or where it would be made. Null when it cannot be read. */
 export async function readDiskSpace(folder: string): Promise<DiskSpace | null> {
   try {
     const found = await existingPart(folder);
@@ -46,7 +46,7 @@ export async function checkFolders(
   whenFull: ReadinessFinding["severity"] = "blocks",
 ): Promise<ReadinessFinding[]> {
   const findings: ReadinessFinding[] = [];
-  // One after the other: a disk that hangs holds one thread of this process, and not all.
+  // One after the other: a disk that hangs then blocks only one thread of this process.
   for (const folder of new Set(folders)) {
     const found = await explainFolder(folder);
     if (found === null) continue;

@@ -1,12 +1,11 @@
 import { statSync } from "node:fs";
 
-/** Stamps that tell one content of each file or folder from another, by path. */
+/** Stamps of files and folders by path. A stamp changes whenever the content does. */
 export type FileStamps = ReadonlyMap<string, string | null>;
 
 /**
- * A stamp that tells one content of a file from another: inode, times and size, or null when it is
- * not there. A path through a file, or one that may not be looked at, counts as none. The time of
- * change counts too: a file put in place of another may be older than it.
+ * A stamp that changes with the content of a file: inode, times and size. Null when the file is
+ * missing or cannot be reached. It includes ctime, because a replacement may have an older mtime.
  */
 export function stampFile(path: string): string | null {
   try {

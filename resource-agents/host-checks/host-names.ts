@@ -7,17 +7,17 @@ import { readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 
 const HOSTS_FILE = "/etc/hosts";
-/** A name that was found is asked for again after this time; one that was not, each time. */
+/** Time for which a resolved name is cached. Failures are not cached. */
 const KNOWN_MS = 60_000;
 const KNOWN_MAX = 1024;
 
-/** Questions that are under way: a name service that hangs is not asked the same thing again. */
+/** Lookups under way, so that a name service that hangs is not asked for the same name again. */
 const asked = new Map<string, Promise<boolean>>();
 const foundAtMs = new Map<string, number>();
 
 /**
  * Names that this host does not resolve as its programs would (hosts file and name service), each
- * as a warning. Addresses are passed over. Waits `timeoutMs` at most for all names together.
+ * as a warning. IP addresses are skipped. Waits `timeoutMs` at most for all names together.
  */
 export async function checkNames(
   names: Iterable<string>,

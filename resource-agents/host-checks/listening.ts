@@ -77,7 +77,7 @@ export function isInTheWay(socket: ListeningSocket, wantedPort: WantedPort): boo
   return isWantedV4 && (socket.ip === "0.0.0.0" || (wanted === "0.0.0.0" && isV4(socket.ip)));
 }
 
-/** The processes that have the socket open; empty when it cannot be seen whose it is. */
+/** The processes that have the socket open; empty when its owner is not visible. */
 export function findSocketOwners(inode: string): SocketOwner[] {
   return readdirSync("/proc")
     .filter((name) => /^[1-9][0-9]*$/.test(name))
@@ -91,8 +91,8 @@ export function isPortTaken(problem: string): boolean {
 }
 
 /**
- * Finds what is in the way of a server's ports. `isOwn` tells the server's own processes, which may
- * hold them. All processes are looked at only when something is in the way.
+ * Finds what is in the way of a server's ports. `isOwn` is true for the server's own processes,
+ * which may hold them. The processes of the host are searched only when something is in the way.
  */
 export function checkPorts(
   wanted: readonly WantedPort[],
@@ -117,8 +117,9 @@ export function checkPorts(
 }
 
 /**
- * The command that ends a process for good: systemd starts what belongs to a unit again. Null: it
- * may be a server that the cluster runs, as a child of this agent or as a unit.
+ * The command that ends a process for good: systemd would restart a unit's process after a plain
+ * kill. Null: the process may be a server that the cluster runs, as a child of this agent or as a
+ * unit.
  */
 function endOf({ pid }: SocketOwner): string | null {
   const group = readText(`/proc/${pid}/cgroup`);
@@ -135,8 +136,8 @@ function isListening({ inode }: ListeningSocket): boolean {
 }
 
 /**
- * A process that ends loses its program first and its sockets after that: it cannot be identified
- * then.
+ * True for a process that is exiting. It loses its executable before its sockets, and cannot be
+ * identified in between.
  */
 function isEnding({ pid }: SocketOwner): boolean {
   try {

@@ -42,7 +42,7 @@ export function isReachedHere(host: string): boolean {
 
 /**
  * Reason why a server cannot listen on the address now, with the ways to fix it; null: it can. The
- * host's name service is not asked: a name is the server's own to resolve.
+ * host's name service is not asked: the server resolves names itself.
  */
 export function explainAbsentAddress(ip: string, port: number): string | null {
   const absence = findAbsence(ip, port);

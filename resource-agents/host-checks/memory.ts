@@ -1,7 +1,7 @@
 /** The memory of a host; sizes in bytes. */
 export interface MemoryFacts {
   readonly totalBytes: number;
-  /** Memory that programs could still get: caches that would give way are part of it. */
+  /** Memory that programs could still get: this includes caches that can be dropped. */
   readonly availableBytes: number;
   readonly freeSwapBytes: number;
 }

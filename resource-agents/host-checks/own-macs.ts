@@ -1,12 +1,12 @@
 import { networkInterfaces } from "node:os";
 
-/** Ends of cables to containers: they come and go, and lead to no other host. */
+/** Virtual links to containers: they come and go, and lead to no other host. */
 const OF_CONTAINERS = /^veth/;
 const MACS_MAX = 256;
 
 /**
  * The hardware addresses of this host in lower case, sorted. All of them, because Linux answers for
- * an address by whichever interface the question comes.
+ * an address on whichever interface the request arrives.
  */
 export function listOwnMacs(): readonly string[] {
   const nics = Object.entries(networkInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));

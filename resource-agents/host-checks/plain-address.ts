@@ -2,7 +2,7 @@ import { isIPv6, SocketAddress } from "node:net";
 
 /**
  * An IP address in the one form that can be compared: no zone, IPv6 shortened in lower case, an
- * IPv4 address inside of IPv6 as the IPv4 one. Anything else is given back as it is.
+ * IPv4 address inside of IPv6 as the IPv4 one. Anything else is returned unchanged.
  */
 export function plainAddress(text: string): string {
   const [address = text] = withoutBrackets(text).split("%");

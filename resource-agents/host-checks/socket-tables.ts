@@ -9,7 +9,9 @@ import { readLink } from "./read-files.ts";
 const CHUNK_BYTES = 4096;
 /** A remote port, and a state that is not 0A, LISTEN. */
 const CONNECTION = /:[0-9A-F]{4} (?!0A)[0-9A-F]{2} /;
-/** Open files of a process that are looked at: a server opens its ports before clients come. */
+/**
+ * Only this many open files of a process are read: a server opens its ports before clients come.
+ */
 const FILES_MAX = 4096;
 
 /**

@@ -4,7 +4,7 @@ import type { ReadinessFinding } from "../contract.ts";
 import { warns } from "../contract.ts";
 import { listFolder, readLink } from "./read-files.ts";
 
-/** Folders of units and of the links that enable them, the strongest first. */
+/** Folders of units and of the links that enable them, highest priority first. */
 export const UNIT_FOLDERS = [
   "/etc/systemd/system",
   "/run/systemd/system",
@@ -12,7 +12,7 @@ export const UNIT_FOLDERS = [
   "/usr/lib/systemd/system",
   "/lib/systemd/system",
 ] as const;
-/** Folders whose links of `systemctl enable` are read; a distribution's own are not switchable. */
+/** Folders whose links of `systemctl enable` are read; a distribution's own cannot be disabled. */
 const ENABLING_FOLDERS = UNIT_FOLDERS.slice(0, 2);
 const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
 
@@ -20,7 +20,7 @@ const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";
 
 /**
- * Tells by files alone whether a unit starts at boot. `root` is put before all paths, for tests.
+ * Finds out from files alone whether a unit starts at boot. `root` prefixes all paths, for tests.
  */
 export function readUnitState(unit: string, root = "/"): UnitState {
   const [file] = UNIT_FOLDERS.map((folder) => join(root, folder, unit)).filter(isThere);
@@ -60,13 +60,13 @@ function readInitScriptState(unit: string, root: string): UnitState {
   return isStarted ? "enabled" : "disabled";
 }
 
-/** True for a file that takes a unit or a drop-in away: a link to /dev/null, or an empty one. */
+/** True for a file that masks a unit or a drop-in: a link to /dev/null, or an empty one. */
 export function isMask(path: string): boolean {
   if (readLink(path) === "/dev/null") return true;
   try {
     return statSync(path).size === 0;
   } catch {
-    return false; // A link to nowhere is no mask.
+    return false; // A dangling link is not a mask.
   }
 }
 

@@ -1,14 +1,14 @@
-/** Asks by `arping` who has an address, and in the same second who has the others. */
+/** Finds the owners of addresses by `arping`, many addresses in the same second. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { AddressRequest, ResourceAgentContext } from "../contract.ts";
 
-/** arping ends by itself after a second, in which all that have the address answer. */
+/** arping ends by itself after a second, which is enough for all owners to answer. */
 const ARPING_MAX_MS = 3000;
-/** Addresses for one shell: what their arpings write fits into the output that is kept. */
+/** Limit of addresses for one shell, so that their output fits into the part that is kept. */
 const SHELL_ADDRESSES_MAX = 100;
 /**
  * Runs arping for each address: $1 is the interface, $2 its option or nothing. A fork holds up the
- * agent for milliseconds, and one for each of 200 addresses would cost it their leases.
+ * agent for milliseconds, and one for each of 200 addresses would let their leases expire.
  */
 const ARPING_EACH =
   "command -v arping >/dev/null || exit 127; nic=$1 option=$2; shift 2; " +
@@ -21,7 +21,7 @@ interface Asked extends Pick<AddressRequest, "ip" | "nic"> {
   readonly isHeld: boolean;
 }
 
-/** Addresses that one command asks for, and all that it writes. */
+/** Addresses that one command asks for, and its output. */
 interface Batch {
   readonly places: [Asked, ...Asked[]];
   readonly written: Promise<string | null>;
@@ -31,8 +31,8 @@ interface Batch {
 const gathering = new Set<Batch>();
 
 /**
- * The hardware addresses of all that answer by ARP, this host's other interfaces too; null: there
- * is no arping. Addresses that are asked for at the same time share a command.
+ * The hardware addresses of all hosts that answer by ARP, this host's other interfaces included.
+ * Null: arping is not installed. Addresses that are asked for at the same time share a command.
  */
 export async function askTogether(
   context: ResourceAgentContext,
@@ -59,13 +59,13 @@ function beginBatch(context: ResourceAgentContext, first: Asked): Batch {
   return batch;
 }
 
-/** All that the arpings have written; null: there is none. */
+/** The output of all the arpings; null: arping is not installed. */
 async function arping(
   context: ResourceAgentContext,
   places: Batch["places"],
 ): Promise<string | null> {
   const [{ ip, nic, isHeld }] = places;
-  // An owner of the address answers no question that comes from the same address.
+  // An owner ignores requests that come from its own address; -D sends them from 0.0.0.0.
   const option = isHeld ? ["-D"] : [];
   const [program, ...args] =
     places.length === 1

@@ -19,7 +19,7 @@ const findConnected = inRounds(async (ips: readonly string[]) => {
   return new Set(found.flat());
 });
 
-/** True while a connection to this address of this host is open. Unreadable is none. */
+/** True while a connection to this address of this host is open. False if that cannot be read. */
 export async function hasConnections(ip: string): Promise<boolean> {
   return (await findConnected(ip)).has(ip);
 }
@@ -31,8 +31,9 @@ export function isOpenAt(line: string, wanted: ReadonlySet<string>): boolean {
 }
 
 /**
- * The forms in which the kernel writes an address there: 32-bit words of the network order, each as
- * the number that it is on this host. An IPv4 address stands in IPv6 sockets as well.
+ * The forms in which the kernel writes an address there: 32-bit words in network order, each
+ * printed as a little-endian number. An IPv4 address also appears in its mapped form in IPv6
+ * sockets.
  */
 export function kernelForms(ip: string): readonly string[] {
   const v6 = isIPv6(ip);
@@ -41,12 +42,15 @@ export function kernelForms(ip: string): readonly string[] {
   return v6 ? [text] : [text, `0000000000000000FFFF0000${text}`];
 }
 
-/** An IPv6 address as 32 hexadecimal digits, in the order of the network. */
+/** An IPv6 address as 32 hexadecimal digits, in network order. */
 export function hexOfV6(ip: string): string {
   return wordsOfV6(ip).map(hex).join("");
 }
 
-/** Reads piece by piece, and only until each has been found: there may be hundreds of thousands. */
+/**
+ * Streams the table, and stops once every address is found: it may have hundreds of thousands of
+ * rows.
+ */
 async function findOpenIn(table: string, ips: readonly string[]): Promise<readonly string[]> {
   const wanted = new Set(ips.flatMap(kernelForms));
   const found: string[] = [];

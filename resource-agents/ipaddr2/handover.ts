@@ -2,12 +2,12 @@
  * A planned move of an address without a lost request, as a live migration:
  *
  *   source: migrate_to ── notes that its next stop hands over; from the target's announcement on it
- *           answers no more questions for the address
- *   target: migrate_from ─ holds the address too, announces it, and passes on to the source what
+ *           no longer answers ARP or neighbour requests for the address
+ * target: migrate_from ─ holds the address too, announces it, and passes on to the source what
  *           belongs to connections that it does not know
  *   source: stop ──────── lets connections end for a bounded time, then removes the address
  *
- * All that is set up in the kernel for this ends by itself at the bound, whoever dies meanwhile.
+ * All kernel rules for this expire by themselves at that time limit, even if a process dies.
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -19,11 +19,11 @@ import { hasConnections } from "./connections.ts";
 import { runNft } from "./run-nft.ts";
 import { silenceTable } from "./silence.ts";
 
-/** Time after which a migration has ended somehow: a stop is then a plain one again. */
+/** Time after which a migration counts as over: a stop is then a plain one again. */
 const MARK_VALID_MS = 120_000;
 /**
- * Shortest time for which the source keeps the address: clients that asked in the moment in which
- * both answered learn of the target by its second announcement.
+ * Shortest time for which the source keeps the address: clients that asked while both nodes
+ * answered learn of the target from its second announcement.
  */
 const KEPT_AT_LEAST_MS = 250;
 const DRAIN_POLL_MS = 20;
@@ -47,19 +47,20 @@ export function takeHandoverMark(context: ResourceAgentContext): boolean {
   return true;
 }
 
-/** True when such a stop was begun and has not come to its end. */
+/** True when such a stop was begun and has not finished. */
 export function wasStopCutShort(context: ResourceAgentContext): boolean {
   return isValidMark(begunOf(context));
 }
 
-/** The stop has come to its end. */
+/** Notes that the stop has finished. */
 export function noteHandedOver(context: ResourceAgentContext): void {
   rmSync(begunOf(context), { force: true });
 }
 
 /**
  * The target passes packets for the address on to `sourceMac` for `forMs`, unless they belong to a
- * connection that began here. Null, or why it does not: then the connections of the source are cut.
+ * connection that began here. Null on success. Otherwise the reason, and the connections of the
+ * source are cut.
  */
 export async function passOnToSource(
   context: ResourceAgentContext,
@@ -86,8 +87,8 @@ export async function passOnToSource(
 }
 
 /**
- * The source answers no more questions for the address, and waits until its connections have ended,
- * at most `forMs`. Where it cannot fall silent it does not wait either: two would answer.
+ * Makes the source stop answering for the address, and waits until its connections have ended, at
+ * most `forMs`. If it cannot be silenced it returns at once, because both nodes would answer.
  */
 export async function letConnectionsEnd(
   context: ResourceAgentContext,
@@ -106,7 +107,7 @@ export async function letConnectionsEnd(
   }
 }
 
-/** Removes what a handover has left in the kernel, once it has no effect any more. */
+/** Removes what a handover has left in the kernel, once it has expired. */
 export async function clearHandover(
   context: ResourceAgentContext,
   { olderThanMs }: { readonly olderThanMs: number },
@@ -137,7 +138,7 @@ export function fallSilent(
   return load(context, `${family} ${tableName(context, "silent")}`, lines);
 }
 
-/** Puts a table in place of one of the same name. Null, or what nft said. */
+/** Loads a table, replacing one of the same name. Null on success, else nft's error. */
 async function load(
   context: ResourceAgentContext,
   table: string,
@@ -170,7 +171,7 @@ function isMac(text: string): boolean {
   return /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(text);
 }
 
-/** Milliseconds that no setting of the clock changes, the same for all processes of the host. */
+/** Monotonic milliseconds, the same for all processes of the host. */
 function sinceBootMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }

@@ -37,23 +37,20 @@ import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts
 /** Time that another owner of the address has to answer before a start. */
 const OWNER_WAIT_MS = 20;
 /**
- * The same when the cluster itself had the address until this moment: the owner has let go, and a
- * link that is well answers within 1 ms.
+ * The same when the cluster itself held the address until now: the owner has released it, and a
+ * healthy link answers within 1 ms.
  */
 const OWNER_WAIT_AFTER_STOP_MS = 5;
-/**
- * The same before a repair: each millisecond is outage, and a link that is well answers within 1
- * ms.
- */
+/** The same before a repair: each millisecond is outage, and a healthy link answers within 1 ms. */
 const OWNER_WAIT_REPAIR_MS = 10;
 
 /**
- * Longest wait for the other node: it ends what somebody added there, at the latest once its agent
- * runs again.
+ * Longest wait for the other node to remove an address that was added there by hand. It does so at
+ * the latest when its agent runs again.
  */
 const PEER_LETS_GO_MAX_MS = 10_000;
 
-/** Longest part of a handover that a look at other owners waits for, and the time of a move. */
+/** Longest part of a handover that the check for other owners waits for, and the time of a move. */
 const HANDOVER_WAIT_MAX_MS = 5000;
 const MOVE_MS = 500;
 
@@ -114,7 +111,7 @@ async function start(
   });
 }
 
-/** The source of a planned move: it goes on as it is until the target holds the address. */
+/** The source of a planned move: it keeps serving until the target holds the address. */
 async function migrateTo(
   context: ResourceAgentContext,
   settings: IpSettings,
@@ -172,8 +169,8 @@ async function hold(
   if (held.length === 0 && nic !== "lo") {
     const owner = await findLastOwner(context, request, patience);
     if (owner !== null) {
-      // A machine outside of the cluster had it beside the node that has let go of it: to leave the
-      // address to that machine alone would end the service for all clients.
+      // A machine outside of the cluster had the address at the same time as the node that released
+      // it. Leaving it to that machine alone would end the service for all clients.
       const isMove = context.followsStop === true && isStranger(context, owner);
       if (!isMove) return failed(OCF_STATUS.error, explainOwner(request, owner));
       context.log(`${explainOwner(request, owner)}: moved anyway, because it was in use before`);
@@ -199,7 +196,7 @@ async function holdOnly(
   const others = held.filter(({ prefixLength }) => prefixLength !== request.prefixLength);
   if (problem !== null || others.length === 0) return problem;
   for (const other of others) await context.addresses.release(other);
-  // Removing a first address of a subnet takes its secondary ones along.
+  // Removing the primary address of a subnet also removes its secondary ones.
   return context.addresses.hold(request, { lease });
 }
 
@@ -229,7 +226,7 @@ async function remove(
     const problem = await context.addresses.release(address);
     if (problem !== null) problems.push(problem);
   };
-  // Looked for while the first one is being released, by the same question to the kernel.
+  // Started before the first release, so that both share one query to the kernel.
   const renewed = findRenewed(context, settings, known);
   for (const address of known) await release(address);
   for (const address of await renewed) await release(address);
@@ -241,14 +238,14 @@ async function remove(
       `ip "${settings.ip}": still on ${where} after its removal: ${problems.join("; ")}`,
     );
   }
-  // Gone, but a renewal that may go on would bring it back.
+  // Gone, but a renewal that is still running would bring it back.
   return problems.length === 0 ? SUCCEEDED : failed(OCF_STATUS.error, problems.join("; "));
 }
 
 type Released = Pick<KernelAddress, "ip" | "prefixLength" | "nic">;
 
 /**
- * Finds places where the address is gone but may still be in renewal: it expired, was removed by
+ * Finds places where the address is gone but may still be renewed: it expired, was removed by
  * somebody, or its NIC has gone, and may come back.
  */
 async function findRenewed(
@@ -285,7 +282,7 @@ async function monitor(
     if (ended !== null) return ended;
   }
   if (context.isProbe && context.isSupervised && place.kind === "place") {
-    // A fresh agent takes over the renewal, or the address of its predecessor would run out.
+    // A fresh agent takes over the renewal, or the address of its predecessor would expire.
     const problem = await context.addresses.hold(place.request, { lease: true });
     if (problem !== null) return failed(OCF_STATUS.error, problem);
   }
@@ -297,8 +294,8 @@ async function monitor(
 }
 
 /**
- * Removes an address that another host has: to go on renewing it would make two owners. Null: this
- * host may keep it.
+ * Removes an address that another host has: renewing it would keep two owners. Null: this host may
+ * keep it.
  */
 async function endDouble(
   context: ResourceAgentContext,

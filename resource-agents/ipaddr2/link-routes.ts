@@ -1,4 +1,4 @@
-/** The kernel's routes, which tell where an address belongs when its addresses do not. */
+/** The kernel's routes, which tell where an address belongs when the host's addresses do not. */
 
 import { isIPv6 } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";

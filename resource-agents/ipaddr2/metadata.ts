@@ -119,7 +119,9 @@ const REFUSED_PARAMETERS: readonly ResourceAgentParameter[] = [
   ),
 ];
 
-/** Metadata of ocf:heartbeat:IPaddr2; names and defaults are those of resource-agents. */
+/**
+ * Metadata of ocf:heartbeat:IPaddr2; names and defaults are those of the resource-agents package.
+ */
 export const IPADDR2_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",

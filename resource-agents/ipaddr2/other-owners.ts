@@ -10,7 +10,7 @@ import { askTogether } from "./ask-by-arp.ts";
 const ANSWER_WAIT_MS = 300;
 /** Time until a start asks again after the other node has answered. */
 const ASK_AGAIN_MS = 50;
-/** A link that loses packets also loses answers: one silence does not undo an answer. */
+/** A link that loses packets also loses answers: after an answer, this many must be missing. */
 const SILENCES_AFTER_PEER = 10;
 
 /** True when the answer came from a machine that is surely not the peer. */
@@ -27,8 +27,9 @@ export interface Patience {
 }
 
 /**
- * Finds the host that has the address; null once none has it. The other node is waited for: a start
- * that fails would keep this node from serving because of what somebody did on that one.
+ * Finds the host that has the address; null once none has it. If the other node has it, waits for
+ * it to let go: a failed start would keep this node from serving because of a mistake on the other
+ * one.
  */
 export async function findLastOwner(
   context: ResourceAgentContext,
@@ -48,11 +49,11 @@ export async function findLastOwner(
   }
 }
 
-/** This host's part in a look at others that have the address. */
+/** This host's own hold on the address, for the check for other owners. */
 export interface OwnPart {
   /** True when this host has it. */
   readonly isHeld: boolean;
-  /** The same once a planned move would be over, which it waits for. Absent: there is none. */
+  /** Waits until a planned move would be over, then says the same. Absent: no wait. */
   readonly isHeldAfterMove?: () => Promise<boolean>;
 }
 

@@ -62,9 +62,8 @@ function request(settings: IpSettings, nic: string, subnetLength: number): Addre
 }
 
 /**
- * Explains what is wrong with a `cidr_netmask` that is not that of the network around the address:
- * then the kernel takes hosts for neighbours that are not, or a neighbour for a broadcast. Null:
- * nothing.
+ * Explains a `cidr_netmask` that differs from the network around the address: the kernel then
+ * treats remote hosts as neighbours, or a neighbour as a broadcast address. Null: it does no harm.
  */
 export function explainNetmask(place: Extract<Place, { kind: "place" }>): string | null {
   const { request, networkLengths } = place;

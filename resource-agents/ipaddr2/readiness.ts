@@ -11,7 +11,7 @@ import { readText } from "../host-checks/index.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
-/** Switches that hold for a NIC when set for it or for all: the kernel takes the larger. */
+/** Sysctls that exist for each NIC and for "all": the kernel uses the larger value. */
 const SWITCHES_IPV4: readonly string[] = [
   "rp_filter",
   "arp_ignore",
@@ -49,7 +49,7 @@ export function checkReadiness(
   return findings;
 }
 
-/** The interface that was found, and the kernel's switches that decide who is answered. */
+/** The interface that was found, and the sysctls that decide which requests are answered. */
 export function listCompared(settings: IpSettings, place: Place): ComparedItem[] {
   if (place.kind !== "place") return [];
   const { ip, nic } = place.request;
@@ -60,7 +60,7 @@ export function listCompared(settings: IpSettings, place: Place): ComparedItem[]
   const ofNic = SWITCHES_IPV4.map((name) => {
     const values = [nic, "all"].map((which) => readSwitch(`net/ipv4/conf/${which}/${name}`));
     const largest = Math.max(...values.map((value) => Number(value ?? 0)));
-    // Interfaces may be called differently on the two hosts: the name says what it is for.
+    // Interfaces may have different names on the two hosts: the name says what it is for.
     return sysctl(`net.ipv4.conf.(interface of ${ip}).${name}`, String(largest));
   });
   return [...items, ...ofNic].flat();
@@ -83,7 +83,7 @@ function sysctl(name: string, value: string | null): ComparedItem[] {
   return value === null ? [] : [{ kind: "sysctl", name, value }];
 }
 
-/** Null where the kernel has no such switch. */
+/** Null where the kernel has no such sysctl. */
 function readSwitch(path: string): string | null {
   return readText(`/proc/sys/${path}`).trim() || null;
 }

@@ -18,7 +18,7 @@ const runTogether = inRounds(async (changes: readonly Change[]) => {
   return { problem, isShared: changes.length > 1 };
 });
 
-/** Carries out lines of nft, all or none. Null, or why it is none. */
+/** Applies lines of nft atomically. Null on success, else the reason. */
 export async function runNft(context: Runner, lines: readonly string[]): Promise<string | null> {
   const input = `${lines.join("\n")}\n`;
   const { problem, isShared } = await runTogether({ context, input });
@@ -30,6 +30,6 @@ async function run(context: Runner, input: string): Promise<string | null> {
   const result = await context.run("nft", ["-f", "-"], { input });
   if (isDone(result)) return null;
   if (result.kind === "notSpawned") return result.reason;
-  const said = result.stderr.trim().split("\n")[0] ?? "";
-  return said === "" ? "nft did not end in time" : said;
+  const error = result.stderr.trim().split("\n")[0] ?? "";
+  return error === "" ? "nft did not end in time" : error;
 }

@@ -15,7 +15,7 @@ const ARP_COUNT_MAX = 100;
 const ARP_INTERVAL_BOUNDS_MS = { min: 1, max: 60_000 };
 const HANDOVER_DEFAULT_S = 2;
 const HANDOVER_BOUNDS_S = { min: 0, max: 600 };
-/** The default of the shell agent, which says nothing without a clone. */
+/** The default of the shell agent, which has no effect without a clone. */
 const CLUSTERIP_HASH_DEFAULT = "sourceip-sourceport";
 const ARP_SENDERS: ReadonlySet<string> = new Set([
   "send_arp",
@@ -23,7 +23,7 @@ const ARP_SENDERS: ReadonlySet<string> = new Set([
   "iputils_arping",
   "libnet_arping",
 ]);
-/** Parameters of the shell agent that are taken over without an effect, and why. */
+/** Parameters of the shell agent that are accepted but have no effect, and why. */
 const IGNORED_WITH_REASON: ReadonlyMap<string, string> = new Map([
   ["arp_bg", "a start never waits for its announcements"],
   ["arp_sender", "packets are sent by arping and ndptool, or by the kernel"],
@@ -45,7 +45,7 @@ export interface IpSettings {
   readonly announceCount: number;
   readonly announceIntervalMs: number;
   readonly announceCountRefresh: number;
-  /** Time for which connections of a planned move may go on at the former node; 0: they are cut. */
+  /** Time for which connections of a planned move may continue on the old node; 0: they are cut. */
   readonly handoverMs: number;
   /** A line for each parameter that was given and has no effect here. */
   readonly ignored: readonly string[];
@@ -135,7 +135,9 @@ function ignoredWords(context: ResourceAgentContext): string[] {
   });
 }
 
-/** Checks parameters without an effect, too: one may be a slip for another that has an effect. */
+/**
+ * Checks parameters without an effect, too: one may have been typed in place of an effective one.
+ */
 function ignoredProblems(context: ResourceAgentContext): string[] {
   const problems: string[] = [];
   for (const name of ["arp_bg", "run_arping", "nodad", "flush_routes"]) {
@@ -148,7 +150,9 @@ function ignoredProblems(context: ResourceAgentContext): string[] {
   return problems;
 }
 
-/** Two instances of a clone would hold the same address on two nodes: why not, or null. */
+/**
+ * The reason why a clone is refused, or null: two instances would hold the address on two nodes.
+ */
 export function findCloneProblem(context: ResourceAgentContext): string | null {
   const count = parseInteger(context.meta?.["CRM_meta_clone_max"] ?? "1") ?? 1;
   if (count < 2) return null;

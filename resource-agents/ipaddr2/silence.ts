@@ -1,4 +1,4 @@
-/** Rules of nft by which a host that has an address answers no question for it for a while. */
+/** Rules of nft that drop ARP or neighbour requests for an address of this host for a while. */
 import { isIPv6 } from "node:net";
 import { hexOfV6 } from "./connections.ts";
 
@@ -9,7 +9,7 @@ export interface SilenceTable {
 }
 
 /**
- * Silent for `forMs`: from now on, or with `isWithOther` from the moment on in which another host
+ * Silent for `forMs`: from now on, or with `isWithOther` from the moment when another host
  * announces the address.
  */
 export function silenceTable(
@@ -18,7 +18,7 @@ export function silenceTable(
 ): SilenceTable {
   const { family, announced, asked } = packetsOf(ip);
   const elements = isWithOther ? "" : `elements = { ${family} timeout ${forMs}ms };`;
-  // The set holds the protocol: it is full, or there is no silence.
+  // The set has room for one element, the protocol. The silence lasts while that is in it.
   const set = `type ether_type; flags dynamic,timeout; size 1; timeout ${forMs}ms; ${elements}`;
   const lines = [
     `set silent { ${set} }`,

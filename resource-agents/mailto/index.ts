@@ -26,7 +26,7 @@ const MAIL_TIMEOUT_MS = 8000;
 const RECIPIENTS_MAX = 32;
 const SUBJECT_DEFAULT = "Resource Group";
 /**
- * A user or an address. Mailers take names that begin with a bar, a slash or a sign for commands,
+ * A user or an address. Mailers would treat names that begin with `|`, `/` or `-` as commands,
  * files and options.
  */
 const RECIPIENT = /^[A-Za-z0-9_][A-Za-z0-9_.+=%-]*(@[A-Za-z0-9][A-Za-z0-9.-]*)?$/;
@@ -120,7 +120,7 @@ async function announce(context: ResourceAgentContext, what: string): Promise<Re
   return SUCCEEDED;
 }
 
-/** Sends by the mailer that is there; every failure is a line in the log. Never rejects. */
+/** Sends the mail by the first mailer found; failures are only logged. Never rejects. */
 async function send(context: ResourceAgentContext, what: string): Promise<void> {
   const recipients = recipientsOf(context).filter((recipient) => RECIPIENT.test(recipient));
   const mailer = findMailer();
@@ -162,7 +162,7 @@ function fileOf(context: ResourceAgentContext): StateFile {
   return stateFile(context, "", "MailTo-*.state");
 }
 
-/** Removes the ends of lines, which would begin another header. */
+/** Removes line breaks, which would begin another header. */
 function headerText(text: string): string {
   return text.replace(/[\p{Cc}\s]+/gu, " ").trim();
 }

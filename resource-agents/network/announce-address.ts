@@ -1,6 +1,6 @@
 /**
- * Telling the neighbours on the link that an address is here. Without raw sockets: programs of the
- * host send, or the kernel is made to tell, by datagrams and by `ip`.
+ * Announces an address to the neighbours on the link, without raw sockets. Either programs of the
+ * host send the packets, or datagrams and `ip` make the kernel send them.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -29,12 +29,13 @@ const FREE_HOSTS_TRIED_MAX = 64;
 const KERNEL_PAUSE_MS = 50;
 
 /**
- * Many addresses that are announced again at the same time share one look at this host's addresses.
+ * Many addresses that are announced again at the same time share one reading of this host's
+ * addresses.
  */
 const OWN_PLACES_FRESH_MS = 5;
 
 let ownPlaces: { readonly readAt: number; readonly places: ReadonlySet<string> } | null = null;
-/** Missing programs that the log was told of: once in a process is enough. */
+/** Missing programs that have been logged: once in a process is enough. */
 const loggedPrograms = new Set<string>();
 /** By NIC, the run in which the kernel will advertise next: all requests before it take part. */
 const nextRuns = new Map<string, Promise<boolean>>();
@@ -52,9 +53,9 @@ export interface Announcement {
 }
 
 /**
- * Tells the link at once that the address is here, and repeats it in the background as long as it
- * is; returns without waiting. IPv4: gratuitous ARP, request and reply. IPv6: an unsolicited
- * neighbour advertisement with the override flag. Failures are only logged.
+ * Tells the link at once that the address is here, and repeats that in the background while this
+ * host holds it; returns without waiting. IPv4: gratuitous ARP, request and reply. IPv6: an
+ * unsolicited neighbour advertisement with the override flag. Failures are only logged.
  */
 export function announceAddress(request: AddressRequest, announcement: Announcement): void {
   const { ip, nic } = request;
@@ -114,7 +115,7 @@ async function repeat(
   for (let sent = 0; sent < count; sent++) {
     if (sent > 0) {
       await waitMs(intervalMs);
-      // To announce an address that another host has got since would do harm.
+      // Announcing an address that has moved to another host would do harm.
       if (!isHere(request)) return;
     }
     await act(sent === 0, sent);
@@ -138,7 +139,7 @@ function addressesOn(nic: string): readonly NetworkInterfaceInfo[] {
   );
 }
 
-/** Node.js lists an address with a label under that, such as `eth0:vip`. */
+/** Node.js lists an address with a label under the label, such as `eth0:vip`. */
 function nicOf(name: string): string | undefined {
   return name.split(":", 1)[0];
 }
@@ -151,7 +152,8 @@ async function askKernel(request: AddressRequest, announcement: Announcement): P
 
 /**
  * Used without arping: a datagram from the address to a host that is not known makes the kernel
- * broadcast an ARP request. Its sender is the address, so everyone who has an entry for it learns.
+ * broadcast an ARP request. Its sender is the address, so every host with an entry for it updates
+ * that.
  */
 async function solicitArp(request: AddressRequest): Promise<void> {
   const taken = new Set(readArpTable().map((entry) => entry.ip));
@@ -200,7 +202,7 @@ async function setOwnMac(nic: string): Promise<boolean> {
   }
 }
 
-/** Known neighbours are asked from the address: they learn its place from the question. */
+/** Solicits known neighbours from the address, so that they learn its new hardware address. */
 async function solicitIpv6Neighbours(
   request: AddressRequest,
   neighbours: NeighbourTable,

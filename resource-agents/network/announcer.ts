@@ -15,9 +15,9 @@ export interface AnnouncedPacket {
   readonly kind: PacketKind;
   readonly ip: string;
   readonly nic: string;
-  /** The first word of an address: it goes out at once, and before all others. */
+  /** True for the first announcement of an address: it goes out at once, before all others. */
   readonly isFirst?: boolean;
-  /** Asked before a packet that has waited is sent. Absent: it is. */
+  /** Called before a queued packet is sent; false drops it. Absent: it is always sent. */
   readonly isStillTrue?: () => boolean;
 }
 
@@ -50,7 +50,7 @@ sendAll() {
 }`;
 const WARM_SCRIPT = `${SEND_FUNCTION}
 while read -r line; do sendAll $line; done`;
-/** Ends with the address: to announce one that another host has got would do harm. */
+/** Ends when the address is gone: announcing one that has moved to another host would do harm. */
 const REPEAT_SCRIPT = `${SEND_FUNCTION}
 first=$1 second=$2 nic=$3 ip=$4 count=$5 pause=$6 sent=0
 sendAll "$first" "$nic" "$ip"
@@ -107,9 +107,9 @@ export function openAnnouncer(): Announcer {
 }
 
 /**
- * Writes packets as lines for the shell, each "kind nic ip" up to 32 times. The first words of
- * addresses go at once. All others wait until the programs before them have had their time: the
- * repeats of many addresses would take the processor from those that were not announced yet.
+ * Writes packets as lines for the shell, each "kind nic ip" up to 32 times. First announcements go
+ * out at once. All others wait until the programs before them have had their time: the repeats of
+ * many addresses would take the processor from those that were not announced yet.
  */
 export function sendInTurn(write: (lines: string) => void): Announcer["send"] {
   const first: AnnouncedPacket[] = [];
@@ -144,7 +144,7 @@ function wordsOf({ kind, nic, ip }: AnnouncedPacket): string {
   return `${kind} ${nic} ${ip}`;
 }
 
-/** An address that is announced again and again by a process that outlives this one. */
+/** An address that is announced repeatedly by a process that outlives this one. */
 export interface DetachedAnnouncement {
   readonly kinds: readonly [PacketKind, PacketKind];
   readonly ip: string;

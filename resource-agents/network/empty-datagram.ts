@@ -5,14 +5,14 @@ import { isIPv6 } from "node:net";
 /** The discard port: nothing has to listen there, only the address resolution matters. */
 const DISCARD_PORT = 9;
 /**
- * A datagram to an address without an answer stays in the kernel for seconds, on the account of its
- * socket. With more of them the next one would wait, and no question would go out.
+ * A datagram to an address without an answer stays in the kernel for seconds, and counts against
+ * its socket's buffer. With more of them the next one would block, and no request would go out.
  */
 const DATAGRAMS_OF_SOCKET_MAX = 32;
 
 type Family = "udp4" | "udp6";
 
-/** One socket for what is sent at the same time: each costs more than its datagrams. */
+/** One socket for what is sent at the same time: opening a socket costs more than its datagrams. */
 interface SharedSocket {
   readonly socket: Socket;
   readonly open: Set<() => void>;

@@ -12,7 +12,7 @@ import { parseShownNics, type ShownNic } from "./shown-nics.ts";
 
 const IP_TIMEOUT_MS = 5000;
 
-/** Options of the table: where failures of announcements are told, and when to end waiting. */
+/** Options of the table: where failures of announcements are logged, and when to stop waiting. */
 export interface IpCommandOptions {
   readonly log: (line: string) => void;
   readonly signal?: AbortSignal;
@@ -34,7 +34,7 @@ export function ipCommandTable(options: IpCommandOptions): AddressTable {
     release: async (address) => {
       const { ip, prefixLength, nic } = address;
       const words = ["address", "del", `${ip}/${prefixLength}`, "dev", nic];
-      // An error is no verdict: the address may have been gone before. The table decides.
+      // An error proves nothing: the address may have been gone before. The table decides.
       const problem = await change(words, options);
       const left = await verify({ ...address, isExpected: false }, list);
       return left === null ? null : (problem ?? left);

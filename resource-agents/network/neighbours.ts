@@ -10,9 +10,9 @@ import { readText } from "../host-checks/read-files.ts";
 import { sendEmptyDatagram } from "./empty-datagram.ts";
 
 const POLL_MIN_MS = 3;
-/** A link that is well answers within 1 ms. */
+/** A healthy link answers within 1 ms. */
 const ANSWER_LEAST_MS = 2;
-/** Number of looks for an answer in the time that it has. */
+/** Number of polls within the time to wait for an answer. */
 const POLLS = 10;
 /** Time for which one reading of the kernel's table, however long it is, answers many questions. */
 const ARP_TABLE_FRESH_MS = 3;
@@ -35,7 +35,7 @@ export interface NeighbourTable {
   forget(ip: string, nic: string): Promise<void>;
   /**
    * The neighbours of a NIC, read at `since` on `performance.now` at the earliest; none when they
-   * cannot be read. Many who wait for an answer may share one reading.
+   * cannot be read. Callers that wait for an answer may share one reading.
    */
   list(nic: string, since: number): Promise<readonly Neighbour[]>;
   /** The same with those that were asked and have not answered. Absent: `list` has them, too. */
@@ -57,7 +57,7 @@ export interface WhoHasQuestion {
   readonly waitMs: number;
   /**
    * Number of questions in that time, because each question and each answer may be lost; 1 by
-   * default. A busy host takes longer rather than ask less.
+   * default. A busy host takes longer rather than send fewer.
    */
   readonly questions?: number;
 }
@@ -91,7 +91,7 @@ export async function whoHas(
     await forget(question, neighbours);
     await sendQuestion(question);
     // The time counts from the question on: on a busy host its preparation alone may take as long
-    // as the wait. That time is saved again at all questions but the last.
+    // as the wait. All questions but the last wait less, to make up for that.
     const askedAt = performance.now();
     const leastMs = turn < count ? Math.min(gapMs, ANSWER_LEAST_MS) : gapMs;
     const untilAt = Math.max(askedAt + leastMs, beganAt + turn * gapMs);
@@ -100,7 +100,7 @@ export async function whoHas(
   }
 }
 
-/** A fresh question is sent at once only where the kernel remembers nothing, in whatever state. */
+/** Forgets the neighbour: the kernel asks at once only if it has no entry, in any state. */
 async function forget(question: WhoHasQuestion, neighbours: NeighbourTable): Promise<void> {
   const { ip, nic } = question;
   if (!isIPv6(ip)) {
@@ -111,7 +111,7 @@ async function forget(question: WhoHasQuestion, neighbours: NeighbourTable): Pro
   if ((await asked).some((each) => each.ip === ip)) await neighbours.forget(ip, nic);
 }
 
-/** The kernel has to know whom to send the datagram to, and asks for that. */
+/** Sends a datagram, which makes the kernel ask for the receiver's hardware address. */
 function sendQuestion({ ip, nic }: WhoHasQuestion): Promise<void> {
   return sendEmptyDatagram({ to: ip.startsWith("fe80:") ? `${ip}%${nic}` : ip, from: null });
 }
@@ -129,11 +129,11 @@ async function awaitAnswer(
   const askedAt = performance.now();
   const pollMs = Math.max(POLL_MIN_MS, Math.floor(question.waitMs / POLLS));
   for (;;) {
-    // The wait comes first: a look right after each of many questions would cost one reading for
-    // each.
+    // The wait comes first: polling right after each of many questions would read the table once
+    // for each.
     await waitMs(Math.max(0, Math.min(pollMs, Math.ceil(untilAt - performance.now()))));
     const isLast = performance.now() >= untilAt;
-    // The last look must not be one that others have taken before this time was over.
+    // The last poll must not reuse a reading that was taken before the time was over.
     const since = isLast ? untilAt : askedAt;
     const mac = isIPv6(question.ip)
       ? await askIpv6(question, neighbours, since)

@@ -4,7 +4,7 @@ import { isRecord, parseJsonRecords } from "../contract.ts";
 /** The kernel's number for a lifetime without end, in seconds. */
 const FOREVER_SECONDS = 4294967295;
 
-/** A NIC with its addresses, as `ip -json address show` tells. */
+/** A NIC with its addresses, as `ip -json address show` prints it. */
 export interface ShownNic {
   readonly name: string;
   readonly isUp: boolean;

@@ -1,10 +1,10 @@
 import type { ChildProcess } from "node:child_process";
 import { getPriority, setPriority } from "node:os";
 
-/** Comes before the usual work of a busy host: a takeover is little work that must not wait. */
+/** Priority above the usual work of a busy host: a takeover is little work that must not wait. */
 const NICENESS = -10;
 
-/** Puts a process before others that want the processor. False: not permitted, or it is gone. */
+/** Raises the scheduling priority of a process. False: not permitted, or it is gone. */
 export function makeUrgent({ pid }: Pick<ChildProcess, "pid">): boolean {
   if (pid === undefined) return false;
   try {

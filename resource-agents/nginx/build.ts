@@ -3,7 +3,7 @@ import type { ResourceAgentContext } from "../contract.ts";
 import { askBinary, knownAnswer } from "../server-process/ask-binary.ts";
 import { parseServerVersion } from "../server-process/server-version.ts";
 
-/** Facts of how a binary was built: where it looks for its files. */
+/** Build settings of a binary: where it looks for its files. */
 export interface NginxBuild {
   /** The words that `nginx -V` prints, by which two hosts are compared. */
   readonly version: string;
@@ -24,7 +24,7 @@ export const USUAL_BUILD: NginxBuild = {
   errorLog: "stderr",
 };
 
-/** Asks the binary once, and again only when the file is another. */
+/** Asks the binary once, and again only when the file has changed. */
 export async function readBuild(
   context: ResourceAgentContext,
   binary: string,
@@ -33,13 +33,13 @@ export async function readBuild(
   return answer === null ? USUAL_BUILD : parseBuild(answer);
 }
 
-/** The answer of the binary when it was asked; the usual places if it was not. */
+/** The cached answer of the binary, or the usual paths if it has not been asked. */
 export function knownBuild(binary: string): NginxBuild {
   const answer = knownAnswer(binary, "-V");
   return answer === null ? USUAL_BUILD : parseBuild(answer);
 }
 
-/** Parses what `nginx -V` prints. Paths that are left out are those of nginx's own sources. */
+/** Parses what `nginx -V` prints. Paths that it leaves out get the defaults of nginx's sources. */
 export function parseBuild(text: string): NginxBuild {
   const line = /^configure arguments:(.*)$/m.exec(text)?.[1] ?? "";
   const options = (line.match(/--(?:[^\s'"]|'[^']*'|"[^"]*")+/g) ?? []).map((word) =>

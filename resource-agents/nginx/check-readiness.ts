@@ -56,7 +56,7 @@ async function checkConfig(server: NginxServer): Promise<ReadinessFinding[]> {
   ];
   if (!config.isDaemon) return finding("blocks", `"daemon off", expected "daemon on" or nothing`);
   const refusal = await testNginxConfig(server);
-  // The address that is not here comes with the service: its own finding says so.
+  // A missing address may come with the service; `checkPlaces` reports it.
   if (refusal === null || refusal.isAddressMissing) return [];
   return finding(refusal.isLate ? "warns" : "blocks", refusal.reason);
 }

@@ -39,7 +39,7 @@ export async function explainServing(server: NginxServer): Promise<string | null
   const options = fetchOptions(server.context);
   if (settings.statusUrl !== null)
     return checkPage(settings.statusUrl, settings.statusRegex, options);
-  // A page that was only found may be meant for others, so any answer of it proves a worker.
+  // A page found in the configuration may refuse this client, so any answer proves a live worker.
   const { statusPage } = config;
   if (statusPage !== null && settings.port === null && isReachedHere(statusPage.url.hostname)) {
     const { url, host } = statusPage;
@@ -47,14 +47,13 @@ export async function explainServing(server: NginxServer): Promise<string | null
     return page.kind === "answered" ? null : `page ${url.href}: ${page.reason}`;
   }
   const listen = chooseListen(server);
-  // For one that listens on files alone, or on an address that is not here, the process has to
-  // suffice.
+  // If it listens only on unix sockets or on absent addresses, its process has to suffice.
   return listen === null ? null : askWorker(listen, options);
 }
 
 /**
- * Makes the checks of levels from 10 on, as far as they are configured. Pages that do not pass lead
- * to a look at the members, which ends at `allAt`.
+ * Runs the configured checks of level 10 and above. If pages fail, the members are probed too,
+ * until `allAt` at the latest.
  */
 export async function checkDeeper(
   server: NginxServer,
@@ -123,7 +122,7 @@ function baseUrl(server: NginxServer): URL {
   return new URL(originOf(hostOfListen(listen), listen));
 }
 
-/** The place that is asked: that of the port parameter, else the first of HTTP, else any. */
+/** The socket to query: that of the port parameter, else the first one for HTTP, else any. */
 function chooseListen({ settings, config }: NginxServer): Listen | null {
   const places = tcpListens(config).filter((each) => isReachedHere(hostOfListen(each)));
   const { port } = settings;
@@ -137,8 +136,7 @@ function chooseListen({ settings, config }: NginxServer): Listen | null {
 async function askWorker(listen: Listen, options: FetchOptions): Promise<string | null> {
   const place = { host: hostOfListen(listen), port: listen.port };
   const { timeoutMs, signal } = options;
-  // A place of another protocol may wait for words that are not known here: a connection has to
-  // suffice.
+  // The requests of other protocols are not known here, so a connection has to suffice.
   const text = listen.isHttp ? REFUSED_REQUEST : "";
   const until = listen.isHttp ? "firstBytes" : "connected";
   const answer = await askSocket(place, { text, timeoutMs, signal, until });

@@ -66,8 +66,8 @@ async function validate(
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
   const refusal = await testNginxConfig(await describeNginx(context, settings));
-  // An address that is not here comes with the service: the file itself was read to its end.
+  // A missing address may come with the service, and the file itself was parsed without errors.
   if (refusal === null || refusal.isAddressMissing) return SUCCEEDED;
-  // The file is this host's: another host may have a good one, so it is not a refusal everywhere.
+  // Not "not configured", which would hold for both nodes: the other host's file may be good.
   return failed(OCF_STATUS.notInstalled, withFile(settings.configFile, refusal.reason));
 }

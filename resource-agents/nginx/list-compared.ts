@@ -22,7 +22,7 @@ export async function listNginxCompared(
     ...compareFiles(files),
     ...comparePairs(config.certificates),
     { kind: "version", name: "nginx", value: build.version || NOT_KNOWN },
-    // One by one: a line of all of them would not say which one differs.
+    // One by one: a single item for all modules would not say which one differs.
     ...modules.sort().map((name): ComparedItem => ({ kind: "modules", name, value: "there" })),
     ...compareHost([NGINX_UNIT]),
   ];

@@ -7,7 +7,7 @@ const PORT_TLS = 443;
 
 /**
  * Members that requests are passed on to: the servers of each upstream that are not marked as down,
- * and places that are named without one. Those in a variable, or a socket in a file, are not known.
+ * and targets outside of upstreams. Targets in variables and unix sockets are left out.
  */
 export function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
   const upstreams = directives.filter(({ name, block }) => name === "upstream" && block !== null);

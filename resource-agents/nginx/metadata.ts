@@ -70,7 +70,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   ),
 ];
 
-/** Metadata of ocf:heartbeat:nginx; names are those of resource-agents. */
+/** Metadata of ocf:heartbeat:nginx; names are those of the resource-agents package. */
 export const NGINX_METADATA: ResourceAgentMetadata = {
   standard: "ocf",
   provider: "heartbeat",

@@ -105,7 +105,7 @@ function endOfLine(text: string, from: number): number {
   return end < 0 ? text.length : end;
 }
 
-/** Just before the brace that closes the block. */
+/** The index of the brace that closes the block. */
 function endOfForeign(text: string, from: number): number {
   let depth = 1;
   for (let at = from; at < text.length; at++) {

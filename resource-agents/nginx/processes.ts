@@ -22,7 +22,7 @@ export function findMaster(identity: NginxIdentity): ServerProcess | null {
   return findMasterOrLeft(identity, null).parent;
 }
 
-/** The live master process alone, or without one the workers that it left behind. */
+/** The live master process without its workers or, if there is none, its leftovers. */
 export function findMasterOrLeft(identity: NginxIdentity, pidFile: string | null): ServerProcesses {
   return findKnownParent({
     key: serverKey(identity),
@@ -33,8 +33,9 @@ export function findMasterOrLeft(identity: NginxIdentity, pidFile: string | null
 }
 
 /**
- * All processes of the server. Workers do not say whose they are: they belong to their master, and
- * those of a dead master to the group that it led, which `pidFile` or memory still name.
+ * All processes of the server. A worker's title does not name its configuration, so workers are
+ * identified by their master. Those of a dead master are identified by its process group, whose id
+ * is still in `pidFile` or in memory.
  */
 export function findNginxProcesses(
   identity: NginxIdentity,
@@ -50,7 +51,7 @@ export function findNginxProcesses(
     masterIds.has(each.parentPid) ||
     (groups.has(each.groupId) && !byId.has(each.parentPid) && !isMaster(each.args));
   const found = sortOut(all.filter(isOwn));
-  // A worker that is just being made still has its master's title, and is no master.
+  // A worker that was just forked still has its master's title, but is not a master.
   const hasMaster = found.parent !== null && masterIds.has(found.parent.pid);
   return hasMaster ? found : { parent: null, others: allOf(found) };
 }
@@ -85,7 +86,7 @@ export function isConfigTest(pid: number, binary: string): boolean {
   return readProcess(pid, binary)?.args.some((word) => /^-[qvV]*[tT]/.test(word)) ?? false;
 }
 
-/** The key of the server that parameters mean, under which facts about it are remembered. */
+/** The key under which facts about this server are cached. */
 function serverKey({ binary, configFile }: NginxIdentity): string {
   return JSON.stringify(["nginx", binary, configFile]);
 }

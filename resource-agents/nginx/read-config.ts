@@ -18,7 +18,7 @@ import type { NginxSettings } from "./settings.ts";
 const CACHED_MAX = 64;
 /** An include that includes itself would never end. */
 const DEPTH_MAX = 20;
-/** Files that hold secrets or certificates are compared by what they hold, not byte by byte. */
+/** Directives for certificates with keys, which are compared by digest and not as plain files. */
 const CERTIFICATE_NAMES = /^(?:(?:proxy|grpc|uwsgi)_)?ssl_certificate$/;
 const FILE_NAMES: ReadonlySet<string> = new Set([
   "ssl_client_certificate",
@@ -43,7 +43,7 @@ export interface Listen {
   readonly isUdp: boolean;
 }
 
-/** The status page of stub_status, and the name that its server goes by. */
+/** The status page of stub_status, and the name of its server block. */
 export interface StatusPage {
   readonly url: URL;
   readonly host: string | null;
@@ -71,16 +71,15 @@ interface Reader {
   readonly prefix: string;
   readonly folder: string;
   readonly files: string[];
-  /** Of folders, and of files as they were before they were read. */
+  /** Stamps of folders and files, taken before they were read. */
   readonly stamps: Map<string, string | null>;
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: NginxConfig }>();
 
 /**
- * Reads the configuration without asking the server, which would not tell a configuration with
- * which it cannot start now (because an address is not on this node). Read again only after a
- * change.
+ * Reads the configuration without asking nginx, which would not print one that cannot start now
+ * (because an address is not on this node). Cached until a file changes.
  */
 export function readNginxConfig(settings: NginxSettings, build: NginxBuild): NginxConfig {
   const key = JSON.stringify([settings.configFile, settings.options, build.prefix, build.pidFile]);
@@ -105,12 +104,12 @@ export function tcpListens({ listens }: NginxConfig): readonly Listen[] {
   return listens.filter(({ isUdp }) => !isUdp);
 }
 
-/** The host by which a page or a socket of this place is asked from this host. */
+/** The address at which this host reaches the socket. */
 export function hostOfListen({ host }: Listen): string {
   return host === null ? "127.0.0.1" : host === "::" ? "::1" : host;
 }
 
-/** Parses the words after `listen`; null for a socket that is a file. */
+/** Parses the words after `listen`; null for a unix socket. */
 export function parseListen(args: readonly string[], isHttp: boolean): Listen | null {
   const [place = "", ...flags] = args;
   const match = /^(?:(\[[^\]]+\]|[^\s:]+):)?([0-9]{1,5})$/.exec(place);
@@ -205,7 +204,7 @@ function listensOf(server: readonly Directive[], isHttp: boolean): Listen[] {
   return given.flatMap(({ args }) => parseListen(args, isHttp) ?? []);
 }
 
-/** The first location with stub_status, of the first place where its server listens. */
+/** The first location with stub_status, at the first TCP socket of its server block. */
 function findStatusPage(directives: readonly Directive[]): StatusPage | null {
   for (const server of serversOf(directives, "http")) {
     const path = findStatusPath(server);
@@ -246,7 +245,7 @@ function findCertificates(
       const keys = values(`${name}_key`);
       for (const [at, certificate] of values(name).entries()) {
         const key = keys[at] ?? null;
-        // A name with a variable is read at each handshake; engines and data are no files.
+        // A name with a variable is read at each handshake; engines and data are not files.
         if (/[$]|^(?:data|engine|store):/.test(certificate + (key ?? ""))) continue;
         const keyFile = key === null ? null : toPath(key);
         const pair = { certificateFile: toPath(certificate), keyFile };

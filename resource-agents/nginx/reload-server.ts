@@ -45,7 +45,7 @@ interface Replacement {
   readonly endsAt: number;
 }
 
-/** Null when all workers that take connections are new; else the reason why they are not. */
+/** Null when all workers that take connections are new; else the reason. */
 async function untilReplaced(
   server: NginxServer,
   { master, old, log, endsAt }: Replacement,

@@ -13,7 +13,7 @@ const TEST_TIMEOUT_MS = 10_000;
 /** The beginning of a line of the server: its name, or the time when it goes to a log. */
 const PREFIX = /^(?:nginx: |[0-9]{4}\/[0-9/]+ [0-9:]+ )/;
 
-/** All that an action knows of the server it acts on. */
+/** Everything that an action knows about its server. */
 export interface NginxServer {
   readonly context: ResourceAgentContext;
   readonly settings: NginxSettings;
@@ -29,7 +29,7 @@ export interface Refusal {
   readonly isLate: boolean;
 }
 
-/** The server after its binary was asked where it looks for its files. */
+/** Describes the server, after asking its binary where it looks for its files. */
 export async function describeNginx(
   context: ResourceAgentContext,
   settings: NginxSettings,
@@ -38,7 +38,7 @@ export async function describeNginx(
   return { context, settings, config: readNginxConfig(settings, build) };
 }
 
-/** The server as far as it is known without a child process: for what must not wait for one. */
+/** Describes the server without a child process, for actions that must not wait for one. */
 export function describeKnownNginx(
   context: ResourceAgentContext,
   settings: NginxSettings,
@@ -46,7 +46,7 @@ export function describeKnownNginx(
   return { context, settings, config: readNginxConfig(settings, knownBuild(settings.binary)) };
 }
 
-/** The words of the command line that say which server is meant. */
+/** The command line arguments that select this server. */
 export function serverWords({ configFile, options }: NginxSettings): string[] {
   return ["-c", configFile, ...options];
 }

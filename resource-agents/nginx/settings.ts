@@ -21,7 +21,7 @@ import { knownBuild, readBuild } from "./build.ts";
 /** The unit of both distributions. */
 export const NGINX_UNIT = "nginx.service";
 
-// The server itself comes first: another server's binary is never taken for it.
+// Unlike in the shell agent, the binary of another web server is never tried.
 const BINARIES_DEFAULT = ["/usr/local/sbin/nginx", "/usr/sbin/nginx"];
 const STATUS_REGEX_DEFAULT = /Reading: [0-9]+ Writing: [0-9]+ Waiting: [0-9]+/i;
 
@@ -29,7 +29,7 @@ const STATUS_REGEX_DEFAULT = /Reading: [0-9]+ Writing: [0-9]+ Waiting: [0-9]+/i;
 export interface NginxSettings {
   readonly binary: string;
   readonly configFile: string;
-  /** True: the configuration is that which the binary reads when none is named. */
+  /** True: the configuration is the binary's default one. */
   readonly isDefaultConfig: boolean;
   readonly port: number | null;
   readonly statusUrl: URL | null;
@@ -42,7 +42,7 @@ export interface NginxSettings {
    * Variables that its unit gives the server of the default configuration, such as OPENSSL_CONF.
    */
   readonly environment: Readonly<Record<string, string>>;
-  /** Files that people write for that unit. */
+  /** Files that administrators write for that unit. */
   readonly unitFiles: readonly string[];
   readonly gracefulMs: number;
 }

@@ -54,7 +54,7 @@ async function launch(server: NginxServer): Promise<ResourceAgentResult | null> 
   const result = await context.run(settings.binary, serverWords(settings), { environment });
   if (isDone(result)) return null;
   const complaint = `nginx did not start: ${explainOutput(result)}`;
-  // Only a failed start pays for the test; it tells a broken file from a port in use.
+  // The test runs only after a failed start; it distinguishes a broken file from a port in use.
   const refusal = await testNginxConfig(server);
   if (refusal === null || refusal.isLate || refusal.isAddressMissing) {
     return failed(OCF_STATUS.error, explainListening(server, complaint));

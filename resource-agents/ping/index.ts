@@ -10,7 +10,7 @@ import { type StateFile, stateFile } from "../state-file.ts";
 import { PING_METADATA, PING_RELOADABLE } from "./metadata.ts";
 import { type PingSettings, readPingSettings } from "./settings.ts";
 
-/** Time after its wait in which a ping should end by itself; then it is ended. */
+/** Extra time that ping gets beyond its own timeout before it is killed. */
 const PING_EXTRA_MS = 1000;
 
 /** The resource agent that tells rules how well a node is connected. */
@@ -76,7 +76,7 @@ async function monitor(
   return problem === null ? judge(settings, settled) : failed(OCF_STATUS.error, problem);
 }
 
-/** The value after the delay when it is still the same, else null: the next monitor decides. */
+/** Measures again after the delay: the score if it is unchanged, else null. */
 async function settle(
   context: ResourceAgentContext,
   settings: PingSettings,
@@ -109,18 +109,18 @@ async function reaches(
   const family = host.includes(":") ? ["-6"] : [];
   const wait = String(Math.ceil(timeoutMs / 1000));
   const args = [...family, "-n", "-q", "-c", "1", "-W", wait, ...options, host];
-  let said = "";
+  let problem = "";
   for (let tried = 0; tried < attempts && !context.signal.aborted; tried++) {
     const result = await context.run("ping", args, { timeoutMs: timeoutMs + PING_EXTRA_MS });
     if (isDone(result)) {
       if (verbosity === 2) context.log(`${host}: answers`);
       return true;
     }
-    said = describeResult(result);
+    problem = describeResult(result);
     // Another attempt helps only with a lost packet.
     if (result.kind === "exited" && result.status !== 1) break;
   }
-  if (verbosity > 0) context.log(`${host}: no answer, ${said}`);
+  if (verbosity > 0) context.log(`${host}: no answer, ${problem}`);
   return false;
 }
 

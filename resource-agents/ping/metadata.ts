@@ -5,7 +5,7 @@ import {
 } from "../contract.ts";
 import { describeStateFile } from "../state-file.ts";
 
-/** Parameters whose new value is taken at the next monitor. */
+/** Parameters whose new value takes effect at the next monitor. */
 export const PING_RELOADABLE: readonly string[] = ["dampen", "attempts", "timeout", "debug"];
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [

@@ -14,7 +14,7 @@ const ATTEMPTS_MAX = 100;
 const MULTIPLIER_MAX = 1_000_000;
 const TIMEOUT_MAX_MS = 300_000;
 const DAMPEN_MAX_MS = 3_600_000;
-/** A name or an address, with a zone at most; never an option of ping. */
+/** A name or an address, with an optional zone; never an option of ping. */
 const HOST = /^[A-Za-z0-9:][A-Za-z0-9_.:-]*(%[A-Za-z0-9_.-]+)?$/;
 const ATTRIBUTE_NAME = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 
@@ -28,7 +28,7 @@ export interface PingSettings {
   readonly timeoutMs: number;
   readonly options: readonly string[];
   readonly failureScore: number | null;
-  /** 0: nothing is told, 1: of hosts without an answer, 2: of all. */
+  /** The hosts that are logged. 0: none, 1: those without an answer, 2: all. */
   readonly verbosity: 0 | 1 | 2;
 }
 

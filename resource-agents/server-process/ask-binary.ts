@@ -10,7 +10,7 @@ const answers = new Map<string, string>();
 
 /**
  * The answer of a server's binary to an option such as -V: its standard output, then its standard
- * error. Asked again only when the file is another. Null when it says nothing.
+ * error. Cached until the file changes. Null when the binary fails or prints nothing.
  */
 export async function askBinary(
   context: ResourceAgentContext,
@@ -30,7 +30,7 @@ export async function askBinary(
   return answer;
 }
 
-/** The answer that the binary gave when it was asked; null before that. */
+/** The cached answer of the binary; null when it has not been asked yet. */
 export function knownAnswer(binary: string, option: string): string | null {
   const key = answerKey(binary, option);
   return key === null ? null : (answers.get(key) ?? null);

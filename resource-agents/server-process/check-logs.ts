@@ -3,7 +3,7 @@ import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
 import { warns } from "../contract.ts";
 import type { ServerProcess } from "./processes/find-processes.ts";
 
-/** Flags of an open file in /proc, in octal: written to, and at its end, as logs are. */
+/** Flags of an open file in /proc, in octal: logs are opened for writing and for appending. */
 const WRITES = 0o1;
 const APPENDS = 0o2000;
 const DELETED = / \(deleted\)$/;
@@ -15,7 +15,8 @@ const ROTATED = /(?:\.\d+|-\d{8,})(?=(?:\.[a-z]+)?$)/;
 
 /**
  * Finds the logs that were rotated without a signal to the server, which still writes to the old
- * files: the new ones stay empty, and a deleted one fills the disk unseen. Null: it is stopped.
+ * files: the new ones stay empty, and a deleted one fills the disk unseen. `server` is null when it
+ * is stopped.
  */
 export function checkLogs(
   { resource }: Pick<ResourceAgentContext, "resource">,
@@ -37,7 +38,7 @@ export function findRotated(
 ): readonly string[] {
   const former = open.flatMap((path) => {
     const name = path.replace(DELETED, "").replace(ROTATED, "");
-    // A server that writes to both has a log whose own name looks like that.
+    // If the server has both names open, the suffix is part of that log's real name.
     return name !== path && !open.includes(name) && (DELETED.test(path) || exists(name))
       ? [name]
       : [];
@@ -55,6 +56,6 @@ function listLogs(process: string): readonly string[] {
       return (flags & WRITES) !== 0 && (flags & APPENDS) !== 0 ? [path] : [];
     });
   } catch {
-    return []; // It has ended, or closed a file meanwhile: the next look tells.
+    return []; // The process has ended or closed a file meanwhile; the next check tries again.
   }
 }

@@ -34,8 +34,8 @@ export function explainPlaces(
 }
 
 /**
- * Ports that others hold (not asked of a server that runs), and addresses that are not here.
- * `isPassing` tells processes that hold a port for a moment only.
+ * Finds addresses that are not on this host and, unless the server runs, ports that other processes
+ * hold. `isPassing` is true for processes that hold a port only for a moment.
  */
 export function checkPlaces(
   context: ResourceAgentContext,
@@ -58,7 +58,7 @@ export function checkPlaces(
   return [...ports, ...addresses];
 }
 
-/** Tells the ports at which clients come: not those for this host alone. */
+/** Reports the ports that clients connect to, which excludes those on loopback. */
 export function noteClientPorts(
   { noteClientPort }: Pick<ResourceAgentContext, "noteClientPort">,
   places: readonly WantedPlace[],
@@ -76,7 +76,7 @@ function toWantedPort({ host, port }: WantedPlace): WantedPort {
   return { ip: host ?? "0.0.0.0", port };
 }
 
-/** The places that need one address on this host. */
+/** The places that need a specific address to be on this host. */
 function boundPlaces(places: readonly WantedPlace[]): { host: string; port: number }[] {
   return places.flatMap(({ host, port, isFree = false }) =>
     host === null || isFree ? [] : [{ host, port }],

@@ -5,9 +5,9 @@ export interface GivenOption {
 }
 
 /**
- * The options of a command line as getopt(3) reads them: letters may stand together, and a value
- * stands behind its letter or is the next word. Ends at the first word that is no option.
- * `lettersWithValue` are those that take one.
+ * Parses a command line as getopt(3) does: letters may be combined, and a value follows its letter
+ * directly or is the next word. Stops at the first word that is not an option. `lettersWithValue`
+ * are the letters that take a value.
  */
 export function readOptions(words: readonly string[], lettersWithValue: string): GivenOption[] {
   const found: GivenOption[] = [];

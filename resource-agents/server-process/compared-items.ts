@@ -10,8 +10,8 @@ import {
 } from "../host-checks/index.ts";
 
 /**
- * Files by what is in them, each once. Debian enables a site or a module by a link, whose target
- * says which one it is.
+ * Items that compare files by content, each file once. Debian enables a site or a module by a link,
+ * whose target says which one it is.
  */
 export function compareFiles(paths: readonly string[]): ComparedItem[] {
   return [...new Set(paths)].flatMap((name): ComparedItem[] => {
@@ -21,7 +21,9 @@ export function compareFiles(paths: readonly string[]): ComparedItem[] {
   });
 }
 
-/** Certificates by digest, keys by their public part; what cannot be read says so. */
+/**
+ * Items that compare certificates by digest and keys by their public part, or by the read error.
+ */
 export function comparePairs(pairs: readonly CertificatePair[]): ComparedItem[] {
   const keys = pairs.map(({ keyFile, certificateFile }) => keyFile ?? certificateFile);
   return [
@@ -35,7 +37,7 @@ export function comparePairs(pairs: readonly CertificatePair[]): ComparedItem[] 
   ];
 }
 
-/** Files of certificates by digest, each once; one that cannot be read says so. */
+/** Items that compare certificate files by digest, or by the read error; each file once. */
 export function compareCertificates(paths: readonly string[]): ComparedItem[] {
   return [...new Set(paths)].map((name): ComparedItem => {
     const read = readCertificates(name);

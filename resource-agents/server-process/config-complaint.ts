@@ -23,8 +23,8 @@ const OF_OPENSSL = new RegExp(
 );
 
 /**
- * The complaint with the place in front, or as it is where it names none in the known form. Of the
- * words of OpenSSL only the first reason is left.
+ * Moves file and line to the front of a complaint; one in an unknown form is left as it is. An
+ * OpenSSL error stack is cut to its first reason.
  */
 export function placeFirst(complaint: string): string {
   const { what, reason } = OF_OPENSSL.exec(complaint)?.groups ?? {};
@@ -38,17 +38,17 @@ export function placeFirst(complaint: string): string {
   return complaint;
 }
 
-/** A complaint with the file that was read, unless it begins with a place itself. */
+/** Puts the file in front of a complaint, unless that begins with a file and line already. */
 export function withFile(file: string, complaint: string): string {
   return /^\S+:[0-9]+: /.test(complaint) ? complaint : `${file}: ${complaint}`;
 }
 
-/** Advice for a mistake in a configuration: the command only says whether it is gone. */
+/** Advice for a mistake in a configuration: the command only verifies the fix. */
 export function verifyWith(words: readonly string[]): string {
   return `correct it, then verify: ${words.join(" ")}`;
 }
 
-/** The end of a reload that was done, and that the monitors of the server will not accept. */
+/** The message for a reload that succeeded, but after which the next monitor will fail. */
 export function reloadedBut(problem: string): string {
   const remedy = "correct this and reload again before the next monitor fails and restarts it";
   return `reloaded, but ${problem}; ${remedy}`;

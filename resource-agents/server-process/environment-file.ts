@@ -9,8 +9,8 @@ const ASSIGNMENT = new RegExp(
 const COMMENTS = /^[ \t]*[#;](?:\\\n|.)*$/gm;
 
 /**
- * The variables of a file as systemd reads it (systemd.exec(5), EnvironmentFile=), which is no
- * shell: quotes are taken off at the beginning of a value alone, and nothing is put in for `$`.
+ * The variables of a file as systemd reads it (systemd.exec(5), EnvironmentFile=), not as a shell
+ * would: quotes count only at the beginning of a value, and `$` is not expanded.
  */
 export function parseEnvironmentFile(text: string): Record<string, string> {
   const variables: Record<string, string> = {};
@@ -22,7 +22,7 @@ export function parseEnvironmentFile(text: string): Record<string, string> {
   return variables;
 }
 
-/** The same for a file on disk; one that is not there has none. */
+/** The same for a file on disk; a missing file has no variables. */
 export function readEnvironmentFile(path: string): Record<string, string> {
   return parseEnvironmentFile(readText(path));
 }
@@ -37,7 +37,7 @@ function unquote(part: string): string {
 }
 
 function unescapeRest(rest: string): string {
-  // Blanks at the end go, unless a backslash keeps them.
+  // Trailing blanks are dropped unless they are escaped.
   const [kept = ""] = /^(?:\\[\s\S]|[^\\])*?(?=[ \t]*$)/.exec(rest) ?? [];
   return kept.replace(/\\([\s\S])/g, (_, next: string) => (next === "\n" ? "" : next));
 }

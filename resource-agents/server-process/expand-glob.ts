@@ -4,7 +4,7 @@ import { listFolder } from "../host-checks/index.ts";
 
 const MAGIC = /[*?[]/;
 
-/** The result of a pattern with full path: the paths, sorted, and the folders looked into. */
+/** An expanded pattern: the matching paths, sorted, and the folders that were searched. */
 export interface Expanded {
   readonly paths: readonly string[];
   readonly folders: readonly string[];

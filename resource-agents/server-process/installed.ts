@@ -2,7 +2,7 @@ import { closeSync, openSync, readSync, type Stats, statSync } from "node:fs";
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import { failed, type ResourceAgentResult } from "../contract.ts";
 
-/** A path by the name of its parameter. */
+/** A path with the name of its parameter. */
 export type NamedPath = readonly [name: string, path: string];
 
 /** The files without which a server cannot run. */
@@ -13,7 +13,7 @@ export interface NeededFiles {
   readonly mayBeFolders?: boolean;
 }
 
-/** Explains in one line what of a server is missing on this host; null when all is there. */
+/** Explains in one line which file of a server is missing on this host; null when none is. */
 export function explainAbsence({
   binary,
   configs,
@@ -30,13 +30,13 @@ export function explainAbsence({
   return isScript(path) ? `${name} "${path}": is a script, expected the server binary` : null;
 }
 
-/** Null when all is there that a server needs; else what is missing. */
+/** The same as the result of an action; null when everything is installed. */
 export function checkInstalled(needed: NeededFiles): ResourceAgentResult | null {
   const absence = explainAbsence(needed);
   return absence === null ? null : failed(OCF_STATUS.notInstalled, absence);
 }
 
-/** Processes are told by their executable, which for a script would be its shell. */
+/** Processes are identified by their executable, which for a script would be its shell. */
 function isScript(path: string): boolean {
   const buffer = Buffer.alloc(2);
   const file = openSync(path, "r");

@@ -1,8 +1,8 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 
-/** Most bytes of new text that are read: a log that many write to may grow by more. */
+/** Limit on the new text that is read: a busy log may grow by more. */
 const ADDED_MAX_BYTES = 64 * 1024;
-/** Complaints that are quoted: the first ones tell the cause, those after them its effects. */
+/** Number of complaints that are quoted: the first ones give the cause, later ones its effects. */
 const COMPLAINTS_MAX = 2;
 const SERIOUS = /\[(?:\w+:)?(?:emerg|alert|crit|error)\]/;
 /** Lines that only report progress, and give no reason. */
@@ -19,8 +19,8 @@ export interface LogMark {
 }
 
 /**
- * Marks the end of a log; one that is not there yet has none. Null for a server without a file, and
- * for a pipe: to open one that no server writes to any more would hold up this process forever.
+ * Marks the end of a log; a missing file counts as empty. Null when the server logs to no file, and
+ * for a pipe: opening one that has no writer would block this process forever.
  */
 export function markLog(path: string | null): LogMark | null {
   if (path === null) return null;
@@ -32,7 +32,7 @@ export function markLog(path: string | null): LogMark | null {
   }
 }
 
-/** The text that was logged since, its beginning if it is long; "": none, or not known. */
+/** The text that was logged since the mark, at most its first 64 KiB; "": none, or not known. */
 export function readSince(mark: LogMark | null): string {
   if (mark === null) return "";
   try {
@@ -49,19 +49,18 @@ export function readSince(mark: LogMark | null): string {
       closeSync(file);
     }
   } catch {
-    return ""; // It is no file, or was not made.
+    return ""; // The log is not a file, or was never created.
   }
 }
 
 /**
- * The first complaints in what a server has logged, or the last of the lines without a level when
- * it has none; or "".
+ * The first errors in a server's log text. If it has none, the last line without a level, or "".
  */
 export function findComplaint(text: string): string {
   const lines = text.split("\n").filter((line) => line.trim() !== "" && !HARMLESS.test(line));
   const serious = lines.filter((line) => SERIOUS.test(line)).slice(0, COMPLAINTS_MAX);
-  const told = (serious.length > 0 ? serious : lines.slice(-1)).map((line) =>
+  const complaints = (serious.length > 0 ? serious : lines.slice(-1)).map((line) =>
     line.replace(HTTPD_PREFIX, "").replace(NGINX_PREFIX, "$1").trim(),
   );
-  return [...new Set(told)].join("; ");
+  return [...new Set(complaints)].join("; ");
 }

@@ -15,7 +15,7 @@ import { type DeepChecks, parseExtendedRegex, withoutCredentials } from "../web-
 /** The part of an action's context that a reader of parameters needs. */
 export type ParameterSource = Pick<ResourceAgentContext, "parameters">;
 
-/** Parameters that are being read, and the list that takes what is wrong with them. */
+/** Parameters that are being read, and the list that collects their problems. */
 export interface Reading {
   readonly context: ParameterSource;
   readonly problems: string[];
@@ -104,7 +104,7 @@ export function readPort(reading: Reading, name: string): number | null {
   return readInteger(reading, name, { min: 1, max: 65_535 });
 }
 
-/** A whole http or https address, or null when it is not given. */
+/** An absolute http or https URL, or null when it is not given. */
 export function readUrl({ context, problems }: Reading, name: string): URL | null {
   const text = textParameter(context, name);
   if (text === null) return null;

@@ -37,7 +37,7 @@ export const ABOUT_REGEX =
 /** Sentence for a parameter that only this project's agent has. */
 export const NOT_IN_SHELL_AGENT = "The agent in the resource-agents package has no such parameter.";
 
-/** Sentences that an agent adds to the common descriptions, or uses in their place. */
+/** The parts of these descriptions that differ between the agents. */
 interface DeepCheckWords {
   /** End of the sentence "it is relative to …" about `testurl`. */
   readonly relativeTo: string;

@@ -1,7 +1,7 @@
 import type { ResourceAgentContext } from "../contract.ts";
 import { askBinary } from "./ask-binary.ts";
 
-/** The words of each server before its version. HAProxy was HA-Proxy up to 2.3. */
+/** The text that each server prints before its version. HAProxy was HA-Proxy up to 2.3. */
 const VERSION = /^(?:Server version: |nginx version: |(?=HA-?Proxy version ))(.+)$/m;
 
 /** The version of a server's binary, which decides what options there are. */
@@ -13,21 +13,21 @@ export interface ServerVersion {
 }
 
 /**
- * Asks a server's binary for its version with this option, once for each file. Null when it does
- * not say: then it is not known to have any option that some release lacks.
+ * Asks a server's binary for its version with this option, once for each file. Null when it prints
+ * none: callers must then use only options that every release has.
  */
 export async function readServerVersion(
   context: ResourceAgentContext,
   binary: string,
   option: "-v" | "-vv" | "-V",
 ): Promise<ServerVersion | null> {
-  const told = await askBinary(context, binary, option);
-  return told === null ? null : parseServerVersion(told);
+  const answer = await askBinary(context, binary, option);
+  return answer === null ? null : parseServerVersion(answer);
 }
 
-/** Parses what a server's binary says of itself. */
-export function parseServerVersion(told: string): ServerVersion | null {
-  const text = VERSION.exec(told)?.[1]?.trim();
+/** Parses the version out of a binary's output. */
+export function parseServerVersion(answer: string): ServerVersion | null {
+  const text = VERSION.exec(answer)?.[1]?.trim();
   const [, major, minor] = /([0-9]+)\.([0-9]+)/.exec(text ?? "") ?? [];
   if (text === undefined || major === undefined) return null;
   return { text, major: Number(major), minor: Number(minor) };

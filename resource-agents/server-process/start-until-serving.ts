@@ -11,12 +11,12 @@ import type { ServerProcesses } from "./processes/find-processes.ts";
 
 const POLL_MS = 5;
 /**
- * A start is over when for this long none of the server's processes was there, seen in so many
- * looks: while this process itself is paused, it does not know what the server does.
+ * A start has failed when the server has had no parent process for this long, and in this many
+ * polls. Time alone is not enough, because this process may have been paused.
  */
 const ABSENT_MAX_MS = 500;
 const ABSENT_LOOKS = 10;
-/** Time after which a server that answers is asked whether it will ever answer otherwise. */
+/** Interval at which `isInVain` is asked while the server does not serve. */
 const VAIN_AFTER_MS = 2000;
 
 /** A server that is to run when an action ends. */
@@ -26,7 +26,7 @@ export interface StartableServer {
   readonly name: string;
   /** The server's own word for its parent process, for messages. */
   readonly parentWord: "parent" | "master";
-  /** The parent process, or without one what it has left behind. */
+  /** The parent process or, if there is none, its leftovers. */
   readonly find: () => ServerProcesses;
   /** Ends all of its processes. */
   readonly stop: () => Promise<ResourceAgentResult>;
@@ -34,7 +34,9 @@ export interface StartableServer {
   readonly launch: () => Promise<ResourceAgentResult | null>;
   /** Null when it serves, else what is missing. */
   readonly explain: () => Promise<string | null>;
-  /** True when it works and will go on to give the same answer: waiting longer is in vain. */
+  /**
+   * True when it works but will keep giving the same wrong answer, so that waiting is pointless.
+   */
   readonly isInVain?: () => Promise<boolean>;
   /** Null when it logs to no file. */
   readonly errorLog: string | null;
@@ -43,9 +45,9 @@ export interface StartableServer {
 }
 
 /**
- * Starts a server unless it runs, and waits until it answers. A process that was taken for it and
- * ends before it serves was not the server, such as a start by hand that failed: then the server is
- * started after all.
+ * Starts a server unless it runs, and waits until it answers. If a process that looked like the
+ * server ends before it serves (a failed manual start, for example), the server is started after
+ * all.
  */
 export async function startUntilServing(server: StartableServer): Promise<ResourceAgentResult> {
   const { context, name, errorLog, diagnose } = server;
@@ -73,14 +75,12 @@ export async function startUntilServing(server: StartableServer): Promise<Resour
   return diagnose?.(reason) ?? failed(OCF_STATUS.error, reason);
 }
 
-/**
- * The message about a server that has ended after something, with its last words if it left any.
- */
+/** The message for a server that ended right after an action, with its last complaint, if any. */
 export function explainEnd(name: string, after: string, words: string): string {
   return `${name} ended right after ${after}${words === "" ? "" : `: ${words}`}`;
 }
 
-/** Null when the server has ended instead. */
+/** Waits until the server serves or the time is over. Null when the server has ended. */
 async function untilServing(
   server: StartableServer,
   endsAt: number,

@@ -8,11 +8,11 @@ import { expandGlob } from "./expand-glob.ts";
 /** Variables that systemd gives to a service. */
 export interface UnitEnvironment {
   readonly variables: Readonly<Record<string, string>>;
-  /** Files that people write: drop-ins, units of their own, files of variables. */
+  /** Files that administrators write: drop-ins, local units, environment files. */
   readonly files: readonly string[];
 }
 
-/** A line that goes on in the next one, and a word with its quoted parts (systemd.syntax(7)). */
+/** A continued line, and a word with its quoted parts (systemd.syntax(7)). */
 const CONTINUED = /\\\n(?:[ \t]*[#;].*\n)*/g;
 const WORD = /(?:"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|\\[\s\S]|[^\s"'\\])+/g;
 const ESCAPE = /\\(?:x[0-9a-fA-F]{2}|[0-7]{3}|[\s\S])/g;
@@ -47,7 +47,7 @@ export function readUnitEnvironment(unit: string, root = "/"): UnitEnvironment |
       own = value === "" ? {} : { ...own, ...parseAssignments(text) };
     }
   }
-  // A file counts more than the unit's own lines, wherever it is named (systemd.exec(5)).
+  // Environment files override the unit's own lines, in any order (systemd.exec(5)).
   const ofFiles = environmentFiles.map(readEnvironmentFile);
   const written = unitFiles.filter((path) => !/\/lib\/systemd\//.test(path));
   return {
@@ -56,7 +56,7 @@ export function readUnitEnvironment(unit: string, root = "/"): UnitEnvironment |
   };
 }
 
-/** Sorted by name, whatever folder they are in; one of a stronger folder hides its namesakes. */
+/** Drop-ins sorted by file name. A folder of higher priority hides files of the same name. */
 function listDropIns(unit: string, root: string): string[] {
   const type = unit.slice(unit.lastIndexOf(".") + 1);
   const found = new Map<string, string>();
@@ -84,7 +84,7 @@ function readServiceSettings(path: string): { name: string; value: string }[] {
   });
 }
 
-/** Words `NAME=value`, quoted as a whole or in part; what is no assignment is left out. */
+/** Words `NAME=value`, quoted as a whole or in part; other words are left out. */
 function parseAssignments(text: string): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const [word] of text.matchAll(WORD)) {

@@ -14,7 +14,7 @@ import { readSysInfoSettings, type SysInfoSettings, type WantedDisk } from "./se
 
 const HEALTH = "#health_disk";
 const MIB = 1024 * 1024;
-/** Longest wait for a disk: nothing is known of one that hangs, and the others are told in time. */
+/** Longest wait for a disk, so that one that hangs does not delay the report of the others. */
 const DISK_TIMEOUT_MS = 5000;
 
 /** The resource agent that keeps facts of a node for rules, and says when its disks are full. */
@@ -62,7 +62,7 @@ async function record(
   return problem === null ? SUCCEEDED : failed(OCF_STATUS.error, problem);
 }
 
-/** A red disk stays recorded, as README.md says; everything else goes with the resource. */
+/** A red disk stays recorded, as README.md says; all other attributes are removed. */
 async function stop(
   context: ResourceAgentContext,
   settings: SysInfoSettings,
@@ -127,8 +127,8 @@ interface FoundDisk extends WantedDisk {
 }
 
 /**
- * Asks `df`, which knows devices as well, and which can be left behind when a disk hangs: a look by
- * this process would hold one of its few threads.
+ * Runs `df`, which also accepts devices and can be abandoned when a disk hangs. A `statfs` in this
+ * process would block one of its few threads.
  */
 function readDisks(
   context: ResourceAgentContext,

@@ -5,7 +5,7 @@ import {
 } from "../contract.ts";
 import { describeQuickActions, describeStateFile } from "../state-file.ts";
 
-/** Parameters whose new value is taken at the next monitor. */
+/** Parameters whose new value takes effect at the next monitor. */
 export const SYS_INFO_RELOADABLE: readonly string[] = ["delay", "disk_unit", "min_disk_free"];
 
 const PARAMETERS: readonly ResourceAgentParameter[] = [

@@ -8,13 +8,13 @@ import {
 } from "../server-process/read-parameters.ts";
 
 const DISKS_MAX = 32;
-/** A full path, of characters that a name of an attribute can have or that become `_`. */
+/** A full path with only slashes, which become `_`, and characters valid in attribute names. */
 const DISK = /^\/[A-Za-z0-9_./-]*$/;
 const UNIT_BYTES: ReadonlyMap<string, number> = new Map(
   ["B", "K", "M", "G", "T", "P"].map((unit, power) => [unit, 1024 ** power] as const),
 );
 
-/** A disk that is asked for, and the attribute that says what is free there. */
+/** A disk to measure, and the attribute that records its free space. */
 export interface WantedDisk {
   readonly path: string;
   readonly attribute: string;
@@ -24,7 +24,7 @@ export interface WantedDisk {
 export interface SysInfoSettings {
   readonly disks: readonly WantedDisk[];
   readonly unitBytes: number;
-  /** Null: the disks say nothing of the node's health. */
+  /** Null: the disks do not affect the node's health. */
   readonly minFreeBytes: number | null;
 }
 

@@ -12,11 +12,11 @@ export interface Question {
   readonly text: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** Extent of the answer: only that it accepts, its first bytes, or all until it closes. */
+  /** The point at which the answer is complete: on connect, at the first bytes, or on close. */
   readonly until: "connected" | "firstBytes" | "closed";
 }
 
-/** The result of a question. `answered` with "": the other side closed without a word. */
+/** The result of a question. `answered` with "": the other side closed without sending anything. */
 export type Answer =
   | { readonly kind: "answered"; readonly text: string }
   | { readonly kind: "failed"; readonly reason: string };
@@ -44,8 +44,8 @@ export function askSocket(place: SocketPlace, question: Question): Promise<Answe
     if (signal.aborted) abort();
     socket.on("connect", () => {
       isConnected = true;
-      // A question for the first bytes keeps this side open: a server may take an end for a
-      // goodbye.
+      // While waiting for the first bytes this side stays open: a server may treat a half-close as
+      // an aborted request.
       if (until === "connected") answered();
       else if (until === "firstBytes") socket.write(text);
       else socket.end(text);
@@ -57,7 +57,7 @@ export function askSocket(place: SocketPlace, question: Question): Promise<Answe
     });
     socket.on("end", answered);
     socket.on("error", (error: NodeJS.ErrnoException) => {
-      // A connection that was accepted and then reset was answered by somebody.
+      // A connection that was accepted and then reset counts as answered.
       if (isConnected && until === "firstBytes" && error.code === "ECONNRESET") answered();
       else finish({ kind: "failed", reason: error.message });
     });

@@ -1,4 +1,4 @@
-/** Meanings of POSIX bracket expressions inside brackets of a JavaScript expression, by name. */
+/** POSIX character classes by name, as written inside brackets in JavaScript. */
 const CLASSES: Readonly<Record<string, string>> = {
   alnum: "0-9A-Za-z",
   alpha: "A-Za-z",
@@ -14,7 +14,7 @@ const CLASSES: Readonly<Record<string, string>> = {
   xdigit: "0-9A-Fa-f",
 };
 
-/** An extended regular expression (`grep -Ei`) as one of JavaScript that ignores case; or null. */
+/** Translates an extended regular expression (`grep -Ei`) to JavaScript; null if it is invalid. */
 export function parseExtendedRegex(text: string): RegExp | null {
   const source = text
     .replace(/\[:([a-z]+):\]/g, (whole, name: string) => CLASSES[name] ?? whole)

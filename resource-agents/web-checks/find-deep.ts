@@ -7,15 +7,13 @@ import { isAddressHere, withoutBrackets } from "../host-checks/index.ts";
 import { findGroupsDown, type MemberGroup } from "./member-groups.ts";
 import type { WebCheck } from "./read-web-checks.ts";
 
-/** Part of the time that is kept for telling what was found. */
+/** Part of the time that is kept for reporting the result. */
 const RESERVE_MS = 200;
-/**
- * Longest time for looking up a name: a check of a name that is not known is not made from here.
- */
+/** Longest time to resolve a name. A name that does not resolve counts as not on this host. */
 const LOOKUP_MAX_MS = 1000;
 const NOT_KNOWN: DeepFinding = { checks: null, groups: null };
 
-/** The part of an action's surroundings that is needed. */
+/** The part of an action's context that is needed. */
 type DeepContext = Pick<ResourceAgentContext, "timeoutMs" | "signal">;
 
 /** A server as far as its deep checks are concerned. */
@@ -31,9 +29,10 @@ export interface DeepServer {
 }
 
 /**
- * Finds the deep checks that fail on this host. A server that runs here makes them itself, unless
- * one of them would go to an address that is elsewhere, and so to the server of the other host;
- * without one, members are connected to. A server here that does not work can tell nothing.
+ * Finds the deep checks that fail on this host. They are run against the server if it runs here,
+ * unless one of them targets an address that is elsewhere, which would reach the other host's
+ * server. Otherwise only the members are probed. If the server here does not work, the result is
+ * unknown.
  */
 export async function findDeepHere(context: DeepContext, server: DeepServer): Promise<DeepFinding> {
   const endsAt = performance.now() + context.timeoutMs - RESERVE_MS;

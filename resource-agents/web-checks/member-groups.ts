@@ -7,7 +7,7 @@ export interface Member {
   readonly port: number;
 }
 
-/** Members of which one is enough, such as those of a balancer, by its name. */
+/** A named group of members, such as a balancer. It works while any one member does. */
 export interface MemberGroup {
   readonly name: string;
   readonly members: readonly Member[];
@@ -33,8 +33,8 @@ const REACH_MAX_MS = 2000;
 const REACH_LEAST_MS = 500;
 
 /**
- * Gathers members by the name of their group, each once; one without a group is a group, and named
- * after its member. A group with a member on loopback is left out, because no other host can reach
+ * Gathers members by the name of their group, each once; a member without a group forms its own,
+ * named after it. A group with a member on loopback is left out, because no other host can reach
  * that.
  */
 export function gatherGroups(found: readonly FoundMember[]): readonly MemberGroup[] {
@@ -79,7 +79,7 @@ export async function findGroupsDown(
     if (answer.kind === "answered") reached.add(shown);
   });
   await Promise.all(asked);
-  // A wait that was broken off says nothing about the members that had not answered yet.
+  // An aborted wait says nothing about the members that had not answered yet.
   if (signal.aborted) return null;
   return groups
     .filter((group) => !group.members.some((each) => reached.has(showMember(each))))

@@ -6,7 +6,7 @@ import { oneLine } from "../../agent/core/base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { showHostPort, withoutBrackets } from "../host-checks/index.ts";
 
-/** A page longer than this is looked at as far as this. */
+/** Only this much of a page is read. */
 const BODY_MAX_BYTES = 512 * 1024;
 
 /** Longest time for one request of a monitor. */
@@ -42,13 +42,13 @@ export interface Expectation {
   readonly text: RegExp | null;
 }
 
-/** Statuses of HTTP, each with what a person wrote of them. */
+/** Ranges of HTTP statuses, and their text as configured. */
 export interface StatusRanges {
   readonly ranges: readonly (readonly [first: number, last: number])[];
   readonly shown: string;
 }
 
-/** Parses `200`, `2xx`, `200-206` and lists of them with commas or blanks; null: none of it. */
+/** Parses `200`, `2xx`, `200-206` and lists of them with commas or blanks; else null. */
 export function parseStatuses(text: string): StatusRanges | null {
   const words = text.split(/[\s,]+/).filter((word) => word !== "");
   const ranges = words.flatMap((word): [number, number][] => {
@@ -111,7 +111,7 @@ export function explainPage(url: URL, page: Page, expected: Expectation): string
   if (!isStatusExpected(page.status, expected)) {
     return `${name}: answered ${page.status}, ${status}`;
   }
-  // Lines are joined, so that an expression may reach over their ends.
+  // Lines are joined, so that an expression can match across them.
   const { text } = expected;
   if (text === null || text.test(page.body.replace(/[\r\n]/g, " "))) return null;
   const start = oneLine(page.body, 60);
@@ -166,7 +166,7 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
     const endLate = (time: string): void => {
       isLate = true;
       const reason = new Error(`no ${answer} ${time}`);
-      fail(reason); // Before the response says in its own words that it was cut off.
+      fail(reason); // First, so that this reason wins over the response's own "aborted".
       request.destroy(reason);
     };
     const timer = setTimeout(() => {
@@ -194,7 +194,9 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
   });
 }
 
-/** The name that a server with TLS chooses its certificate by. An address is none. */
+/**
+ * The name that a server with TLS chooses its certificate by. An IP address is not sent as a name.
+ */
 function serverName(url: URL, { tlsName, host }: FetchOptions): { readonly servername?: string } {
   if (url.protocol !== "https:") return {};
   const name = tlsName ?? host?.replace(/:[0-9]+$/, "") ?? url.hostname;
@@ -211,7 +213,7 @@ export function originOf(host: string, listen: { port: number; isTls: boolean })
   return `${listen.isTls ? "https" : "http"}://${showHostPort(host, listen.port)}`;
 }
 
-/** The port that a URL leads to, also where it names none. */
+/** The port of a URL, or the default port of its scheme. */
 export function portOf(url: URL): number {
   return url.port === "" ? (url.protocol === "https:" ? 443 : 80) : Number(url.port);
 }

@@ -3,7 +3,7 @@ import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import { parseExtendedRegex } from "./extended-regex.ts";
 import { type Expectation, parseStatuses } from "./page.ts";
 
-/** More checks than this are a mistake: all of them are made at once. */
+/** More checks than this are a mistake: all of them run at once. */
 const CHECKS_MAX = 100;
 const KEYS: ReadonlySet<string> = new Set([
   "url",
@@ -13,7 +13,7 @@ const KEYS: ReadonlySet<string> = new Set([
   "tlsname",
   "user",
   "password",
-  // Of the shell agents; of the options only the header Host means something here.
+  // Keys of the shell agents. Of `client_opts`, only a Host header is used here.
   "client",
   "client_opts",
 ]);
@@ -84,7 +84,7 @@ export function readWebChecks(source: WebCheckSource): WebChecksResult {
 
 /**
  * Parses a file of checks: each begins with `test NAME`, has lines `word value`, and ends with
- * `end`. A colon after the word does no harm. Lines that begin with # are comments.
+ * `end`. A colon after the word is allowed. Lines that begin with # are comments.
  */
 export function parseTestConfig(text: string): ReadonlyMap<string, ReadonlyMap<string, string>> {
   const checks = new Map<string, Map<string, string>>();
@@ -103,7 +103,7 @@ export function parseTestConfig(text: string): ReadonlyMap<string, ReadonlyMap<s
 
 const NAMELESS = { name: null, host: null, tlsName: null } as const;
 
-/** The file is this host's: what is wrong with it says nothing about the other one. */
+/** Reads a file of checks. Its faults are "not installed": the other host's file may be good. */
 function readCheckFile(path: string, { name, base }: WebCheckSource): WebChecksResult {
   const wrong = (problem: string): WebChecksResult => ({
     kind: "refused",

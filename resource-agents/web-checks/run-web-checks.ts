@@ -11,7 +11,7 @@ import {
 } from "./page.ts";
 import type { WebCheck, WebChecksResult } from "./read-web-checks.ts";
 
-/** Statuses that a balancer answers itself when it gets nothing good from its members. */
+/** Statuses that a balancer answers itself when its members give no valid answer. */
 const GATEWAY_ERRORS: ReadonlySet<number> = new Set([502, 503, 504]);
 
 /** The result of one check. `membersDown`: the balancer works, and its members do not. */
@@ -23,10 +23,10 @@ interface Outcome {
 }
 
 /**
- * Makes all checks at once, so that they take as long as the slowest, `timeoutMs` at most. Success
- * when each passes; a failure that names every check that did not; degraded when all that did not
- * were answered 502, 503 or 504: the balancer works, and its members do not. Both say which checks
- * did not pass, for the other node to be asked.
+ * Runs all checks at once, so that they take as long as the slowest, `timeoutMs` at most. Succeeds
+ * when all pass. The result is "degraded" when every failed check got 502, 503 or 504: the balancer
+ * works, and its members do not. Otherwise it is an error. Both list the failed checks, so that the
+ * other node can be asked about them.
  */
 export async function runWebChecks(
   checks: readonly WebCheck[],

@@ -6,19 +6,19 @@ import { allOf } from "../server-process/processes/find-processes.ts";
 import { isStopped, readState } from "../server-process/processes/stopped-processes.ts";
 import { tryConnect } from "./page.ts";
 
-/** Time before the first look: most answers come earlier. */
+/** Time before the first sample of the processes: most answers come earlier. */
 const FIRST_LOOK_MS = 50;
 const LOOK_MS = 250;
 /**
- * Looks in a row that find nothing done. Together they last longer than a second, after which the
- * parent of a living httpd has looked at its workers again.
+ * Number of samples in a row without activity. Together they last longer than a second, which is
+ * how often the parent of a healthy httpd checks its workers.
  */
 const STILL_LOOKS = 5;
-/** A look that comes so late tells of this host, not of the server: counting begins again. */
+/** A sample this late means that the host stalled, not the server: the count starts again. */
 const LATE_MS = 2 * LOOK_MS;
-/** The connection that wakes a living server; it is closed as soon as it is there. */
+/** The connection that wakes a healthy server; it is closed as soon as it is accepted. */
 const WAKING = { timeoutMs: LOOK_MS, isIpv6First: false };
-/** More threads than this are not looked at: it would take longer than it saves. */
+/** With more threads than this, sampling them would take longer than it saves. */
 const THREADS_MAX = 4000;
 
 /** A server that is being asked for something. */
@@ -30,20 +30,20 @@ export interface AskedServer {
 }
 
 /**
- * The result of asking a server, or the reason why it will not answer, whichever is known first. A
- * request wakes a living server at once, however busy it is. One whose processes do nothing for
- * more than a second although they were asked, and wait neither for a processor nor for a disk nor
- * for a debugger, stands still: no time limit has to run out to know that. One that waits for a
- * member to answer does nothing either, and is woken by a connection before the last look. All
- * others get all the time that `answer` takes. The request goes on until its own limit, or until
- * the server is ended.
+ * The result of asking a server, or the reason why it will not answer, whichever is known first.
+ *
+ * A request wakes a healthy server at once, however busy it is. So a server hangs if its processes
+ * stay idle for more than a second after a request, and are not waiting for a processor, a disk or
+ * a debugger; no timeout has to pass to know that. A server that waits for a member is idle too, so
+ * a connection wakes it before the last sample. All other servers get as long as `answer` takes.
+ * The request continues until its own timeout, or until the server is ended.
  */
 export async function answerOrStill(
   answer: Promise<string | null>,
   server: AskedServer,
 ): Promise<string | null> {
-  // At another host an answer says nothing of these processes, and a name may take long to be
-  // looked up.
+  // An answer from another host says nothing about these processes, and resolving a name may be
+  // slow.
   if (server.url !== null && !isOfThisHost(server.url)) return answer;
   const end = new AbortController();
   const ended = answer.finally(() => end.abort());
@@ -98,7 +98,7 @@ function lookAt(processes: ServerProcesses): Look {
 }
 
 function hasStoodStill(before: Look, { threads, runs, stoppedWorkers }: Look): boolean {
-  // The parent alone answers no client: it may go on while its workers are stopped.
+  // The parent alone answers no client: it may stay active while its workers are stopped.
   if (stoppedWorkers !== "" && stoppedWorkers === before.stoppedWorkers) return true;
   if (runs === null || runs !== before.runs) return false;
   // A thread that waits for a processor, a disk or a debugger has a reason to do nothing.

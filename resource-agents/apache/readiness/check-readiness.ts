@@ -25,7 +25,7 @@ const NAMES_TIMEOUT_MS = 2000;
 const SYSCONFIG_FILE = "/etc/sysconfig/httpd";
 
 /**
- * Finds what would make a start here fail, and what would be amiss after it. The server is asked
+ * Finds what would make a start here fail, and what would be wrong after it. The server is asked
  * only after one of its files has changed; all else is read from files.
  */
 export async function checkServerReadiness(
@@ -58,7 +58,7 @@ export async function checkServerReadiness(
   ];
 }
 
-/** Folders that a boot has emptied are made as a start would: without them httpd refuses. */
+/** Describes the server. Makes missing run folders as a start would, because httpd needs them. */
 async function describeReady(
   context: ResourceAgentContext,
   settings: ApacheSettings,
@@ -96,7 +96,7 @@ function checkDeepChecks(server: Server): ReadinessFinding[] {
   return result.kind === "checks" ? [] : [warns(result.reason)];
 }
 
-/** Releases of RHEL before 8 read this file; what is left in it looks as if it counted. */
+/** Releases of RHEL before 8 read this file; options left in it look effective, but are ignored. */
 function checkUnreadOptions({ settings }: Server): ReadinessFinding[] {
   const unit = findServerUnit(settings);
   const { OPTIONS = "" } = readEnvironmentFile(SYSCONFIG_FILE);

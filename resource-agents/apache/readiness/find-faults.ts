@@ -38,7 +38,7 @@ export function findConfigFaults(config: RunConfig, nowMs: number): ReadinessFin
   ];
 }
 
-/** Faults of this host: addresses that are not here, ports that others have. */
+/** Faults of this host: addresses that are not here, ports that other processes hold. */
 export function findListenFaults(
   config: RunConfig,
   settings: ApacheSettings,
@@ -68,8 +68,8 @@ function findTakenPorts(
 }
 
 /**
- * A given status page at a place of this host where no process listens. A start waits for that page
- * in vain, and fails when its time is over.
+ * Finds a `statusurl` that points to an address and port of this host where nothing listens. A
+ * start would wait for that page until its timeout.
  */
 export function findPageFault(config: RunConfig, settings: ApacheSettings): ReadinessFinding[] {
   const { statusUrl } = settings;
@@ -79,7 +79,7 @@ export function findPageFault(config: RunConfig, settings: ApacheSettings): Read
   const ips = hostname === "localhost" ? ["127.0.0.1", "::1"] : [plainAddress(hostname)];
   const own = config.facts.listens.map((each) => {
     const ip = plainAddress(each.host ?? "");
-    // A name is the server's own to resolve, and may be any address.
+    // The server resolves a name itself, so it may stand for any address.
     return { ip: isIP(ip) === 0 ? "::" : ip, port: each.port, inode: "" };
   });
   const serves = (socket: ListeningSocket): boolean =>
@@ -97,7 +97,7 @@ export function problemsOf(findings: readonly ReadinessFinding[]): string | null
   return problems.length === 0 ? null : problems.join("; ");
 }
 
-/** A module that is missing ends the server after its test: AH01177, AH01183. */
+/** Finds missing modules that pass the test, but end the server at its start: AH01177, AH01183. */
 function findModuleFaults({ modules, facts }: RunConfig): ReadinessFinding[] {
   if (!modules.has("proxy_balancer_module")) return [];
   const missing = (name: string, why: string): ReadinessFinding[] =>
@@ -110,7 +110,7 @@ function findModuleFaults({ modules, facts }: RunConfig): ReadinessFinding[] {
   ];
 }
 
-/** All addresses and one of them cannot be listened on at the same port: AH00072. */
+/** A port cannot be opened both on all addresses and on a single one: AH00072. */
 function findOverlaps(listens: readonly Listen[]): ReadinessFinding[] {
   const all = listens.filter(({ host }) => host === null);
   return listens.flatMap(({ host, port }) => {

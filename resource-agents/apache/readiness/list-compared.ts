@@ -20,7 +20,7 @@ const LOADED = "loaded";
 
 /**
  * Lists what should be the same on both nodes for this server. When the server refuses its
- * configuration, the one before counts; if that is not known, only items that do not depend on it
+ * configuration, the last accepted one is used; without one, only items that do not depend on it
  * are listed.
  */
 export async function listServerCompared(
@@ -31,7 +31,7 @@ export async function listServerCompared(
   if (explainAbsence(neededFiles(settings)) !== null)
     return [...compareFiles(ownFiles(settings)), ...ofHost];
   const server = await describeServer(context, settings, true);
-  // For a refused configuration the one before is compared: the file itself shows the difference.
+  // If the configuration is refused, the last accepted one still names the files that differ.
   const config = server.config ?? lastRunConfig(settings);
   const version = await readServerVersion(context, settings.binary, "-v");
   return [

@@ -1,4 +1,7 @@
-/** One action of one fence device. All is told on standard input: no process list shows it. */
+/**
+ * One action of one fence device. Parameters go to standard input, so that no process list shows
+ * them.
+ */
 import type { CommandResult } from "../../contract.ts";
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
@@ -8,7 +11,7 @@ import { nameOnDevice } from "./node-names.ts";
 
 const ATTEMPTS_DEFAULT = 2;
 const ATTEMPTS_MAX = 10;
-/** Minimum time for a further attempt: with less it would mean nothing. */
+/** Minimum time for a further attempt: a shorter one could not succeed. */
 const ATTEMPT_LEAST_MS = 1000;
 /** Exit status of `status` for a node that is off. */
 export const POWERED_OFF = 2;
@@ -24,7 +27,9 @@ export interface DeviceCall {
   readonly timeoutMs: number;
 }
 
-/** The end of a call; `status` is the agent's. A timeout says nothing about what the device did. */
+/**
+ * The outcome of a call; `status` is the agent's. A timeout says nothing about what the device did.
+ */
 export interface DeviceAnswer {
   readonly status: number;
   readonly output: string;
@@ -32,10 +37,10 @@ export interface DeviceAnswer {
   readonly reason: string;
 }
 
-/** Status of a call that did not come to an end. */
+/** Status of a call that did not run or did not finish. */
 const NO_STATUS = -1;
 
-/** Calls the agent, again where it fails and there is time; never rejects. */
+/** Calls the agent, and retries a failed power action while there is time; never rejects. */
 export async function callDevice(
   call: DeviceCall,
   run: RunResourceAgentCommand,
@@ -71,20 +76,20 @@ function attemptsOf({ parameters, action }: DeviceCall): number {
   return Number.isInteger(given) && given >= 1 ? Math.min(given, ATTEMPTS_MAX) : ATTEMPTS_DEFAULT;
 }
 
-/** Null where a value would be read as several parameters. */
+/** The agent's standard input; null when a value would be read as several parameters. */
 function inputOf({ agent, parameters, action, node }: DeviceCall): string | null {
   const own = Object.entries(parameters).filter(([name]) => !isClusterParameter(name));
-  const said = new Map(own.filter(([name]) => name !== "action" && name !== "nodename"));
+  const values = new Map(own.filter(([name]) => name !== "action" && name !== "nodename"));
   const argument = parameters["pcmk_host_argument"] ?? agent.nameParameter;
   if (node !== null) {
-    said.set("nodename", node);
+    values.set("nodename", node);
     const isNamed = argument !== null && argument !== "none" && argument !== "";
-    // A value that is configured by hand counts: a device with one outlet for this node.
-    const isFree = isNamed && ["", "dynamic"].includes(said.get(argument) ?? "");
-    if (isFree) said.set(argument, nameOnDevice(parameters, node));
+    // A configured value wins: the device may have one fixed outlet for this node.
+    const isFree = isNamed && ["", "dynamic"].includes(values.get(argument) ?? "");
+    if (isFree) values.set(argument, nameOnDevice(parameters, node));
   }
-  said.set("action", parameters[`pcmk_${action}_action`] ?? action);
-  const lines = [...said].map(([name, value]) => `${name}=${value}`);
+  values.set("action", parameters[`pcmk_${action}_action`] ?? action);
+  const lines = [...values].map(([name, value]) => `${name}=${value}`);
   return lines.some((line) => /[\r\n\0]/.test(line)) ? null : `${lines.join("\n")}\n`;
 }
 
@@ -105,7 +110,7 @@ function readAnswer(result: CommandResult, call: DeviceCall, timeoutMs: number):
 function readReason(stderr: string): string | null {
   const lines = stderr.split("\n").map((line) => line.replace(/^[\d-]+ [\d:,]+ /, "").trim());
   const errors = lines.filter((line) => line.startsWith("ERROR: "));
-  const told = errors.map((line) => line.slice("ERROR: ".length));
-  const last = told.filter((line) => !line.startsWith("Please use")).at(-1);
+  const messages = errors.map((line) => line.slice("ERROR: ".length));
+  const last = messages.filter((line) => !line.startsWith("Please use")).at(-1);
   return last ?? lines.filter((line) => line !== "").at(-1) ?? null;
 }

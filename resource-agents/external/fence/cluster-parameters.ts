@@ -75,14 +75,14 @@ const ALL: readonly ResourceAgentParameter[] = [
   ]),
 ];
 
-/** All of them. People are shown the long text alone, so it begins with the short one. */
+/** All these parameters. Users see only the long text, so it begins with the short one. */
 export const CLUSTER_PARAMETERS = ALL.map((one): ResourceAgentParameter => {
   return { ...one, longDescription: `${one.shortDescription}. ${one.longDescription}` };
 });
 
 const NAMES = new Set(CLUSTER_PARAMETERS.map(({ name }) => name));
 
-/** True for a parameter that is the cluster's, and not the agent's. */
+/** True for a parameter that the cluster reads, and the agent does not get. */
 export function isClusterParameter(name: string): boolean {
   return NAMES.has(name) || name.startsWith("pcmk_") || name.startsWith("crm_feature_set");
 }

@@ -10,13 +10,13 @@ export const FENCE_FOLDER_DEFAULT = "/usr/sbin";
 
 const METADATA_TIMEOUT_MS = 30_000;
 
-/** Agents that are remembered: a node that has to be fenced must not wait for metadata. */
+/** Number of agents that are cached: fencing must not wait for metadata. */
 const KNOWN_MAX = 64;
 
 /** Parameters that the cluster gives: they need not be configured. */
 const GIVEN_BY_CLUSTER: readonly string[] = ["port", "plug", "nodename"];
 
-/** A monitor of a device asks over the network: seldom is enough. */
+/** A monitor of a device goes over the network, so it runs rarely. */
 const MONITOR_INTERVAL_MS = 60_000;
 const MONITOR_TIMEOUT_MS = 60_000;
 
@@ -26,7 +26,7 @@ export interface FenceAgent {
   readonly metadata: ResourceAgentMetadata;
   /** The actions that it can be told to take. */
   readonly able: ReadonlySet<string>;
-  /** The parameter by which it is told which node; null: its device has one. */
+  /** The parameter that names the node to the agent; null: its device controls only one node. */
   readonly nameParameter: string | null;
 }
 
@@ -37,7 +37,9 @@ interface Known {
 
 const known = new Map<string, Known>();
 
-/** The fence agent of this name, or in one line why there is none; asked once while it is there. */
+/**
+ * The fence agent of this name, or a one-line reason why there is none. Cached until it changes.
+ */
 export async function findFenceAgent(
   name: string,
   run: RunResourceAgentCommand,
@@ -69,14 +71,14 @@ async function askFenceAgent(
   if (result.kind === "timedOut") return `agent "${path}": no metadata within its timeout`;
   // Imported here, so that a program sets up the XML parser only when it needs it.
   const { parseActionNames, parseMetadata } = await import("../parse-metadata.ts");
-  const said = parseMetadata(result.stdout, "", "stonith");
-  if (said === null) return `agent "${path}": prints no metadata`;
-  const names = said.parameters.map((parameter) => parameter.name);
+  const parsed = parseMetadata(result.stdout, "", "stonith");
+  if (parsed === null) return `agent "${path}": prints no metadata`;
+  const names = parsed.parameters.map((parameter) => parameter.name);
   const metadata = {
-    ...said,
+    ...parsed,
     // An agent that is called by a link may give another name.
     type: name,
-    parameters: [...said.parameters.flatMap(withoutGiven), ...CLUSTER_PARAMETERS],
+    parameters: [...parsed.parameters.flatMap(withoutGiven), ...CLUSTER_PARAMETERS],
     actions: [{ name: "monitor", timeoutMs: MONITOR_TIMEOUT_MS, intervalMs: MONITOR_INTERVAL_MS }],
   } as const;
   const nameParameter = ["port", "plug"].find((each) => names.includes(each)) ?? null;

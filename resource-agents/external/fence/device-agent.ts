@@ -1,6 +1,6 @@
 /**
- * A fence device as a resource: started, it is watched by its monitor. It fences whether it is
- * started or not, as long as it is enabled.
+ * A fence device as a resource: while it is started, its monitor watches it. It fences whether it
+ * is started or not, as long as it is enabled.
  */
 
 import { OCF_STATUS } from "../../../agent/core/base/index.ts";
@@ -19,7 +19,8 @@ import { findMistakes } from "./find-mistakes.ts";
 import { isForAnyNode } from "./node-names.ts";
 
 /**
- * Time for which an answer of the device counts: each question starts a program and a connection.
+ * Time for which a good answer of the device is cached: each question starts a program and a
+ * connection.
  */
 const ANSWER_KEPT_MS = 5 * 60_000;
 
@@ -82,7 +83,7 @@ async function validate(
   return status === 0 ? SUCCEEDED : failed(OCF_STATUS.notConfigured, reason);
 }
 
-/** A device that hangs, or refuses the password, has to be known before it is needed. */
+/** A device that hangs, or refuses the password, has to be noticed before it is needed. */
 async function checkReadiness(
   context: ResourceAgentContext,
   agent: FenceAgent,

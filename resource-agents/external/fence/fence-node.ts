@@ -1,4 +1,4 @@
-/** Fences one node by one device, as far as the device is for it. */
+/** Fences one node by one device, if the device can fence that node. */
 
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
@@ -10,7 +10,7 @@ import { hostCheckOf, isListed, nameOnDevice, readNodeMap } from "./node-names.t
 /** Longest time for the question that lets the other node win: a device may hang. */
 const GIVING_TIME_MAX_MS = 10_000;
 
-/** The action that is wanted for a node, and the device for it. */
+/** A request to fence a node, and the device to use. */
 export interface FenceWish {
   /** Such as `fence_ipmilan`. */
   readonly agentType: string;
@@ -19,12 +19,12 @@ export interface FenceWish {
   readonly method: "reboot" | "off" | "on";
   /** True: the device's own delay is kept. Fencing that a person asks for is not delayed. */
   readonly isDelayed: boolean;
-  /** True: the node may be fencing this one right now, and is to be the quicker one. */
+  /** True: the node may be fencing this one right now, and should win the race. */
   readonly letsTargetWin: boolean;
   readonly timeoutMs: number;
 }
 
-/** `otherNodes`: the device is for other nodes. Otherwise nothing is known of the node. */
+/** `otherNodes`: the device is for other nodes. `failed`: the state of the node is unknown. */
 export type FenceResult =
   | { readonly kind: "done" }
   | { readonly kind: "otherNodes" }
@@ -40,7 +40,7 @@ export interface FencePorts {
   readonly folder?: string;
 }
 
-/** Never rejects. */
+/** Fences the node. Never rejects. */
 export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<FenceResult> {
   const { run, folder } = ports;
   const agent = await findFenceAgent(wish.agentType, run, folder);
@@ -69,8 +69,9 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
 }
 
 /**
- * Takes as long as the other node needs to reach its device, however slow devices and hosts are at
- * this moment: this node first asks its own device a question, whose answer does not count.
+ * Gives the other node a head start. This node first sends its own device a query and ignores the
+ * answer. That takes about as long as the other node needs to reach its device, however slow
+ * devices and hosts are at this moment.
  */
 async function letTargetWin(about: DeviceFor, run: RunResourceAgentCommand): Promise<void> {
   const timeoutMs = Math.min(about.timeoutMs, GIVING_TIME_MAX_MS);
@@ -121,12 +122,15 @@ export async function canFence(
   }
 }
 
-/** Asks the device how this node is: its status is 0 for one that is on, 2 for one that is off. */
+/**
+ * Asks the device for the power state of the node: its status is 0 for one that is on, 2 for one
+ * that is off.
+ */
 export function askForNode(about: DeviceFor, run: RunResourceAgentCommand): Promise<DeviceAnswer> {
   return callDevice({ ...about, action: "status" }, run);
 }
 
-/** True where the device has told how the node is. */
+/** True when the device has reported the power state of the node. */
 export function isKnown({ status }: DeviceAnswer): boolean {
   return status === 0 || status === POWERED_OFF;
 }

@@ -1,13 +1,13 @@
 /**
- * Mistakes in the parameters that the cluster reads itself: no agent complains of them, and a
- * device with such a value would fence late, or not at all.
+ * Mistakes in the parameters that the cluster reads itself: no agent checks them, and a device with
+ * such a value would fence late, or not at all.
  */
 import { parseDurationMs } from "../../contract.ts";
 import type { FenceAgent } from "./describe-agent.ts";
 
 const HOST_CHECKS: ReadonlySet<string> = new Set(["static-list", "dynamic-list", "status", "none"]);
 
-/** One sentence for each value that cannot be meant; "" removes a parameter, and is none. */
+/** One message for each invalid value. "" is valid: it removes a parameter. */
 export function findMistakes(
   parameters: Readonly<Record<string, string>>,
   able: FenceAgent["able"],

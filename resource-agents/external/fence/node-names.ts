@@ -20,7 +20,7 @@ export function nameOnDevice(parameters: Parameters, node: string): string {
 /** The way to find out whether a device can fence a node. */
 export type HostCheck = "static-list" | "dynamic-list" | "status" | "none";
 
-/** `able`: what the agent can be told to do. */
+/** The configured host check, or the default for an agent with the actions in `able`. */
 export function hostCheckOf(parameters: Parameters, able: ReadonlySet<string>): HostCheck {
   const given = parameters["pcmk_host_check"] ?? "";
   if (given === "static-list" || given === "dynamic-list") return given;

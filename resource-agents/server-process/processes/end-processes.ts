@@ -1,7 +1,9 @@
 import type { ResourceAgentContext } from "../../contract.ts";
 import { isAlive, type ServerProcess } from "./find-processes.ts";
 
-/** Most servers end within a few milliseconds, and a move waits for that: it is seen at once. */
+/**
+ * Most servers end within a few milliseconds, and a move waits for that, so polling starts fast.
+ */
 const QUICK_POLL_MS = 1;
 const QUICK_FOR_MS = 50;
 const POLL_MS = 5;
@@ -14,7 +16,7 @@ export function deadlineOf({ timeoutMs }: ResourceAgentContext): number {
   return performance.now() + Math.max(timeoutMs - RESERVE_MS, POLL_MS);
 }
 
-/** True when none of the processes is alive any more, at the latest at `endsAt`. */
+/** Waits until all the processes have ended, at most until `endsAt`. True when they have. */
 export async function untilGone(
   context: ResourceAgentContext,
   processes: readonly ServerProcess[],
@@ -28,7 +30,7 @@ export async function untilGone(
   }
 }
 
-/** Signals those of the processes that are still the ones that were found. */
+/** Signals the processes that are still alive, never a later process with the same id. */
 export function signalAll(processes: readonly ServerProcess[], signal: NodeJS.Signals): void {
   for (const process of processes) {
     if (isAlive(process)) signalOne(process.pid, signal);

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { readText } from "../../host-checks/index.ts";
 
-/** A live process of a server. `startTicks` tells it from a later one with the same id. */
+/** A live process of a server. `startTicks` distinguishes it from a later one with the same id. */
 export interface ServerProcess {
   readonly pid: number;
   readonly parentPid: number;
@@ -9,14 +9,13 @@ export interface ServerProcess {
   readonly startTicks: string;
 }
 
-/** A live process with the words of its command line, as far as it has left them alone. */
+/** A live process with its command line, which the process may have overwritten. */
 export interface RunningProcess extends ServerProcess {
   readonly args: readonly string[];
 }
 
 /**
- * A server's processes: `parent` is null when it is not running, `others` may be left behind
- * then.
+ * A server's processes: `parent` is null when it is not running; any `others` are then leftovers.
  */
 export interface ServerProcesses {
   readonly parent: ServerProcess | null;
@@ -47,7 +46,7 @@ export function listProcesses(binary: string): RunningProcess[] {
 
 function readRunning(pid: number, wanted: string): RunningProcess | null {
   try {
-    // The executable first: it tells nearly all other processes apart at the price of one call.
+    // The executable is read first: that one call rules out nearly all other processes.
     const executable = readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, "");
     if (executable !== wanted || !isInOwnNamespaces(pid)) return null;
     const found = parseStat(readFileSync(`/proc/${pid}/stat`, "utf8"));
@@ -55,7 +54,7 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
     const args = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
     return { pid, ...found, args };
   } catch {
-    return null; // It has ended meanwhile, or it is another user's and this one may not look.
+    return null; // It has ended meanwhile, or it belongs to another user and cannot be read.
   }
 }
 
@@ -64,16 +63,16 @@ export function isLiveId(pid: number): boolean {
   return parseStat(readText(`/proc/${pid}/stat`)) !== null;
 }
 
-/** True while this very process is alive. */
+/** True while this process is alive; a later one with the same id does not count. */
 export function isAlive({ pid, startTicks }: ServerProcess): boolean {
   return parseStat(readText(`/proc/${pid}/stat`))?.startTicks === startTicks;
 }
 
 /**
- * Tells the parent from its workers: it leads the group that they are in, and none of them is its
- * own parent. One that has workers comes before one that has none: that may be a second start,
- * which finds the server there and ends. Workers whose parent was killed have its group still, and
- * no leader.
+ * Separates the parent from its workers. The parent leads their process group and is not a child of
+ * any of them. A candidate with workers wins over one without, which may be a second start that
+ * finds the server running and ends. Workers whose parent was killed are still in its group, which
+ * then has no leader.
  */
 export function sortOut(found: readonly ServerProcess[]): ServerProcesses {
   const pids = new Set(found.map(({ pid }) => pid));

@@ -10,9 +10,9 @@ const REMEMBERED_MAX = 64;
 /** The parent process of each server, as it was found last. */
 const parents = new Map<string, ServerProcess>();
 
-/** The way to tell the parent process of one server from all others. */
+/** The way to identify the parent process of one server. */
 export interface ParentSearch {
-  /** Tells this server from the others of its kind. */
+  /** Distinguishes this server from the others of its kind. */
   readonly key: string;
   readonly binary: string;
   readonly isOwn: (process: RunningProcess) => boolean;
@@ -21,23 +21,23 @@ export interface ParentSearch {
 }
 
 /**
- * The live parent process, or without one what it left behind, told by the same look. If it is
- * where it was last time, it is found in microseconds, and no others are looked for; otherwise all
- * processes of the host are looked at. The PID file is not needed: it may be deleted, foreign, or
- * elsewhere since the configuration was changed.
+ * Finds the live parent process or, if there is none, its leftovers. A parent that is the same as
+ * last time is found in microseconds, and `others` is then empty; otherwise all processes of the
+ * host are searched. The PID file is not used: it may be deleted, foreign, or elsewhere after a
+ * change of the configuration.
  */
 export function findKnownParent({ key, binary, isOwn, search }: ParentSearch): ServerProcesses {
   const known = parents.get(key);
   if (known !== undefined) {
     const same = readProcess(known.pid, binary);
     if (same !== null && same.startTicks === known.startTicks) {
-      // A parent that starts itself again (exec) has no words for a moment, and is still the same.
+      // A parent that re-executes itself has an empty command line for a moment.
       if (isOwn(same) || same.args.every((word) => word === ""))
         return { parent: same, others: [] };
     }
   }
   const found = search();
-  // A parent that was killed is kept: its workers are told by its group.
+  // A parent that was killed stays remembered: its workers are identified by its group.
   if (found.parent !== null) {
     if (parents.size >= REMEMBERED_MAX) parents.clear();
     parents.set(key, found.parent);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** The kernel shows times of processes in hundredths of a second on all Linux of today. */
+/** The kernel shows times of processes in hundredths of a second on every current Linux. */
 const TICK_MS = 10;
 
 /** Time for which the process has run; null when it has ended. */

@@ -8,8 +8,8 @@ export function readState(folder: string): string {
 }
 
 /**
- * True for a process that somebody has stopped (SIGSTOP): until it is told to go on it takes no
- * signal but SIGKILL, so that there is nothing to ask of it and nothing to wait for.
+ * True for a process that is stopped (SIGSTOP). Until it is continued it reacts only to SIGKILL, so
+ * asking it to end or waiting for it is pointless.
  */
 export function isStopped({ pid }: Pick<ServerProcess, "pid">): boolean {
   return readState(`/proc/${pid}`) === "T";
