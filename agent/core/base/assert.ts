@@ -1,6 +1,4 @@
-/**
- * A broken invariant: the state can no longer be trusted, so the process must end. Never catch it.
- */
+/** A broken invariant: the state cannot be trusted, so the process must end. Never catch it. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";
 }

@@ -118,9 +118,7 @@ const ASSIGNED = new RegExp(
   "gi",
 );
 
-/**
- * A word of a command line with its secret hidden: the value of `name=value`, or a URL's password.
- */
+/** A command-line word with its secret hidden: the value of `name=value`, or a URL's password. */
 export function withoutSecret(word: string): string {
   const [, name = "", value = ""] = /^([^=\s]+)=(.*)$/s.exec(word) ?? [];
   return name === "" ? shownValue("", word) : `${name}=${shownValue(name, value)}`;

@@ -50,6 +50,7 @@ export {
   OPERATION_OPTIONS,
 } from "./value-tables.ts";
 export {
+  DURATION_MAX_MS,
   normalValue,
   parseDuration,
   parseInteger,

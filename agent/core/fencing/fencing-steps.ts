@@ -100,9 +100,7 @@ export interface FencingStep {
 /** Nothing was ever fenced. */
 export const NO_FENCING: Fencing = { open: null, records: [] };
 
-/**
- * Begins a fencing. If one of the same node is under way, the request joins it and may speed it up.
- */
+/** Begins a fencing, or joins one of the same node that is under way and may speed it up. */
 export function beginFencing(fencing: Fencing, wish: FencingWish, now: Instant): Fencing {
   const { open } = fencing;
   if (open !== null && open.target === wish.target) {

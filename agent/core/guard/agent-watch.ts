@@ -27,9 +27,7 @@ export interface AgentWatch {
   readonly isUnwell: boolean;
 }
 
-/**
- * The watch after a check, and what is due: a ping, or the verdict once all pending input is read.
- */
+/** The watch after a check, and what is due: a ping, or the verdict once all input is read. */
 export interface Look {
   readonly watch: AgentWatch;
   readonly due: "nothing" | "ping" | "judgement";

@@ -28,9 +28,7 @@ import { askLease, endTask, extendLease, refuseTurn, releasePlace } from "./take
 /** A working agent releases everything cleanly within this time after the bound. */
 const BOUND_SLACK_MS = 250;
 
-/**
- * The one step of the guard. Whatever wakes the process also renews leases and checks the agent.
- */
+/** The one step of the guard. Every wake-up also renews leases and checks the agent. */
 export function stepGuard(state: Guard, event: GuardEvent, now: Instant): GuardStep {
   const reacted = react(checkLongLeases(state, now), event, now);
   const { isUnwellUntold, farewell } = reacted.state;
@@ -155,9 +153,7 @@ function acceptPong(state: Guard, ping: number | null, now: Instant): GuardStep 
   };
 }
 
-/**
- * Releases addresses here instead of in the agent, which may be busy: the peer waits only briefly.
- */
+/** Releases addresses here, because the agent may be busy and the peer waits only briefly. */
 function changeRing(
   state: Guard,
   event: GuardEvent & { readonly kind: "ringChanged" },

@@ -16,9 +16,7 @@ import {
 } from "../model/index.ts";
 import { findGoodCopy } from "./copy-command.ts";
 
-/**
- * Readiness reasons for a node that somebody took out of service, and the commands that undo that.
- */
+/** Readiness reasons for a node that was taken out of service, and the commands to undo it. */
 const IN_STANDBY = "the node is in standby";
 const IN_MAINTENANCE = "the node is in maintenance";
 const TAKES_BACK: ReadonlyMap<string, string> = new Map([

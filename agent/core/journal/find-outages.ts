@@ -89,9 +89,7 @@ export function findOutages(
   return joinOverlapping(known.sort((a, b) => a.fromWallMs - b.fromWallMs));
 }
 
-/**
- * The nodes of each resource before the first event: from its first event, or else as they are now.
- */
+/** Where each resource was active before the events: by its first event, or else as now. */
 function placesBefore(
   events: readonly ClusterEvent[],
   { activeNow }: OutageFacts,
@@ -173,9 +171,7 @@ function leaveOthers({ active, facts }: Picture, resource: ResourceId): void {
   if (facts.topLevelOf(resource)?.isClone === false) active.delete(resource);
 }
 
-/**
- * A resource found active on a lost node has survived or runs again; its other resources may not.
- */
+/** A resource found active on a lost node has survived or runs again; the others may not. */
 function findAgain({ lost }: Picture, { resource, node }: Pick<Change, "resource" | "node">): void {
   const loss = lost.get(node);
   if (loss === undefined) return;

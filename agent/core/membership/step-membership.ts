@@ -3,8 +3,8 @@
 //   alone ──the representative's proposal, installed by both──▶ paired
 //   paired ──silence, goodbye, unwell, restart, eviction, own pause or standing──▶ alone
 //
-// and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone. Only a node
-// whose standing is `well` is ever paired.
+// and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone.
+// Only a node whose standing is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../base/index.ts";
 import { leaseLifetimeSec } from "../model/index.ts";

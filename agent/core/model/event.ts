@@ -25,9 +25,7 @@ export interface OperationReport {
    * One line of the agent's own words, at most 512 characters; "" when there was nothing to say.
    */
   readonly reason: string;
-  /**
-   * True when the failure was fixed at once by the agent's `repair`: then `outcome` is a success.
-   */
+  /** True when the agent's `repair` fixed the failure at once; `outcome` is then a success. */
   readonly wasRepaired: boolean;
   /**
    * For a recurring monitor that fails, or that found something to repair: the time since the

@@ -135,9 +135,7 @@ export interface NodeHistory {
   readonly failcounts: readonly Failcount[];
   /** Attributes that last until the agent restarts. */
   readonly attributes: NameValues;
-  /**
-   * Capacities that also last until the agent restarts, for those that the node does not declare.
-   */
+  /** Capacities that the node does not declare; they also last until the agent restarts. */
   readonly utilization?: NameValues;
 }
 

@@ -13,9 +13,7 @@ const REPAIRS_WITHIN_MS = 60_000;
 /** Exit statuses of the failures that a repair can fix. */
 const REPAIRABLE: readonly number[] = [OCF_STATUS.notRunning, OCF_STATUS.error];
 
-/**
- * True when a recurring monitor has found a failure that its resource agent may repair in place.
- */
+/** True when a recurring monitor has found a failure that its agent may repair in place. */
 export function isRepairable(order: OperationOrder, found: OperationOutcome): boolean {
   if (order.operation !== "monitor" || order.intervalMs === 0) return false;
   return found.kind === "exited" && REPAIRABLE.includes(found.status);

@@ -39,9 +39,7 @@ export interface Hello {
   readonly release: string;
   /** The sender answers `askDeep`; an older release does not say so, and is not asked. */
   readonly answersDeep?: true;
-  /**
-   * Digest of the members that `stamp` leaves out; absent from releases that lack those members.
-   */
+  /** Digest of the members that `stamp` leaves out; an older release lacks them. */
   readonly newer?: string;
   /** The sender rolls back unconfirmed changes; an older release does not say so. */
   readonly takesBack?: true;

@@ -107,9 +107,7 @@ export function markEnded(walk: Walk, actionId: number, isOk: boolean): Walk {
   return { ...walk, done, failed: [...walk.failed, actionId], isAborting: true };
 }
 
-/**
- * Aborts the walk: only the rest of handovers may still begin, and running actions are waited for.
- */
+/** Aborts the walk: only the rest of handovers may begin, and running actions are awaited. */
 export function abortWalk(walk: Walk): Walk {
   return { ...walk, isAborting: true };
 }

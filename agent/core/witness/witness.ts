@@ -91,9 +91,7 @@ export interface Witness {
   /** Null: the nodes see each other. */
   readonly separation: Separation | null;
   readonly answeredAt: Instant | null;
-  /**
-   * Reason why the last question failed, and the time since which all have; null: it was answered.
-   */
+  /** Reason why the last question failed, and since when all have; null: it was answered. */
   readonly trouble: { readonly problem: string; readonly since: Instant } | null;
 }
 
@@ -106,10 +104,7 @@ export interface WitnessFacts {
   readonly hasOwn: boolean;
   /** All other evidence allows a takeover. */
   readonly isPeerSilent: boolean;
-  /**
-   * True when a takeover would start something here; called only when the store may let this node
-   * win.
-   */
+  /** True when a takeover would start something here; called only if this node may win. */
   readonly wouldTakeOver: () => boolean;
 }
 

@@ -21,9 +21,7 @@ export interface SplitHistory {
 
 /** A change that the winning configuration lacks. */
 export interface MissingChange {
-  /**
-   * The change, followed by the other side's later changes, which must be applied again after it.
-   */
+  /** The change, followed by the other side's later changes, which are applied again. */
   readonly change: UnsharedChange;
   /** False: two changes conflict, and a person has to choose. */
   readonly isClear: boolean;

@@ -12,9 +12,7 @@ import {
 } from "../../model/index.ts";
 import { findGroup, outermostId } from "../resource-tree.ts";
 
-/**
- * At most this many loops are reported at once: one constraint too many can make a great number.
- */
+/** Most loops that are reported at once: a single wrong constraint can close a great many. */
 export const LOOPS_REPORTED_MAX = 5;
 
 const INVERSE = {
@@ -62,9 +60,7 @@ export function checkOrderLoops(cib: Cib, constraints: readonly Constraint[]): r
 interface Search {
   readonly graph: Graph;
   readonly done: Set<string>;
-  /**
-   * Keyed by their constraints, because a symmetrical loop shows up for start and again for stop.
-   */
+  /** Keyed by constraints, because a symmetrical loop shows up for both start and stop. */
   readonly loops: Map<string, readonly Edge[]>;
   readonly path: { readonly key: string; readonly edge: Edge }[];
 }
@@ -206,9 +202,7 @@ function addPair(graph: Graph, cib: Cib, pair: Pair): void {
   }
 }
 
-/**
- * The resources that an id stands for: a tag's members, a template's users, or the enclosing clone.
- */
+/** The resources that an id stands for: a tag's members, a template's users, or a clone. */
 function bearersOf(cib: Cib, id: ResourceId): readonly ResourceId[] {
   const tag = cib.tags?.find((each) => each.id === id);
   const ofTemplate = listPrimitives(cib).filter(({ template }) => template === id);

@@ -14,9 +14,7 @@ export interface NewerMembers {
   readonly descriptions?: NameValues;
 }
 
-/**
- * Splits a configuration into the part that the first release knows and the rest, null if empty.
- */
+/** Splits a CIB into the part that the first release knows and the rest, null if empty. */
 export function splitNewer(cib: Cib): {
   readonly known: Cib;
   readonly newer: NewerMembers | null;

@@ -24,9 +24,7 @@ export interface UnsharedChange extends LostChange {
   readonly changes: readonly Change[];
   /** By the clock of the node that took it; left out by older releases. */
   readonly atWallMs?: number;
-  /**
-   * The change had no effect here, but may have one on the other side. Absent: it had an effect.
-   */
+  /** The change had no effect here, but may have one on the other side. Absent: it had one. */
   readonly isRepeated?: true;
 }
 
