@@ -43,6 +43,10 @@ suite("configuration of haproxy", () => {
         ["127.0.0.1", 8002],
       ],
     ],
+    ["mptcp@10.0.0.1:80", [["10.0.0.1", 80]]],
+    ["quic4@:443 ssl crt x alpn h3", []],
+    ["quic6@[::]:443,:443", [[null, 443]]],
+    ["udp@10.0.0.1:514", []],
     ["unix@/run/x.sock", []],
     ["/run/x.sock", []],
   ] as const) {

@@ -19,6 +19,9 @@ import { type ConfigLine, parseHaproxyConfig } from "./parse-config.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
+/** Host, port and last port of a TCP socket. Other prefixes, such as `quic4@`, do not match. */
+const TCP_PLACE =
+  /^(?:(?:(?:stream\+)?ipv[46]|(?:mp)?tcp[46]?)@)?([^@]*):([0-9]{1,5})(?:-([0-9]{1,5}))?$/;
 /** The files that HAProxy reads in a folder of configurations, and in a folder of certificates. */
 const CONFIG_NAME = /^[^.].*\.cfg$/;
 const CERTIFICATE_NAME = /^(?!\.|.*\.(?:key|ocsp|sctl|issuer)$)/;
@@ -77,13 +80,13 @@ function listFiles(path: string, wanted: RegExp): string[] {
   }
 }
 
-/** Parses the place of `bind`: several with commas, ranges of ports, no unix sockets. */
+/** Parses the place of `bind`: several with commas, ranges of ports, only TCP sockets. */
 export function parseBind(words: readonly string[]): Bind[] {
   const [places = "", ...flags] = words;
   const isTls = flags.includes("ssl");
   const isFree = flags.includes("transparent");
   return places.split(",").flatMap((place) => {
-    const match = /^(?:(?:ipv[46]|tcp[46]?)@)?(.*):([0-9]{1,5})(?:-([0-9]{1,5}))?$/.exec(place);
+    const match = TCP_PLACE.exec(place);
     if (match === null || match[1]?.startsWith("/")) return [];
     const text = withoutBrackets(match[1] ?? "");
     const host = text === "" || text === "*" || text === "0.0.0.0" ? null : text;
