@@ -23,7 +23,7 @@ import { readPaths } from "./paths.ts";
 export type Load = (id: string) => unknown;
 
 /** The folders of the parts and of their compiled code, and the `require` for everything else. */
-export interface CodeCache {
+interface CodeCache {
   readonly programs: string;
   /** A folder in memory: a file that a loss of power left half written would be worse than none. */
   readonly cache: string;

@@ -26,7 +26,17 @@ export function refused(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.refused, ...lines);
 }
 
-/** Mistakes that were found elsewhere: one a line. */
+/** Wrong arguments; `usage` is the expected command line after `lbctl`. */
+export function badUsage(usage: string): CtlError {
+  return refused(`usage: lbctl ${usage}`);
+}
+
+/** Refuses the command with these lines, unless there are none. */
+export function refuseAll(lines: readonly string[]): void {
+  if (lines.length > 0) throw refused(...lines);
+}
+
+/** Problems that a check of the input has found, one per line. */
 export function refusedBy(problems: readonly Problem[]): CtlError {
   return new CtlError(EXIT.refused, ...problems.map((each) => visibleLine(renderProblem(each))));
 }
@@ -34,6 +44,27 @@ export function refusedBy(problems: readonly Problem[]): CtlError {
 /** No agent, no permission, no connection, another version. */
 export function unreachable(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.unreachable, ...lines);
+}
+
+/** True for an error with the exit code `unreachable`. */
+export function isUnreachable(error: unknown): error is CtlError {
+  return error instanceof CtlError && error.exitCode === EXIT.unreachable;
+}
+
+/** The result of the work, or the `CtlError` that ended it. Other errors are thrown. */
+export async function orError<Result>(work: Promise<Result>): Promise<Result | CtlError> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof CtlError) return error;
+    throw error;
+  }
+}
+
+/** The error for a system call that failed with `code`, with a hint if root would be allowed. */
+export function systemFailure(code: string, line: string): CtlError {
+  if (!["EACCES", "EPERM", "EROFS"].includes(code)) return failed(line);
+  return unreachable(process.getuid?.() === 0 ? line : `${line}; run as root`);
 }
 
 /**

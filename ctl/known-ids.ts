@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CIB, type Cib, hasShape, withContents } from "../agent/core/model/index.ts";
-import { CtlError, systemCode } from "./ctl-error.ts";
+import { CtlError, orError, systemCode } from "./ctl-error.ts";
 import type { Session } from "./session.ts";
 
 const LISTS: ReadonlyMap<string, (cib: Cib) => readonly string[]> = new Map([
@@ -15,9 +15,6 @@ const LISTS: ReadonlyMap<string, (cib: Cib) => readonly string[]> = new Map([
   ["constraints", (cib: Cib) => cib.constraints.map(({ id }) => id)],
   ["tags", (cib: Cib) => (cib.tags ?? []).map(({ id }) => id)],
 ]);
-
-/** The kinds of ids that there are. */
-export const KNOWN_ID_KINDS: readonly string[] = [...LISTS.keys()];
 
 /** Prints the ids of these kinds, sorted, each once. */
 export async function printKnownIds(session: Session, kinds: readonly string[]): Promise<void> {
@@ -34,13 +31,8 @@ async function readCib(session: Session): Promise<Cib | null> {
     const isRecord = typeof record === "object" && record !== null && "content" in record;
     return isRecord && hasShape(CIB, record.content) ? record.content : null;
   } catch (error) {
-    if (error instanceof SyntaxError) return null;
     if (systemCode(error) !== "EACCES") return null;
   }
-  try {
-    return await session.withAgent((agent) => agent.getCib());
-  } catch (error) {
-    if (error instanceof CtlError) return null;
-    throw error;
-  }
+  const cib = await orError(session.withAgent((agent) => agent.getCib()));
+  return cib instanceof CtlError ? null : cib;
 }

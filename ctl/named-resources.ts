@@ -1,6 +1,17 @@
 /** Resources that the ids in a command mean: tags, groups and clones stand for their contents. */
+
+import { sortedText } from "../agent/core/base/index.ts";
 import { findResource } from "../agent/core/configuration/index.ts";
-import { type Cib, primitivesOf, type ResourceId } from "../agent/core/model/index.ts";
+import {
+  type Cib,
+  type ClusterStatus,
+  primitivesOf,
+  type ResourceId,
+  type ResourceStatus,
+} from "../agent/core/model/index.ts";
+import { refuseAll } from "./ctl-error.ts";
+import { belongsTo } from "./render/belongs-to.ts";
+import { unknownResource } from "./unknown-name.ts";
 
 /** The ids with the members of each tag in its place. */
 export function expandTags(cib: Cib, ids: readonly string[]): readonly ResourceId[] {
@@ -12,4 +23,24 @@ export function primitivesNamed(cib: Cib, ids: readonly string[]): ReadonlySet<R
   const named = expandTags(cib, ids);
   const found = named.flatMap((id) => findResource(cib, id) ?? []);
   return new Set([...named, ...found.flatMap(primitivesOf).map(({ id }) => id)]);
+}
+
+/** The status of a resource, or of all members and instances of a group or clone. */
+export function resourcesOf({ resources }: ClusterStatus, id: string): readonly ResourceStatus[] {
+  return resources.filter((each) => belongsTo(each, id));
+}
+
+/** Nodes on which a resource, or any member or instance of it, is active; sorted. */
+export function nodesOf(status: ClusterStatus, id: string): readonly string[] {
+  return sortedText(new Set(resourcesOf(status, id).flatMap(({ nodes }) => nodes)));
+}
+
+/** The status of all named resources, in the order of the status. Throws for unknown ids. */
+export function expectResources(
+  status: ClusterStatus,
+  ids: readonly string[],
+): readonly ResourceStatus[] {
+  const unknown = ids.filter((id) => resourcesOf(status, id).length === 0);
+  refuseAll(unknown.map((id) => unknownResource(id, status)));
+  return status.resources.filter((each) => ids.some((id) => belongsTo(each, id)));
 }

@@ -30,7 +30,7 @@ import {
   addQuorumCommands,
   addStatusCommands,
 } from "./commands/status-commands.ts";
-import { CtlError, EXIT, systemCode } from "./ctl-error.ts";
+import { CtlError, EXIT, systemCode, systemFailure } from "./ctl-error.ts";
 import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
 import { arrangeWords } from "./parse/arrange-words.ts";
 import { modernWords } from "./parse/old-words.ts";
@@ -177,11 +177,8 @@ export function report(error: unknown, { terminal }: Session): number {
     return EXIT.refused;
   }
   const code = systemCode(error);
-  if (code !== "" && error instanceof Error) {
-    const isForbidden = code === "EACCES" || code === "EPERM" || code === "EROFS";
-    const hint = isForbidden && process.getuid?.() !== 0 ? "; run as root" : "";
-    terminal.err(`Error: ${error.message}${hint}`);
-    return isForbidden ? EXIT.unreachable : EXIT.failed;
-  }
-  throw error;
+  if (code === "" || !(error instanceof Error)) throw error;
+  const { message, exitCode } = systemFailure(code, error.message);
+  terminal.err(`Error: ${message}`);
+  return exitCode;
 }

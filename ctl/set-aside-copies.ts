@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { listMissing, parseCib, suggestNames } from "../agent/core/configuration/index.ts";
 import type { Cib, UnsharedChange } from "../agent/core/model/index.ts";
 import { readCopiedCib, readLost, SET_ASIDE_NAME } from "../agent/wire/index.ts";
-import { refused, unreachable } from "./ctl-error.ts";
+import { refused, systemCode, unreachable } from "./ctl-error.ts";
 
 /** One copy, and the changes for which it still matters. */
 export interface SetAsideCopy {
@@ -50,7 +50,7 @@ function listNames(folder: string): readonly string[] {
       .filter((name) => SET_ASIDE_NAME.test(name))
       .sort();
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : "";
+    const code = systemCode(error);
     if (code === "ENOENT") return [];
     if (code === "EACCES") throw unreachable(`${folder}: not readable; run as root`);
     throw error;

@@ -6,6 +6,7 @@ import {
   suggestNames,
 } from "../agent/core/configuration/index.ts";
 import type { Cib, ClusterStatus } from "../agent/core/model/index.ts";
+import { refuseAll } from "./ctl-error.ts";
 
 const NODES: NamedKind = { one: "node", many: "nodes" };
 
@@ -22,6 +23,15 @@ export function unknownNode(name: string, nodes: readonly string[]): string {
   return `node '${name}' is not in this cluster; ${suggestNames(name, nodes, NODES)}`;
 }
 
+/** Throws a line for each name that is not one of these nodes. */
+export function expectNodes(
+  nodes: readonly { readonly name: string }[],
+  ...names: readonly string[]
+): void {
+  const known = nodes.map(({ name }) => name);
+  refuseAll(names.filter((name) => !known.includes(name)).map((name) => unknownNode(name, known)));
+}
+
 /** `tag 'x' does not exist`, with a hint. */
 export function unknownTag(id: string, known: readonly string[]): string {
   return `tag '${id}' does not exist; ${suggestNames(id, known, { one: "tag", many: "tags" })}`;
@@ -29,11 +39,7 @@ export function unknownTag(id: string, known: readonly string[]): string {
 
 /** `no cluster property 'x'`, with a hint. */
 export function unknownProperty(name: string, known: readonly string[]): string {
-  const kind = {
-    one: "property",
-    many: "properties",
-    listedBy: "lbctl property describe",
-  };
+  const kind = { one: "property", many: "properties", listedBy: "lbctl property describe" };
   return `no cluster property '${name}'; ${suggestNames(name, known, kind)}`;
 }
 

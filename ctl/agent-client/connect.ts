@@ -129,7 +129,7 @@ export interface AlertTest {
 }
 
 /** Events of one node, oldest first; `hasMore`: more follow the last one. */
-export interface EventAnswer {
+interface EventAnswer {
   readonly events: readonly ClusterEvent[];
   readonly hasMore: boolean;
 }
@@ -142,14 +142,15 @@ export async function connectAgent(
 ): Promise<AgentClient> {
   if (state !== "answers") throw noAgent(paths, state);
   const calls = new Calls(socketPath);
+  // The command line is `typed` in every request but `Apply`.
+  const person = { by, typed: command, terminal };
   return {
     isForReaders: socketPath === readingSocket(socketPath),
     getRelease: async () => String((await calls.unary("GetVersion", {}))["release"]),
     getStatus: async () => decodeStatus((await calls.unary("GetStatus", {}))["status"]),
     getCib: async () => decodeCib((await calls.unary("GetCib", {}))["cib"]),
     apply: async (changes, options = {}) => {
-      const person = { by, command, terminal };
-      const message = { changes: changes.map(encodeChange), ...person, ...options };
+      const message = { changes: changes.map(encodeChange), by, command, terminal, ...options };
       const reply = await calls.unary("Apply", message, CHANGE_TIMEOUT_MS);
       return {
         cibVersion: String(reply["cibVersion"]),
@@ -162,7 +163,7 @@ export async function connectAgent(
     },
     runCommand: async (wanted) => {
       const timeoutMs = LONG_COMMANDS.has(wanted.kind) ? LONG_TIMEOUT_MS : CHANGE_TIMEOUT_MS;
-      const message = { command: encodeCommand(wanted), by, typed: command, terminal };
+      const message = { command: encodeCommand(wanted), ...person };
       return texts((await calls.unary("RunCommand", message, timeoutMs))["notes"]);
     },
     readFiles: async (node, names) => {
@@ -173,20 +174,20 @@ export async function connectAgent(
       await calls.unary("InspectNow", { node }, CHANGE_TIMEOUT_MS);
     },
     drill: async (node, order) => {
-      const message = { node, orderJson: JSON.stringify(order), by, typed: command, terminal };
+      const message = { node, orderJson: JSON.stringify(order), ...person };
       return String((await calls.unary("Drill", message, CHANGE_TIMEOUT_MS))["progress"]);
     },
     fence: async (node, what) => {
-      const message = { node, what, by, typed: command, terminal };
-      return texts((await calls.unary("Fence", message, LONG_TIMEOUT_MS))["notes"]);
+      return texts(
+        (await calls.unary("Fence", { node, what, ...person }, LONG_TIMEOUT_MS))["notes"],
+      );
     },
     listEvents: async (node, sinceMs, after) => {
       const reply = await calls.unary("ListEvents", { node, sinceMs, after }, CHANGE_TIMEOUT_MS);
       return { events: list(reply["events"]).filter(isEvent), hasMore: reply["hasMore"] === true };
     },
     testAlerts: async (id) => {
-      const message = { id, by, typed: command, terminal };
-      const reply = await calls.unary("TestAlerts", message, LONG_TIMEOUT_MS);
+      const reply = await calls.unary("TestAlerts", { id, ...person }, LONG_TIMEOUT_MS);
       return list(reply["tests"]).filter(isAlertTest);
     },
     watchStatus: (show, signal) => calls.watch(show, signal),

@@ -2,7 +2,11 @@
 import type { Command } from "commander";
 import { HIDDEN, hideSecrets, visibleLine } from "../../agent/core/base/index.ts";
 import { suggestNames } from "../../agent/core/configuration/index.ts";
-import type { Change, NameValues } from "../../agent/core/model/index.ts";
+import type {
+  Change,
+  Command as ClusterCommand,
+  NameValues,
+} from "../../agent/core/model/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { refused, unreachable } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
@@ -10,7 +14,7 @@ import { unguard } from "../parse/arrange-words.ts";
 import { type ShownLine, wholeLine } from "../render/shown-line.ts";
 import type { Session } from "../session.ts";
 import { inLines, renderJson } from "../shown-facts.ts";
-import { parseWait, waitAndTell } from "./wait-until-stable.ts";
+import { parseWait, waitAndReport } from "./wait-until-stable.ts";
 
 /** Options of one call, by their camelCase names. */
 export type Options = Readonly<Record<string, unknown>>;
@@ -53,6 +57,8 @@ const CONFIRM_WITHIN = [
 ] as const;
 /** The option of commands whose values the agent checks before it accepts them. */
 export const FORCE = ["--force", "accept values that the agent or its metadata refuses"] as const;
+/** `--force` where pcs has it and lbctl has nothing to force. */
+export const IGNORED_FORCE = ["--force", "accepted for pcs compatibility"] as const;
 /** Goes with `PLAN`: a person who gives it is not asked. */
 export const YES = [
   "--yes",
@@ -130,10 +136,7 @@ export function addFamily(
     name: `${spec.name} ${spec.run === undefined ? "COMMAND" : "[COMMAND]"}`,
     run: async (words, options) => {
       const [first, ...others] = words;
-      if (first === "help") {
-        printHelp(family, others);
-        return;
-      }
+      if (first === "help") return printHelp(family, others);
       if (first !== undefined) throw unknownCommand(family, words);
       if (spec.run === undefined) throw refused(`which command? ${knownCommands(family)}`);
       await spec.run(words, options);
@@ -182,7 +185,8 @@ function findMoved(family: Command, [word = "", next = ""]: readonly string[]): 
     .slice(0, MOVED_MAX);
 }
 
-function findCommand(family: Command, name: string): Command | undefined {
+/** The command of a family that has this name or alias. */
+export function findCommand(family: Command, name: string): Command | undefined {
   return family.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
 }
 
@@ -215,6 +219,21 @@ export function isFormatIdle(command: Command, options: Options): boolean {
 export function optionText(options: Options, name: string): string | undefined {
   const value = options[name];
   return typeof value === "string" ? value : undefined;
+}
+
+/** The values of an option that may be repeated. */
+export function optionTexts(options: Options, name: string): readonly string[] {
+  const value = options[name];
+  return Array.isArray(value) ? value.map(String) : [];
+}
+
+/** The values of `--before` and `--after`, as far as they were given. */
+export function optionPlace(options: Options): {
+  readonly before?: string;
+  readonly after?: string;
+} {
+  const [before, after] = [optionText(options, "before"), optionText(options, "after")];
+  return { ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
 }
 
 /** Lets `node attribute` and the like show one value. */
@@ -319,6 +338,16 @@ export async function applyAndReport(
   });
 }
 
+/** Runs a cluster command and prints its notes; waits with `--wait`. */
+export function runAndReport(
+  session: Session,
+  agent: AgentClient,
+  { command, options }: { readonly command: ClusterCommand; readonly options: Options },
+): Promise<void> {
+  const act = async (): Promise<void> => printNotes(session, await agent.runCommand(command));
+  return doAndWait(session, agent, { options, act });
+}
+
 /** Does something; with `--wait` it then waits for the cluster and says what happened. */
 export async function doAndWait<Result>(
   { terminal }: Session,
@@ -329,11 +358,7 @@ export async function doAndWait<Result>(
   if (waitMs === null) return work.act();
   const before = await agent.getStatus();
   const result = await work.act();
-  await waitAndTell(agent, {
-    before,
-    limitMs: waitMs,
-    tell: (line) => terminal.out(line),
-  });
+  await waitAndReport(agent, terminal, { before, limitMs: waitMs });
   return result;
 }
 

@@ -1,7 +1,7 @@
 /** Commands that keep showing things, also after a restart of the agent. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentClient, ShowStatus } from "../agent-client/connect.ts";
-import { CtlError, EXIT, unreachable } from "../ctl-error.ts";
+import { isUnreachable, unreachable } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
 import { endWhenUnread } from "../terminal/end-unread.ts";
 
@@ -27,8 +27,7 @@ export async function followAgent(
       return await session.withAgent((agent) => follow(agent, answered));
     } catch (error) {
       // A restart of the agent is part of the story, and what it does then is the next one.
-      const isLost = error instanceof CtlError && error.exitCode === EXIT.unreachable;
-      if (!isLost || !isAnswered) throw error;
+      if (!isUnreachable(error) || !isAnswered) throw error;
       if (!isAway)
         session.terminal.err(`Warning: ${error.message}; will resume when it answers again`);
       isAway = true;

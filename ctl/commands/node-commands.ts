@@ -12,19 +12,21 @@ import { failed, refused, unreachable } from "../ctl-error.ts";
 import { parseValues } from "../parse/parse-values.ts";
 import { renderNodeAttributes } from "../render/configuration/render-config.ts";
 import type { Session } from "../session.ts";
-import { unknownNode } from "../unknown-name.ts";
+import { expectNodes } from "../unknown-name.ts";
 import {
   addCommand,
   addFamily,
   applyAndReport,
   doAndWait,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   isRoot,
   ONE_NAME,
   type Options,
   pickNamed,
   printNotes,
+  runAndReport,
   show,
   WAIT,
 } from "./command-kit.ts";
@@ -59,7 +61,7 @@ export function addNodeCommands(program: Command, session: Session): void {
       WAIT,
       ["--transient", "set until the node's agent restarts, without changing the configuration"],
       ONE_NAME,
-      ["--force", "accepted for pcs compatibility"],
+      IGNORED_FORCE,
     ],
     run: (words, options) => attribute(session, words, options),
   });
@@ -121,7 +123,7 @@ function attribute(session: Session, words: readonly string[], options: Options)
   const [node, ...pairs] = words;
   return session.withAgent(async (agent) => {
     const status = await agent.getStatus();
-    if (node !== undefined) checkNodes(status, [node]);
+    if (node !== undefined) expectNodes(status.nodes, node);
     const [name = "=", ...others] = pairs;
     if (node !== undefined && others.length === 0 && !name.includes("=")) {
       session.terminal.data(attributeValue(status, node, name));
@@ -130,19 +132,11 @@ function attribute(session: Session, words: readonly string[], options: Options)
     if (node !== undefined && pairs.length > 0) {
       const values = parseValues(pairs);
       if (isGiven(options, "transient")) {
-        await doAndWait(session, agent, {
-          options,
-          act: async () => {
-            const wish = { kind: "setTransientAttributes", node, values } as const;
-            printNotes(session, await agent.runCommand(wish));
-          },
-        });
-        return;
+        const command = { kind: "setTransientAttributes", node, values } as const;
+        return runAndReport(session, agent, { command, options });
       }
-      await applyAndReport(session, agent, {
-        changes: [{ kind: "setNodeAttributes", node, values }],
-        options,
-      });
+      const changes = [{ kind: "setNodeAttributes", node, values }] as const;
+      await applyAndReport(session, agent, { changes, options });
       return;
     }
     const cib = await agent.getCib();
@@ -166,11 +160,4 @@ function attributeValue({ nodes }: ClusterStatus, node: string, name: string): s
     throw unreachable(`attribute '${name}': shown only to root`);
   }
   return value;
-}
-
-function checkNodes(status: ClusterStatus, names: readonly string[]): void {
-  const known = status.nodes.map(({ name }) => name);
-  const unknown = names.filter((name) => !known.includes(name));
-  if (unknown.length === 0) return;
-  throw refused(...unknown.map((name) => unknownNode(name, known)));
 }

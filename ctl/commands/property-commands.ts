@@ -3,8 +3,8 @@ import type { Command } from "commander";
 import { PROPERTIES } from "../../agent/core/configuration/index.ts";
 import type { Change, NameValues } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { refused } from "../ctl-error.ts";
-import { parseValues } from "../parse/parse-values.ts";
+import { badUsage, refuseAll, refused } from "../ctl-error.ts";
+import { parseValues, someWords } from "../parse/parse-values.ts";
 import { renderProperties } from "../render/configuration/render-config.ts";
 import type { Session } from "../session.ts";
 import { unknownProperty } from "../unknown-name.ts";
@@ -14,6 +14,7 @@ import {
   addFamily,
   applyAndReport,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   type Options,
   show,
@@ -54,10 +55,9 @@ export function addPropertyCommands(program: Command, session: Session): void {
   addCommand(property, {
     name: "set NAME=[VALUE]...",
     summary: "set properties; an empty value removes one",
-    options: [["--force", "accepted for pcs compatibility"], WAIT],
+    options: [IGNORED_FORCE, WAIT],
     run: (words, given) => {
-      if (words.length === 0) throw refused("usage: lbctl property set NAME=[VALUE]...");
-      const values = parseValues(words);
+      const values = parseValues(someWords(words, "property set NAME=[VALUE]..."));
       return session.withAgent((agent) =>
         setProperties(session, agent, { values, options: given }),
       );
@@ -72,9 +72,10 @@ export function addPropertyCommands(program: Command, session: Session): void {
 }
 
 function describeProperties(session: Session, names: readonly string[], options: Options): void {
-  const missing = names.filter((name) => !PROPERTIES.some((each) => each.name === name));
-  const known = PROPERTIES.map(({ name }) => name);
-  if (missing.length > 0) throw refused(...missing.map((name) => unknownProperty(name, known)));
+  expectProperties(
+    names,
+    PROPERTIES.map(({ name }) => name),
+  );
   const chosen = PROPERTIES.filter(({ name }) => names.length === 0 || names.includes(name));
   show(session, options, {
     facts: chosen,
@@ -94,7 +95,7 @@ function unsetProperties(
   names: readonly string[],
   options: Options,
 ): Promise<void> {
-  if (names.length === 0) throw refused("usage: lbctl property unset NAME...");
+  if (names.length === 0) throw badUsage("property unset NAME...");
   return session.withAgent(async (agent) => {
     const { properties } = await agent.getCib();
     const missing = names.filter((name) => !Object.hasOwn(properties, name));
@@ -129,22 +130,21 @@ function showProperties(
       : isGiven(options, "defaults")
         ? defaults
         : cib.properties;
-    const known = names.filter((name) => Object.hasOwn({ ...defaults, ...all }, name));
-    if (known.length < names.length) {
-      const unknown = names.filter((name) => !known.includes(name));
-      const settable = Object.keys({ ...defaults, ...all });
-      throw refused(...unknown.map((name) => unknownProperty(name, settable)));
-    }
     const facts = { ...defaults, ...all };
+    expectProperties(names, Object.keys(facts));
     const chosen = Object.fromEntries(names.map((name) => [name, facts[name] ?? ""]));
     show(session, options, {
       facts: names.length === 0 ? all : chosen,
-      render: (values) =>
-        names.length === 0
-          ? renderProperties(values, status).join("\n")
-          : ["Cluster Properties:", ...names.map((name) => ` ${name}: ${values[name] ?? ""}`)].join(
-              "\n",
-            ),
+      render: (values) => {
+        if (names.length === 0) return renderProperties(values, status).join("\n");
+        const lines = names.map((name) => ` ${name}: ${values[name] ?? ""}`);
+        return ["Cluster Properties:", ...lines].join("\n");
+      },
     });
   });
+}
+
+function expectProperties(names: readonly string[], known: readonly string[]): void {
+  const unknown = names.filter((name) => !known.includes(name));
+  refuseAll(unknown.map((name) => unknownProperty(name, known)));
 }

@@ -2,14 +2,15 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { parseAuthkeys } from "../../agent/wire/index.ts";
-import { CtlError, EXIT, refused } from "../ctl-error.ts";
+import { CtlError, EXIT, isUnreachable } from "../ctl-error.ts";
 import {
   hasCluster,
-  notInCluster,
   parseConfigText,
+  readClusterConfig,
   readClusterTexts,
+  requireAuthkeys,
 } from "../host/cluster-texts.ts";
+import { optionalWord } from "../parse/parse-values.ts";
 import { renderConfig } from "../render/configuration/render-config.ts";
 import { renderQuorum, renderQuorumConfig } from "../render/status/render-quorum.ts";
 import {
@@ -28,6 +29,7 @@ import {
   addFamily,
   doAndWait,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   isJson,
   isPlanned,
@@ -52,11 +54,14 @@ export function addStatusCommands(program: Command, session: Session): void {
   const full = ["--full", "also show hosts, links, counters, reasons and timing"] as const;
   const hide = ["--hide-inactive", "hide inactive resources"] as const;
   const follow = ["--follow", "show the status again whenever something changes"] as const;
+  const whole = {
+    options: [full, hide, follow, FORMAT],
+    run: (_words: readonly string[], options: Options) => showStatus(session, options),
+  };
   const status = addFamily(program, {
     name: "status",
     summary: "show the cluster as this node sees it",
-    options: [full, hide, follow, FORMAT],
-    run: (_words, options) => showStatus(session, options),
+    ...whole,
   });
   const part = (name: string, summary: string, render: (status: ClusterStatus) => string) =>
     addCommand(status, {
@@ -65,12 +70,7 @@ export function addStatusCommands(program: Command, session: Session): void {
       options: [follow, FORMAT],
       run: (_words, options) => showPart(session, options, render),
     });
-  addCommand(status, {
-    name: "status",
-    summary: "the same as lbctl status",
-    options: [full, hide, follow, FORMAT],
-    run: (_words, options) => showStatus(session, options),
-  });
+  addCommand(status, { name: "status", summary: "the same as lbctl status", ...whole });
   part("resources", "show only the resources", renderStatusResources);
   part("nodes", "show the nodes by state", renderStatusNodes);
   part("cluster", "show the summary and the nodes", renderStatusCluster);
@@ -78,9 +78,8 @@ export function addStatusCommands(program: Command, session: Session): void {
   addCommand(status, {
     name: "wait [SECONDS]",
     summary: "wait until nothing is under way; by default for at most an hour",
-    run: ([limit = WAIT_MAX_S, ...others]) => {
-      if (others.length > 0) throw refused("usage: lbctl status wait [SECONDS]");
-      const limitMs = parseWait(limit) ?? 0;
+    run: (words) => {
+      const limitMs = parseWait(optionalWord(words, "status wait [SECONDS]") ?? WAIT_MAX_S) ?? 0;
       return session.withAgent(async (agent) => void (await waitUntilStable(agent, limitMs)));
     },
   });
@@ -98,19 +97,19 @@ export function showPart(
 /** With `--follow`, `eventsKept` is another number when `lbctl timeline` has something new. */
 type ReadStatus = ClusterStatus & { readonly eventsKept?: number };
 
-/** Shows what `tell` makes of the status; with `--follow` again after each change, until Ctrl-C. */
+/** Shows the status through `present`; with `--follow` again after each change, until Ctrl-C. */
 function showEach<Facts>(
   session: Session,
   options: Options,
-  tell: (status: ReadStatus) => Shown<Facts>,
+  present: (status: ReadStatus) => Shown<Facts>,
 ): Promise<void> {
   if (!isGiven(options, "follow")) {
     return session.withAgent(async (agent) => {
-      show(session, options, tell(await agent.getStatus()));
+      show(session, options, present(await agent.getStatus()));
     });
   }
   const showNext = (status: ClusterStatus, eventsKept: number): void => {
-    show(session, options, { ...tell({ ...status, eventsKept }), isOneOfMany: true });
+    show(session, options, { ...present({ ...status, eventsKept }), isOneOfMany: true });
     if (!isJson(options)) session.terminal.out("");
   };
   return followStatus(session, async () => showNext, { endsWithAgent: isJson(options) });
@@ -126,8 +125,7 @@ async function showStatus(session: Session, options: Options): Promise<void> {
     render: (all: ClusterStatus) => renderStatus(all, { isFull, daemon, hidesInactive }),
   }));
   await shown.catch(async (error: unknown) => {
-    const isAway = error instanceof CtlError && error.exitCode === EXIT.unreachable;
-    if (!isAway) throw error;
+    if (!isUnreachable(error)) throw error;
     throw new CtlError(EXIT.unreachable, ...error.lines, ...(await findFileProblems(session)));
   });
 }
@@ -138,7 +136,8 @@ async function findFileProblems({ paths }: Session): Promise<readonly string[]> 
   try {
     const { config, authkey } = readClusterTexts(paths.etc);
     await parseConfigText(config);
-    return parseAuthkeys(authkey) === null ? ["authkey: damaged or too short"] : [];
+    requireAuthkeys(authkey);
+    return [];
   } catch (error) {
     return error instanceof CtlError ? error.lines : [];
   }
@@ -154,21 +153,13 @@ export function addQuorumCommands(program: Command, session: Session): void {
     options: [FORMAT],
     run,
   });
-  addCommand(quorum, {
-    name: "status",
-    summary: "show votes and members",
-    options: [FORMAT],
-    run,
-  });
+  addCommand(quorum, { name: "status", summary: "show votes and members", options: [FORMAT], run });
   addCommand(quorum, {
     name: "config",
     summary: "show the quorum settings in this host's cluster.yaml",
     options: [FORMAT],
     run: async (_words, options) => {
-      const { etc } = session.paths;
-      if (!hasCluster(etc)) throw notInCluster(etc);
-      const config = await parseConfigText(readClusterTexts(etc).config);
-      const { quorum: votes, witness } = config;
+      const { quorum: votes, witness } = await readClusterConfig(session.paths.etc);
       const facts = witness === undefined ? votes : { ...votes, witness };
       show(session, options, { facts, render: renderQuorumConfig });
     },
@@ -177,7 +168,7 @@ export function addQuorumCommands(program: Command, session: Session): void {
   addCommand(quorum, {
     name: "unblock",
     summary: "continue without a node that you know is off; do not wait for it, or for the witness",
-    options: [["--force", "accepted for pcs compatibility"], WAIT],
+    options: [IGNORED_FORCE, WAIT],
     run: (_words, options) =>
       session.withAgent(async (agent) => {
         const act = async (): Promise<void> => {

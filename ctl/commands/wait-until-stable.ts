@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { CtlError, failed, refused } from "../ctl-error.ts";
+import { CtlError, failed, orError, refused } from "../ctl-error.ts";
 import { tellHappened } from "../render/transition/render-happened.ts";
+import type { Terminal } from "../session.ts";
 import { askKeepers } from "./ask-keepers.ts";
 
 const POLL_INTERVAL_MS = 100;
@@ -41,7 +43,7 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
       const words = left.length === 0 ? "the cluster has just become stable" : left.join("; ");
       throw failed(`not done within ${limitMs / 1000} s: ${words}`);
     }
-    await pause(Math.max(POLL_INTERVAL_MS, quiet > 0 ? 0 : Math.min(restMs, end - Date.now())));
+    await sleep(Math.max(POLL_INTERVAL_MS, quiet > 0 ? 0 : Math.min(restMs, end - Date.now())));
   }
 }
 
@@ -53,12 +55,9 @@ interface Settled {
 
 /** As `waitUntilStable`, for callers that tell how things are even if the time was too short. */
 export async function waitForStatus(agent: AgentClient, limitMs: number): Promise<Settled> {
-  try {
-    return { status: await waitUntilStable(agent, limitMs), late: null };
-  } catch (error) {
-    if (!(error instanceof CtlError)) throw error;
-    return { status: await agent.getStatus(), late: error };
-  }
+  const result = await orError(waitUntilStable(agent, limitMs));
+  if (result instanceof CtlError) return { status: await agent.getStatus(), late: result };
+  return { status: result, late: null };
 }
 
 /**
@@ -94,32 +93,18 @@ function listUnderWay({ dc, pending, operations }: ClusterStatus): readonly stri
  * Waits until nothing is under way and tells what was done since `before`, one line each. Throws
  * when it is not stable in time, or when something failed meanwhile.
  */
-export async function waitAndTell(
+export async function waitAndReport(
   agent: AgentClient,
-  {
-    before,
-    limitMs,
-    tell,
-  }: {
-    readonly before: ClusterStatus;
-    readonly limitMs: number;
-    readonly tell: (line: string) => void;
-  },
+  terminal: Terminal,
+  { before, limitMs }: { readonly before: ClusterStatus; readonly limitMs: number },
 ): Promise<void> {
   const { status, late } = await waitForStatus(agent, limitMs);
   const { done, failures } = tellHappened(before, status);
-  for (const line of done) tell(line);
+  for (const line of done) terminal.out(line);
   if (done.length === 0 && failures.length === 0 && late === null) {
     const { ofAll } = await askKeepers(agent);
-    tell(`Nothing had to be stopped, started or moved${ofAll === "" ? "" : `: ${ofAll}`}`);
+    terminal.out(`Nothing had to be stopped, started or moved${ofAll === "" ? "" : `: ${ofAll}`}`);
   }
   if (failures.length > 0) throw failed(...failures);
   if (late !== null) throw late;
-}
-
-/** Resolves after so many milliseconds. */
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
 }

@@ -5,7 +5,7 @@ import type { Impact } from "./judge-impact.ts";
 
 const PLACES = { resource: "web", from: "ip2", to: "ip1" } as const;
 const IMPACT: Impact = {
-  blows: [{ what: "move", ...PLACES, isAskedFor: true, isLast: false }],
+  disruptions: [{ what: "move", ...PLACES, isAskedFor: true, isLast: false }],
   absence: null,
 };
 

@@ -1,22 +1,24 @@
 /** Finds starts on a node that has found out already that it could not start the resource. */
 import { type ClusterStatus, isForbidden, withoutNumber } from "../../agent/core/model/index.ts";
-import type { Blow, Impact } from "./judge-impact.ts";
+import type { Disruption, Impact } from "./judge-impact.ts";
 
 const HAZARDS_MAX = 3;
 
 /** Lists what goes to another node. */
-export function listMoves({ blows }: Impact): readonly Blow[] {
-  return blows.filter(({ what, to }) => to !== null && (what === "move" || what === "migrate"));
+export function listMoves({ disruptions }: Impact): readonly Disruption[] {
+  return disruptions.filter(
+    ({ what, to }) => to !== null && (what === "move" || what === "migrate"),
+  );
 }
 
 /** Lists what starts after it was stopped, on whichever node. */
-export function listStarts(impact: Impact): readonly Blow[] {
-  return [...listMoves(impact), ...impact.blows.filter(({ what }) => what === "restart")];
+export function listStarts(impact: Impact): readonly Disruption[] {
+  return [...listMoves(impact), ...impact.disruptions.filter(({ what }) => what === "restart")];
 }
 
 /** One sentence for each thing in the way of these starts, at most three. */
 export function findHazards(
-  starts: readonly Blow[],
+  starts: readonly Disruption[],
   { readiness }: Pick<ClusterStatus, "readiness">,
 ): readonly string[] {
   const hazards = starts.flatMap(({ what, resource, to }) => {

@@ -1,1 +1,1 @@
-export { type Telling, tellCommand, tellingAgent } from "./telling-agent.ts";
+export { type Audience, announceCommand, forecastingAgent } from "./forecasting-agent.ts";

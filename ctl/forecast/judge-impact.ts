@@ -6,10 +6,10 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import type { Wish } from "./wish.ts";
+import type { Intent } from "./intent.ts";
 
 /** A disruption of something that is running. */
-export interface Blow {
+export interface Disruption {
   readonly what: "stop" | "restart" | "move" | "migrate" | "demote" | "fence";
   /** Null: a node, which is `from`. */
   readonly resource: ResourceId | null;
@@ -22,19 +22,19 @@ export interface Blow {
 
 /** Effects of a change or a command on what runs. */
 export interface Impact {
-  readonly blows: readonly Blow[];
+  readonly disruptions: readonly Disruption[];
   /** Total time for which resources are away; null: none is stopped and started again. */
   readonly absence: Absence | null;
 }
 
-/** Decisions with the wish, and those that would be made without it (`anyway`). */
+/** Decisions with the intent, and those that would be made without it (`anyway`). */
 export interface Decided {
   readonly decisions: readonly Decision[];
   readonly anyway: readonly Decision[];
   readonly absence: Absence | null;
 }
 
-const BLOWS: Readonly<Partial<Record<Decision["what"], Blow["what"]>>> = {
+const DISRUPTIONS: Readonly<Partial<Record<Decision["what"], Disruption["what"]>>> = {
   stop: "stop",
   restart: "restart",
   recover: "restart",
@@ -44,32 +44,32 @@ const BLOWS: Readonly<Partial<Record<Decision["what"], Blow["what"]>>> = {
   fence: "fence",
 };
 
-/** The effects of the wish itself, without those that would come anyway. */
-export function judgeImpact({ decisions, anyway, absence }: Decided, wish: Wish): Impact {
+/** The effects of the intent itself, without those that would come anyway. */
+export function judgeImpact({ decisions, anyway, absence }: Decided, intent: Intent): Impact {
   const known = new Set(anyway.map(keyOf));
   const own = decisions.filter((decision) => !known.has(keyOf(decision)));
   const moved = new Set(
-    own.filter(({ resource }) => isIn(wish.moves, resource)).map(({ from }) => from),
+    own.filter(({ resource }) => isIn(intent.moves, resource)).map(({ from }) => from),
   );
-  const blows = own.flatMap((decision): readonly Blow[] => {
+  const disruptions = own.flatMap((decision): readonly Disruption[] => {
     const { resource, from, to } = decision;
     const what =
       to !== null && from !== null && to !== from && decision.what === "recover"
         ? "move"
-        : BLOWS[decision.what];
+        : DISRUPTIONS[decision.what];
     if (what === undefined || from === null || decision.isBlocked) return [];
     const isLast = what === "stop" && !decisions.some((other) => isElsewhere(other, decision));
     // Resources that belong to a moved one go with it.
-    const isLeaving = wish.leaves.has(from) || isIn(wish.moves, resource) || moved.has(from);
+    const isLeaving = intent.leaves.has(from) || isIn(intent.moves, resource) || moved.has(from);
     const isAskedFor =
       what !== "fence" &&
-      (wish.stopsAll ||
-        isIn(wish.stops, resource) ||
-        (what === "restart" && isIn(wish.restarts, resource)) ||
+      (intent.stopsAll ||
+        isIn(intent.stops, resource) ||
+        (what === "restart" && isIn(intent.restarts, resource)) ||
         (what !== "restart" && !isLast && isLeaving));
     return [{ what, resource, from, to, isAskedFor, isLast }];
   });
-  return { blows, absence };
+  return { disruptions, absence };
 }
 
 function isElsewhere(other: Decision, { resource, from }: Decision): boolean {

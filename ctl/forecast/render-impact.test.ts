@@ -14,9 +14,9 @@ suite("how long something is away", () => {
   ];
   for (const [absence, says] of rows) {
     test(`${JSON.stringify(absence)}:${says}`, () => {
-      const blow = { what: "move", resource: "web", from: "ip1", to: "ip2" } as const;
-      const blows = [{ ...blow, isAskedFor: true, isLast: false }];
-      assert.equal(renderAskedFor({ blows, absence }), `Moves web from ip1 to ip2${says}`);
+      const disruption = { what: "move", resource: "web", from: "ip1", to: "ip2" } as const;
+      const disruptions = [{ ...disruption, isAskedFor: true, isLast: false }];
+      assert.equal(renderAskedFor({ disruptions, absence }), `Moves web from ip1 to ip2${says}`);
     });
   }
 });

@@ -11,8 +11,9 @@ import {
   statSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { probeSocket } from "../../proto/probe-socket.ts";
-import { CtlError, EXIT, failed, unreachable } from "../ctl-error.ts";
+import { CtlError, EXIT, failed, systemCode, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
 import { runHost, runHostMeanwhile } from "./run-host.ts";
 
@@ -49,17 +50,14 @@ export function isUnitActive(): boolean {
 }
 
 /** Asks an agent that answers whether it has opened all that it needs. */
-export type AskIsUp = () => Promise<boolean>;
+type AskIsUp = () => Promise<boolean>;
 
 /**
  * Starts the agent and waits until it is up: it answers, and its ports are its own. Throws with
  * what it said when it ends before that, however long it takes.
  */
 export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
-  if (hasUnit()) {
-    await startUnit(paths, isUp);
-    return;
-  }
+  if (hasUnit()) return startUnit(paths, isUp);
   const program = findProgram();
   mkdirSync(paths.run, { recursive: true, mode: 0o755 });
   mkdirSync(paths.log, { recursive: true, mode: 0o750 });
@@ -125,7 +123,7 @@ export function isAlive(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error instanceof Error && "code" in error && error.code === "EPERM";
+    return systemCode(error) === "EPERM";
   }
 }
 
@@ -134,12 +132,12 @@ export async function waitForEnd(pid: number, limitMs: number): Promise<void> {
   const end = Date.now() + limitMs;
   while (isAlive(pid)) {
     if (Date.now() > end) throw failed(`lb-agent (process ${pid}) is still running`);
-    await pauseMs(POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 
 /** An agent that starts, and how to tell that it is up or has ended. */
-export interface StartWatch {
+interface StartWatch {
   readonly paths: Pick<Paths, "socket" | "agentLog">;
   readonly isUp: AskIsUp;
   /** Reason why the start has failed; null: it has not. */
@@ -162,7 +160,7 @@ export async function waitUntilUp(watch: StartWatch): Promise<void> {
         `lb-agent has started but is not ready after ${limitMs / 1000} s; see ${paths.agentLog}`,
       );
     }
-    await pauseMs(POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 
@@ -209,10 +207,4 @@ function findProgram(): string {
 
 function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-}
-
-function pauseMs(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
 }

@@ -20,6 +20,7 @@ import { messageOf } from "../../agent/core/base/index.ts";
 import type { ClusterConfig, ClusterNode } from "../../agent/core/model/index.ts";
 import {
   AUTHKEY_BYTES,
+  type Authkeys,
   CLUSTER_FILE_NAMES,
   type ClusterTexts,
   canonicalAddress,
@@ -31,7 +32,7 @@ import {
   parseClusterFile,
   readYaml,
 } from "../../agent/wire/index.ts";
-import { failed, refused, refusedBy, systemCode, unreachable } from "../ctl-error.ts";
+import { failed, refused, refusedBy, systemCode, systemFailure } from "../ctl-error.ts";
 
 const CONFIG_MODE = 0o644;
 const AUTHKEY_MODE = 0o400;
@@ -94,6 +95,18 @@ export async function parseConfigText(text: string): Promise<ClusterConfig> {
   return file.config;
 }
 
+/** The content of cluster.yaml in a folder. Throws if the cluster files are missing or bad. */
+export function readClusterConfig(folder: string): Promise<ClusterConfig> {
+  return parseConfigText(readClusterTexts(folder).config);
+}
+
+/** The keys in the text of an authkey file. Throws if it is damaged; `name` begins that line. */
+export function requireAuthkeys(text: string, name = "authkey"): Authkeys {
+  const keys = parseAuthkeys(text);
+  if (keys === null) throw refused(`${name}: damaged or too short`);
+  return keys;
+}
+
 /** The node that this host is; throws when it is not a node, or lacks the node's addresses. */
 export function requireLocalNode(config: ClusterConfig): ClusterNode {
   const host = readHost();
@@ -126,7 +139,7 @@ export function makeAuthkeyHex(): string {
  * secret comes first, so that a cluster.yaml is never there without it.
  */
 export function writeClusterTexts(folder: string, texts: ClusterTexts): void {
-  if (parseAuthkeys(texts.authkey) === null) throw refused("authkey: damaged or too short");
+  requireAuthkeys(texts.authkey);
   makeFolder(folder);
   const paths = clusterFilePaths(folder);
   const names = [paths.authkey, paths.config];
@@ -178,7 +191,7 @@ function nearestAndMissing(folder: string): readonly [nearest: string, ...missin
 
 /** Replaces the file of the secret, whole or not at all. */
 export function replaceAuthkey(folder: string, text: string): void {
-  if (parseAuthkeys(text) === null) throw refused("authkey: damaged or too short");
+  requireAuthkeys(text);
   replaceFile(clusterFilePaths(folder).authkey, text, AUTHKEY_MODE);
 }
 
@@ -205,10 +218,7 @@ export function notWritten(path: string, error: unknown): unknown {
   // Such as "ENOSPC: no space left on device, write".
   const [, reason = code] = /^\w+: ([^,]+)/.exec(messageOf(error)) ?? [];
   const why = code === "ENOENT" ? "there is no such folder" : reason;
-  const isForbidden = code === "EACCES" || code === "EPERM" || code === "EROFS";
-  const hint = isForbidden && process.getuid?.() !== 0 ? "; run as root" : "";
-  const line = `${path}: not written: ${why}${hint}`;
-  return isForbidden ? unreachable(line) : failed(line);
+  return systemFailure(code, `${path}: not written: ${why}`);
 }
 
 /** Removes both files. */

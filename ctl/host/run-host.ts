@@ -5,7 +5,7 @@ import { execa, execaSync } from "execa";
 const OPTIONS = { reject: false, stdin: "ignore" } as const;
 
 /** Result of a command of the host. */
-export interface HostCommand {
+interface HostCommand {
   readonly isDone: boolean;
   /** Null where it could not be run, or was ended by a signal. */
   readonly status: number | null;

@@ -33,7 +33,7 @@ export interface HandResult {
 }
 
 /** Everything that an operation runs with. */
-export interface HandCall {
+interface HandCall {
   readonly agent: ResourceAgent;
   readonly operation: HandOperation;
   readonly order: OperationOrder;
@@ -47,7 +47,7 @@ export interface HandCall {
 export async function runOperation(call: HandCall): Promise<HandResult> {
   const { agent, operation, order } = call;
   const lines: string[] = [];
-  const act = actionOf(agent, operation);
+  const act = agent[operation];
   if (act === undefined) {
     const reason = `the agent has no action "${operation}"`;
     return { status: OCF_STATUS.unimplemented, reason, hasTimedOut: false, ranForMs: 0, lines };
@@ -59,8 +59,7 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
   try {
     result = await act(contextOf(call, { signal, lines, traceFolder }));
   } catch (error) {
-    const reason = messageOf(error);
-    result = { status: OCF_STATUS.error, reason };
+    result = { status: OCF_STATUS.error, reason: messageOf(error) };
   }
   const ranForMs = Math.round(performance.now() - beganAtMs);
   if (traceFolder !== null) lines.push(...takeTrace(traceFolder));
@@ -87,11 +86,6 @@ function takeTrace(folder: string): readonly string[] {
     .filter((line) => line !== "");
   rmSync(folder, { recursive: true, force: true });
   return lines.slice(-TRACE_LINES_MAX).map((line) => `trace: ${line}`);
-}
-
-function actionOf(agent: ResourceAgent, operation: HandOperation) {
-  const { start, stop, monitor, promote, demote } = agent;
-  return { start, stop, monitor, promote, demote }[operation];
 }
 
 interface ContextParts {

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { findCommand } from "../commands/command-kit.ts";
 import { refused } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
 import { arrangeWords, unguard } from "../parse/arrange-words.ts";
@@ -32,7 +33,7 @@ export function refuseFiles(program: Command, { host, words }: ThereLine): void 
     firstOption === -1
       ? [arranged, []]
       : [arranged.slice(0, firstOption), arranged.slice(firstOption)];
-  const { command, rest } = findCommand(program, given.map(unguard));
+  const { command, rest } = descend(program, given.map(unguard));
   const path = wordsOf(command);
   if (path.startsWith(COPIES)) return;
   if (REPORTS.includes(path)) {
@@ -53,11 +54,12 @@ export function refuseFiles(program: Command, { host, words }: ThereLine): void 
   }
 }
 
-function findCommand(
+/** The innermost command that the words name, and the words after it. */
+function descend(
   parent: Command,
   words: readonly string[],
 ): { readonly command: Command; readonly rest: readonly string[] } {
   const [first = "", ...others] = words;
-  const inner = parent.commands.find((each) => [each.name(), ...each.aliases()].includes(first));
-  return inner === undefined ? { command: parent, rest: words } : findCommand(inner, others);
+  const inner = findCommand(parent, first);
+  return inner === undefined ? { command: parent, rest: words } : descend(inner, others);
 }

@@ -22,9 +22,10 @@ export async function runThere({ host, words }: ThereLine): Promise<number> {
   const ignore = (): void => {};
   process.on("SIGINT", ignore);
   try {
-    const status = await runSsh(["-E", log, ...terminalOptions(), "--", host, remoteLine(words)], {
-      isReading: isReadingInput(words),
-    });
+    // A remote terminal serves questions, pages and Ctrl-C, but must not alter redirected output.
+    const terminal = isPersonHere() && isatty(1) ? "-t" : "-T";
+    const args = ["-E", log, terminal, "--", host, remoteLine(words)];
+    const status = await runSsh(args, isReadingInput(words) ? "inherit" : "ignore");
     if (status === SSH_FAILED) throw unreachable(`${host}: ${lastLine(log)}`);
     if (status === NOT_FOUND) {
       throw unreachable(`${host}: lbctl is not installed, or is not in the PATH of "ssh ${host}"`);
@@ -40,11 +41,6 @@ function isPersonHere(): boolean {
   return isatty(0) && isatty(2);
 }
 
-/** A terminal there as well, for questions, pages and Ctrl-C; none where output goes elsewhere. */
-function terminalOptions(): readonly string[] {
-  return [isPersonHere() && isatty(1) ? "-t" : "-T"];
-}
-
 function remoteLine(words: readonly string[]): string {
   const answers = isPersonHere() ? `${ANSWERS} ` : "";
   const line = commandLine(["lbctl", ...words]);
@@ -56,11 +52,7 @@ function isReadingInput(words: readonly string[]): boolean {
   return isPersonHere() || words.some((word) => word === "-" || word.endsWith("=-"));
 }
 
-function runSsh(
-  args: readonly string[],
-  { isReading }: { readonly isReading: boolean },
-): Promise<number> {
-  const stdin = isReading ? "inherit" : "ignore";
+function runSsh(args: readonly string[], stdin: "inherit" | "ignore"): Promise<number> {
   const ssh = spawn("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
   return new Promise((resolve, reject) => {
     ssh.once("error", (error) => {

@@ -2,7 +2,7 @@
  * Translates command lines of pcs 0.9 to 0.12 and of crmsh into the current syntax. Those with the
  * same meaning simply work; for the rest, the refusal names the alternative.
  */
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 
 /** Translates the words after the first two into the current syntax. */
 type Form = (rest: readonly string[]) => readonly string[];
@@ -94,20 +94,13 @@ function refuseSection(rest: readonly string[], instead: (section: string) => st
 /** The checkpoints of pcs are the history of the configuration. */
 function checkpointWords([verb, ...numbers]: readonly string[]): readonly string[] {
   if (verb === undefined) return ["config", "history"];
-  const [count, today] =
-    verb === "view" ? [1, "history"] : verb === "diff" ? [2, "diff"] : [1, "restore"];
-  const isKnown = ["view", "diff", "restore"].includes(verb);
   const words = numbers.filter((word) => !word.startsWith("-"));
-  if (
-    isKnown &&
-    words.length === count &&
-    words.every((word) => (verb === "diff" ? /^(\d+|live)$/ : /^\d+$/).test(word))
-  ) {
-    return ["config", today, ...numbers];
+  const [count, pattern] = verb === "diff" ? [2, /^(\d+|live)$/] : [1, /^\d+$/];
+  const isKnown = ["view", "diff", "restore"].includes(verb);
+  if (isKnown && words.length === count && words.every((word) => pattern.test(word))) {
+    return ["config", verb === "view" ? "history" : verb, ...numbers];
   }
-  throw refused(
-    "usage: lbctl config checkpoint [view NUMBER | diff NUMBER NUMBER | restore NUMBER]",
-  );
+  throw badUsage("config checkpoint [view NUMBER | diff NUMBER NUMBER | restore NUMBER]");
 }
 
 /** `--name`, wherever it stood, gave the name that is now the first word. */

@@ -5,7 +5,7 @@ import {
   CONSTRAINT_OPTIONS,
   type ResourceSetInput,
 } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 import { parseNamed, parseStrength } from "./parse-constraint.ts";
 import { onlyKnown, parseFilledValues } from "./parse-values.ts";
 
@@ -44,8 +44,8 @@ function parseSets(
   const sets = parts.map((part): ResourceSetInput => {
     const resources = part.filter((word) => !word.includes("="));
     if (resources.length === 0) {
-      throw refused(
-        `usage: lbctl constraint ${kind} set ID... [NAME=VALUE...] ` +
+      throw badUsage(
+        `constraint ${kind} set ID... [NAME=VALUE...] ` +
           "[set ID... [NAME=VALUE...]]... [setoptions NAME=VALUE...]",
       );
     }

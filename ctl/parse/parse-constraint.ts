@@ -16,7 +16,7 @@ import {
   ORDER_ACTIONS,
   type OrderAction,
 } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 import { parseRule } from "./parse-rule.ts";
 import { onlyKnown, parseFilledValues, parseYesNo } from "./parse-values.ts";
 
@@ -45,7 +45,7 @@ export function parseLocation(words: readonly string[]): readonly Change[] {
   if (target !== undefined && verb === "rule") return [parseLocationRule(target, rest)];
   const { plain: nodes, options } = splitOptions(rest);
   if (target === undefined || nodes.length === 0 || (verb !== "prefers" && verb !== "avoids")) {
-    throw refused(`usage: lbctl ${LOCATION}`);
+    throw badUsage(LOCATION);
   }
   return nodes.map((word) => {
     const at = word.indexOf("=");
@@ -60,14 +60,8 @@ export function parseLocation(words: readonly string[]): readonly Change[] {
       );
     }
     const signed = verb === "prefers" ? score : `-${score.replace(/^\+/, "")}`;
-    return {
-      kind: "addLocation",
-      id: null,
-      ...parseTarget(target),
-      node,
-      score: signed,
-      ...options,
-    };
+    const place = { node, score: signed };
+    return { kind: "addLocation", id: null, ...parseTarget(target), ...place, ...options };
   });
 }
 
@@ -76,7 +70,7 @@ function parseLocationAdd(words: readonly string[]): Change {
   const [id, target, node, score, ...tooMany] = plain;
   if (id === undefined || target === undefined || node === undefined || tooMany.length > 0) {
     const usage = "constraint location add CONSTRAINT-ID ID NODE SCORE";
-    throw refused(`usage: lbctl ${usage} ${renderOptionUsage("location")}`);
+    throw badUsage(`${usage} ${renderOptionUsage("location")}`);
   }
   const place = { node, score: score ?? "INFINITY" };
   return { kind: "addLocation", id, ...parseTarget(target), ...place, ...options };
@@ -100,8 +94,8 @@ function parseLocationRule(target: string, words: readonly string[]): Change {
 export function parseRuleAdd(words: readonly string[]): Change {
   const [constraint, ...rest] = words;
   if (constraint === undefined || rest.length === 0) {
-    throw refused(
-      "usage: lbctl constraint rule add CONSTRAINT-ID [id=ID] [role=ROLE] " +
+    throw badUsage(
+      "constraint rule add CONSTRAINT-ID [id=ID] [role=ROLE] " +
         "[score=SCORE | score-attribute=NAME] EXPRESSION",
     );
   }
@@ -166,7 +160,7 @@ export function parseColocation(words: readonly string[]): Change {
   const [resource, ...tooMany] = at < 0 ? left.words.slice(0, 1) : left.words;
   const [withResource, score, ...rest] = right.words;
   if (resource === undefined || withResource === undefined || tooMany.length + rest.length > 0) {
-    throw refused(`usage: lbctl ${COLOCATION}`);
+    throw badUsage(COLOCATION);
   }
   const withRole = "role" in right ? right.role : undefined;
   return {
@@ -205,7 +199,7 @@ export function parseOrder(words: readonly string[]): Change {
   const sides =
     at < 0 ? [plain.slice(0, 1), plain.slice(1)] : [plain.slice(0, at), plain.slice(at + 1)];
   const [first, then] = sides.map((side) => parseOrderSide(side));
-  if (first === undefined || then === undefined) throw refused(`usage: lbctl ${ORDER}`);
+  if (first === undefined || then === undefined) throw badUsage(ORDER);
   return {
     kind: "addOrder",
     id: options["id"] ?? null,
@@ -242,7 +236,7 @@ interface OrderSide {
 
 function parseOrderSide(words: readonly string[]): OrderSide {
   const [first, second] = words;
-  if (first === undefined || words.length > 2) throw refused(`usage: lbctl ${ORDER}`);
+  if (first === undefined || words.length > 2) throw badUsage(ORDER);
   if (second === undefined) return { id: first, action: "start", isGiven: false };
   const action = ORDER_ACTIONS.find((each) => each === first);
   if (action === undefined) {

@@ -1,6 +1,6 @@
 /** The words of `resource defaults …` and `resource op defaults …`. Pure; throws `CtlError`. */
 import type { Change, Condition, DefaultsOwner } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 import { parseRule } from "./parse-rule.ts";
 import { onlyKnown, parseFilledValues, parseValues } from "./parse-values.ts";
 
@@ -22,10 +22,10 @@ function parseDefaultSet(owner: DefaultsOwner, words: readonly string[]): Change
       return parseUpdateSet(owner, rest);
     case "delete":
     case "remove":
-      if (rest.length === 0) throw refused(`usage: lbctl ${family(owner)} set ${verb} SET-ID...`);
+      if (rest.length === 0) throw badUsage(`${family(owner)} set ${verb} SET-ID...`);
       return { kind: "deleteDefaultSets", owner, ids: rest };
     default:
-      throw refused(`usage: lbctl ${family(owner)} set create|update|delete …`);
+      throw badUsage(`${family(owner)} set create|update|delete …`);
   }
 }
 
@@ -34,8 +34,9 @@ function parseCreateSet(owner: DefaultsOwner, words: readonly string[]): Change 
   const at = words.indexOf("rule");
   const [before, expression] = at < 0 ? [words, null] : [words.slice(0, at), words.slice(at + 1)];
   const meta = before.indexOf("meta");
-  const options = onlyKnown(meta < 0 ? before : before.slice(0, meta), ["id", "score"]);
-  const stray = before.slice(0, meta < 0 ? undefined : meta).find((word) => !word.includes("="));
+  const own = meta < 0 ? before : before.slice(0, meta);
+  const options = onlyKnown(own, ["id", "score"]);
+  const stray = own.find((word) => !word.includes("="));
   if (stray !== undefined) {
     throw refused(
       `unexpected '${stray}'; usage: lbctl ${family(owner)} set create [id=ID] [score=SCORE] ` +
@@ -58,7 +59,7 @@ function parseUpdateSet(owner: DefaultsOwner, words: readonly string[]): Change 
   const [id, ...rest] = words;
   const values = rest[0] === "meta" ? rest.slice(1) : rest;
   if (id === undefined || values.length === 0) {
-    throw refused(`usage: lbctl ${family(owner)} set update SET-ID meta NAME=[VALUE]...`);
+    throw badUsage(`${family(owner)} set update SET-ID meta NAME=[VALUE]...`);
   }
   return { kind: "updateDefaultSet", owner, id, values: parseValues(values) };
 }

@@ -7,9 +7,9 @@ import {
   type CreateOptions,
   parseCreate,
   parseDelete,
+  parseDisable,
   parseGroup,
   parseMeta,
-  parseMetaSwitch,
   parseOperationChange,
   parsePlacement,
   parseResourceAgentName,
@@ -148,7 +148,7 @@ suite("words of lbctl resource", () => {
     ],
     [
       "disable a b",
-      () => parseMetaSwitch(words("a b"), { "target-role": "Stopped" }, "disable"),
+      () => parseDisable(words("a b")),
       [{ kind: "setResourceMeta", ids: ["a", "b"], values: { "target-role": "Stopped" } }],
     ],
     [

@@ -9,8 +9,8 @@ import type {
   OperationInput,
   ResourceAgentName,
 } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
-import { expectWords, parseFilledValues, parseValues } from "./parse-values.ts";
+import { badUsage, refused } from "../ctl-error.ts";
+import { expectWords, oneWord, parseFilledValues, parseValues, someWords } from "./parse-values.ts";
 
 /** Options of `resource create` that are given as flags. */
 export interface CreateOptions {
@@ -26,7 +26,7 @@ const CREATE =
   "[--disabled] [--no-default-ops] [--force] [--wait[=N]]";
 /** A prefix that no resource id can have. */
 const RESOURCE_AGENT_NAME = /^(?:ocf|systemd|lsb|service|stonith):/;
-const SECTIONS = ["op", "meta"];
+const LIFETIME = "lifetime=";
 const CLONE_SECTIONS = ["clone", "promotable"];
 const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
   ["master", "'master' is not supported, use 'promotable'"],
@@ -36,7 +36,7 @@ const NOT_SUPPORTED: ReadonlyMap<string, string> = new Map([
 /** `resource create`. Operations that the agent recommends are added by the daemon. */
 export function parseCreate(words: readonly string[], options: CreateOptions = {}): Change {
   const [id, agent, ...rest] = words;
-  if (id === undefined || agent === undefined) throw refused(`usage: lbctl ${CREATE}`);
+  if (id === undefined || agent === undefined) throw badUsage(CREATE);
   if (RESOURCE_AGENT_NAME.test(id)) {
     const expected = `expected an id first, as in "resource create ${agent} ${id}"`;
     throw refused(`'${id}' is the name of an agent, ${expected}`);
@@ -67,16 +67,13 @@ export function parseCreate(words: readonly string[], options: CreateOptions = {
 /** `resource clone ID [CLONE-ID] [NAME=VALUE...]`, and `resource promotable` in the same form. */
 export function parseClone(verb: "clone" | "promotable", words: readonly string[]): Change {
   const [id, ...rest] = words;
-  if (id === undefined) {
-    throw refused(`usage: lbctl resource ${verb} ID [CLONE-ID] [NAME=VALUE...]`);
-  }
+  if (id === undefined) throw badUsage(`resource ${verb} ID [CLONE-ID] [NAME=VALUE...]`);
   return { kind: "cloneResource", id, clone: parseCloneInput(verb, rest) };
 }
 
 /** `resource unclone ID`. */
 export function parseUnclone(words: readonly string[]): Change {
-  expectWords(words, [1, 1], "resource unclone ID");
-  return { kind: "uncloneResource", id: words[0] ?? "" };
+  return { kind: "uncloneResource", id: oneWord(words, "resource unclone ID") };
 }
 
 /** An id if one is given, then meta attributes; the word `meta` may stand in front of them. */
@@ -95,7 +92,7 @@ function parseCloneInput(verb: "clone" | "promotable", words: readonly string[])
 export function parseUpdate(words: readonly string[]): Change {
   const [id, ...rest] = words;
   if (id === undefined || rest.length === 0) {
-    throw refused("usage: lbctl resource update ID [NAME=VALUE...] [op ...] [meta ...]");
+    throw badUsage("resource update ID [NAME=VALUE...] [op ...] [meta ...]");
   }
   const { parameters, operations, meta } = parseSections(rest);
   return {
@@ -110,44 +107,35 @@ export function parseUpdate(words: readonly string[]): Change {
 /** `resource meta`: an empty value removes the option. */
 export function parseMeta(words: readonly string[]): Change {
   const [id, ...rest] = words;
-  if (id === undefined || rest.length === 0) {
-    throw refused("usage: lbctl resource meta ID NAME=VALUE...");
-  }
+  if (id === undefined || rest.length === 0) throw badUsage("resource meta ID NAME=VALUE...");
   return { kind: "setResourceMeta", ids: [id], values: parseValues(rest) };
 }
 
-/** `resource enable`, `disable`, `manage`, `unmanage`: one meta attribute of several resources. */
-export function parseMetaSwitch(
-  words: readonly string[],
-  values: NameValues,
-  verb: string,
-): readonly Change[] {
-  return [{ kind: "setResourceMeta", ids: parseIds(words, verb), values }];
+/** `resource disable ID...`. */
+export function parseDisable(words: readonly string[]): readonly Change[] {
+  const ids = parseIds(words, "disable");
+  return [{ kind: "setResourceMeta", ids, values: { "target-role": "Stopped" } }];
 }
 
 /** The resources of `resource VERB ID...`: at least one. */
 export function parseIds(words: readonly string[], verb: string): readonly string[] {
-  expectWords(words, [1, Number.MAX_SAFE_INTEGER], `resource ${verb} ID...`);
-  return words;
+  return someWords(words, `resource ${verb} ID...`);
 }
 
 /** `resource delete`, one change for each id. */
 export function parseDelete(words: readonly string[]): readonly Change[] {
-  expectWords(words, [1, Number.MAX_SAFE_INTEGER], "resource delete ID...");
-  return words.map((id) => ({ kind: "deleteResource", id }));
+  return parseIds(words, "delete").map((id) => ({ kind: "deleteResource", id }));
 }
 
 /** `resource op add` and `resource op remove`: the resource, the operation, its options. */
 export function parseOperationChange(kind: "add" | "remove", words: readonly string[]): Change {
   const [id, name, ...rest] = words;
   if (id === undefined || name === undefined || name.includes("=")) {
-    throw refused(`usage: lbctl resource op ${kind} ID ACTION [NAME=VALUE...]`);
+    throw badUsage(`resource op ${kind} ID ACTION [NAME=VALUE...]`);
   }
   const operation = { name, options: parseFilledValues(rest) };
   if (kind === "remove") return { kind: "removeOperation", id, operation };
-  if (rest.length === 0) {
-    throw refused("usage: lbctl resource op add ID ACTION NAME=VALUE [NAME=VALUE...]");
-  }
+  if (rest.length === 0) throw badUsage("resource op add ID ACTION NAME=VALUE [NAME=VALUE...]");
   return { kind: "addOperation", id, operation };
 }
 
@@ -159,7 +147,7 @@ export function parseGroup(
 ): Change {
   const [group, ...members] = words;
   if (group === undefined || (verb === "add" && members.length === 0)) {
-    throw refused(`usage: lbctl resource group ${verb} GROUP ID...`);
+    throw badUsage(`resource group ${verb} GROUP ID...`);
   }
   if (verb === "remove") return { kind: "ungroupResources", group, members };
   return {
@@ -180,13 +168,11 @@ export function parsePlacement(
   const given = words.filter((word) => word.startsWith(LIFETIME));
   const usage = `resource ${verb} ID [NODE]${verb === "clear" ? "" : " [lifetime=LIFETIME]"}`;
   expectWords(plain, [1, 2], usage);
-  if (given.length > (verb === "clear" ? 0 : 1)) throw refused(`usage: lbctl ${usage}`);
+  if (given.length > (verb === "clear" ? 0 : 1)) throw badUsage(usage);
   const [lifetime] = given;
   const lifetimeMs = lifetime === undefined ? null : parseLifetime(lifetime.slice(LIFETIME.length));
   return { id: plain[0] ?? "", node: plain[1] ?? null, lifetimeMs };
 }
-
-const LIFETIME = "lifetime=";
 
 function parseLifetime(text: string): number {
   const durationMs = parseDuration(text);
@@ -201,9 +187,7 @@ function parseLifetime(text: string): number {
 export function parseResourceAgentName(text: string): ResourceAgentName {
   const [standard = "", provider = "", ...rest] = text.replace(/^ocf::/, "ocf:").split(":");
   const refusal = `invalid agent name '${text}': expected ocf:PROVIDER:TYPE or systemd:UNIT`;
-  if (provider === "" && rest.length === 0 && !text.includes(":") && standard !== "") {
-    return { standard: "", provider: null, type: standard };
-  }
+  if (text !== "" && !text.includes(":")) return { standard: "", provider: null, type: text };
   if (standard === "" || provider === "") throw refused(refusal);
   if (standard !== "ocf") return { standard, provider: null, type: [provider, ...rest].join(":") };
   const [type = ""] = rest;
@@ -232,10 +216,11 @@ function parseSections(words: readonly string[], cloneSections: readonly string[
       if (verb !== null) throw refused("you can specify only one of clone or promotable");
       verb = word === "clone" ? "clone" : "promotable";
       section = clone;
-    } else if (SECTIONS.includes(word)) {
-      const next: string[] = word === "op" ? [] : meta;
-      if (word === "op") operations.push(next);
-      section = next;
+    } else if (word === "op") {
+      section = [];
+      operations.push(section);
+    } else if (word === "meta") {
+      section = meta;
     } else {
       // After `clone`, pcs 0.12 gives `meta` to the clone, older ones to the resource in it.
       const isOfClone = verb !== null && section === meta && isCloneAttribute(nameOf(word));

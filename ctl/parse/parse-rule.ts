@@ -78,20 +78,19 @@ function readExpression(reader: Reader): Condition {
 }
 
 function readTerm(reader: Reader): Condition {
-  if (!isOneOf(peek(reader), ["("])) return readCondition(reader);
-  reader.position += 1;
+  if (!skip(reader, "(")) return readCondition(reader);
   const inner = readExpression(reader);
-  if (!isOneOf(peek(reader), [")"])) throw invalid(reader, "missing ')'");
-  reader.position += 1;
+  if (!skip(reader, ")")) throw invalid(reader, "missing ')'");
   return inner;
 }
 
 function readCondition(reader: Reader): Condition {
   const first = take(reader);
   const next = peek(reader);
-  if (isOneOf(first, PRESENCES)) {
-    const operation = PRESENCES.find((word) => word === first.text) ?? "defined";
-    return compare(take(reader).text, { operation, value: null });
+  const presence = PRESENCES.find((word) => isOneOf(first, [word]));
+  if (presence !== undefined) {
+    const bare = { operation: presence, value: null, type: null, valueSource: "literal" } as const;
+    return { kind: "attribute", attribute: takeText(reader), ...bare };
   }
   if (isOneOf(first, ["date-spec"])) {
     const spec = readFields(reader, "date-spec");
@@ -103,23 +102,20 @@ function readCondition(reader: Reader): Condition {
     if (isOneOf(first, ["resource"])) return readResourceCondition(reader);
     if (isOneOf(first, ["op"])) return readOperationCondition(reader);
   }
-  return readComparison(reader, first);
+  return readComparison(reader, first.text);
 }
 
-function readComparison(reader: Reader, attribute: Token): Condition {
+function readComparison(reader: Reader, attribute: string): Condition {
   const word = peek(reader);
   const operation = COMPARISONS.find((known) => isOneOf(word, [known]));
   if (operation === undefined) {
-    throw invalid(
-      reader,
-      `missing one of ${[...COMPARISONS].join(", ")} after '${attribute.text}'`,
-    );
+    throw invalid(reader, `missing one of ${COMPARISONS.join(", ")} after '${attribute}'`);
   }
   reader.position += 1;
   const type = takeOne(reader, VALUE_TYPES);
-  const source = takeOne(reader, VALUE_SOURCES);
-  const value = take(reader);
-  return compare(attribute.text, { operation, value: value.text, type, source });
+  const valueSource = takeOne(reader, VALUE_SOURCES) ?? "literal";
+  const value = takeText(reader);
+  return { kind: "attribute", attribute, operation, value, type, valueSource };
 }
 
 /** The next word if it is one of these and something that can be a value follows it. */
@@ -136,40 +132,15 @@ function takeOne<Word extends string>(reader: Reader, words: readonly Word[]): W
   return found;
 }
 
-function compare(
-  attribute: string,
-  {
-    operation,
-    value,
-    type = null,
-    source = null,
-  }: {
-    readonly operation: (Condition & { readonly kind: "attribute" })["operation"];
-    readonly value: string | null;
-    readonly type?: (Condition & { readonly kind: "attribute" })["type"];
-    readonly source?: "param" | "meta" | null;
-  },
-): Condition {
-  const valueSource = source ?? "literal";
-  return { kind: "attribute", attribute, operation, value, type, valueSource };
-}
-
 function readDate(reader: Reader): Condition {
   const { text: operation } = take(reader);
   const plain = { kind: "date", start: null, end: null, duration: null, spec: null } as const;
   if (operation === "gt") return { ...plain, operation, start: takeText(reader) };
   if (operation === "lt") return { ...plain, operation, end: takeText(reader) };
   const start = isOneOf(peek(reader), ["to"]) ? null : takeText(reader);
-  let end: string | null = null;
-  if (isOneOf(peek(reader), ["to"])) {
-    reader.position += 1;
-    if (!isOneOf(peek(reader), ["duration"])) end = takeText(reader);
-  }
-  let duration: NameValues | null = null;
-  if (isOneOf(peek(reader), ["duration"])) {
-    reader.position += 1;
-    duration = readFields(reader, "duration");
-  }
+  const hasEnd = skip(reader, "to") && !isOneOf(peek(reader), ["duration"]);
+  const end = hasEnd ? takeText(reader) : null;
+  const duration = skip(reader, "duration") ? readFields(reader, "duration") : null;
   return { ...plain, operation: "in_range", start, end, duration };
 }
 
@@ -192,12 +163,11 @@ function readResourceCondition(reader: Reader): Condition {
   if (type.length === 0) {
     throw invalid(reader, `'${text}' is not [STANDARD]:[PROVIDER]:[TYPE], such as ocf::apache`);
   }
-  const orNull = (part: string): string | null => (part === "" ? null : part);
   return {
     kind: "resource",
-    standard: orNull(standard),
-    provider: orNull(provider),
-    type: orNull(type.join(":")),
+    standard: standard || null,
+    provider: provider || null,
+    type: type.join(":") || null,
   };
 }
 
@@ -218,6 +188,13 @@ function asRule(condition: Condition): Rule {
 
 function peek(reader: Reader): Token | null {
   return reader.tokens[reader.position] ?? null;
+}
+
+/** Consumes the next token if it is this word; true if it was. */
+function skip(reader: Reader, word: string): boolean {
+  const isNext = isOneOf(peek(reader), [word]);
+  if (isNext) reader.position += 1;
+  return isNext;
 }
 
 function take(reader: Reader): Token {

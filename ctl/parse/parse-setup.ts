@@ -7,8 +7,8 @@ import {
   parseClusterFile,
   quorumTimeoutDefaultMs,
 } from "../../agent/wire/index.ts";
-import { refused, refusedBy } from "../ctl-error.ts";
-import { parseWhole, parseYesNo } from "./parse-values.ts";
+import { badUsage, refused, refusedBy } from "../ctl-error.ts";
+import { parseChoice, parseWhole, parseYesNo } from "./parse-values.ts";
 
 /** A node as it was typed: without addresses its name is resolved. */
 export interface NamedNode {
@@ -49,13 +49,13 @@ export function parseSetup(words: readonly string[]): {
     if (word === "" || word === "addr=") throw refused(`'${word}': a name or an address is empty`);
     const last = nodes.at(-1);
     if (word.startsWith("addr=")) {
-      if (last === undefined) throw refused(`usage: lbctl ${USAGE}`);
+      if (last === undefined) throw badUsage(USAGE);
       last.addresses.push(word.slice("addr=".length));
     } else if (word.includes("="))
       throw refused(`invalid node option '${word}': only addr= is known`);
     else nodes.push({ name: word, addresses: [] });
   }
-  if (clusterName === undefined || nodes.length === 0) throw refused(`usage: lbctl ${USAGE}`);
+  if (clusterName === undefined || nodes.length === 0) throw badUsage(USAGE);
   if (nodes.length !== 2) {
     const names = nodes.map(({ name }) => name).join(" ");
     throw refused(
@@ -92,8 +92,8 @@ export function makeClusterConfig(
   setup: { readonly clusterName: string; readonly nodes: readonly NamedNode[] },
   options: SetupOptions,
 ): ClusterConfig {
-  const profile = readChoice("profile", options.profile ?? "lan", ["fast", "lan", "vm"] as const);
-  const transport = readChoice("transport", options.transport ?? "udpu", ["udpu", "udp"] as const);
+  const profile = parseChoice("profile", options.profile ?? "lan", ["fast", "lan", "vm"] as const);
+  const transport = parseChoice("transport", options.transport ?? "udpu", ["udpu", "udp"] as const);
   const { tokenMinMs, tokenMaxMs, quorumTimeoutMaxMs } = CLUSTER_LIMITS;
   const tokenMs =
     options.token === undefined
@@ -129,18 +129,4 @@ export function makeClusterConfig(
   });
   if (file.kind === "refused") throw refusedBy(file.problems);
   return file.config;
-}
-
-function readChoice<Choice extends string>(
-  name: string,
-  text: string,
-  choices: readonly Choice[],
-): Choice {
-  const found = choices.find((choice) => choice === text);
-  if (found === undefined) {
-    throw refused(
-      `'${text}' is not a valid ${name}, use ${choices.map((c) => `'${c}'`).join(", ")}`,
-    );
-  }
-  return found;
 }

@@ -1,13 +1,13 @@
 /** The words of `lbctl tag …` and `lbctl stonith level …` to changes. Pure; throws `CtlError`. */
 import type { Change, FencingLevel } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 
 const UPDATE = "tag update TAG [add ID... [--before ID | --after ID]] [remove ID...]";
 
 /** `tag create TAG ID...`. */
 export function parseTagCreate(words: readonly string[]): Change {
   const [id, ...members] = words;
-  if (id === undefined || members.length === 0) throw refused("usage: lbctl tag create TAG ID...");
+  if (id === undefined || members.length === 0) throw badUsage("tag create TAG ID...");
   return { kind: "createTag", id, members };
 }
 
@@ -23,12 +23,10 @@ export function parseTagUpdate(
   for (const word of rest) {
     if (word === "add") section = add;
     else if (word === "remove") section = remove;
-    else if (section === null) throw refused(`usage: lbctl ${UPDATE}`);
+    else if (section === null) throw badUsage(UPDATE);
     else section.push(word);
   }
-  if (id === undefined || add.length + remove.length === 0) {
-    throw refused(`usage: lbctl ${UPDATE}`);
-  }
+  if (id === undefined || add.length + remove.length === 0) throw badUsage(UPDATE);
   if (add.length === 0 && (place.before ?? place.after) !== undefined) {
     throw refused("--before and --after need ids to add");
   }
@@ -46,7 +44,7 @@ export function parseTagUpdate(
 export function parseLevelAdd(words: readonly string[]): Change {
   const [index, target, ...devices] = words;
   if (index === undefined || target === undefined || devices.length === 0) {
-    throw refused("usage: lbctl stonith level add LEVEL TARGET DEVICE...");
+    throw badUsage("stonith level add LEVEL TARGET DEVICE...");
   }
   return {
     kind: "addFencingLevel",
@@ -60,7 +58,7 @@ export function parseLevelAdd(words: readonly string[]): Change {
 export function parseLevelRemove(words: readonly string[]): Change {
   const [index, ...rest] = words;
   if (index === undefined) {
-    throw refused("usage: lbctl stonith level remove LEVEL [target TARGET] [stonith DEVICE...]");
+    throw badUsage("stonith level remove LEVEL [target TARGET] [stonith DEVICE...]");
   }
   return { kind: "removeFencingLevels", index, ...parseLevelFilter(rest) };
 }

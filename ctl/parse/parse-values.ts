@@ -1,6 +1,6 @@
 import { parseBoolean } from "../../agent/core/base/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { refused } from "../ctl-error.ts";
+import { badUsage, refused } from "../ctl-error.ts";
 
 /** Names and values of words such as `ip=192.0.2.1`. An empty value stays: it removes the name. */
 export function parseValues(words: readonly string[]): NameValues {
@@ -56,11 +56,40 @@ export function parseWhole(
   throw refused(`'${text}' is not a valid ${name}: must be a whole number from ${min} to ${max}`);
 }
 
+/** One of the choices; throws otherwise. */
+export function parseChoice<Choice extends string>(
+  name: string,
+  text: string,
+  choices: readonly Choice[],
+): Choice {
+  const found = choices.find((choice) => choice === text);
+  if (found !== undefined) return found;
+  throw refused(`'${text}' is not a valid ${name}, use '${choices.join("', '")}'`);
+}
+
 /** Throws the usage line when fewer or more words than expected were given. */
 export function expectWords(
   words: readonly string[],
   [min, max]: readonly [number, number],
   usage: string,
 ): void {
-  if (words.length < min || words.length > max) throw refused(`usage: lbctl ${usage}`);
+  if (words.length < min || words.length > max) throw badUsage(usage);
+}
+
+/** The only word; throws the usage line for none or several. */
+export function oneWord(words: readonly string[], usage: string): string {
+  expectWords(words, [1, 1], usage);
+  return words[0] ?? "";
+}
+
+/** The only word, if there is one; throws the usage line for several. */
+export function optionalWord(words: readonly string[], usage: string): string | undefined {
+  expectWords(words, [0, 1], usage);
+  return words[0];
+}
+
+/** The words; throws the usage line if there are none. */
+export function someWords(words: readonly string[], usage: string): readonly string[] {
+  if (words.length === 0) throw badUsage(usage);
+  return words;
 }

@@ -1,4 +1,4 @@
-import { refused } from "../ctl-error.ts";
+import { badUsage } from "../ctl-error.ts";
 import { firstWords } from "./old-words.ts";
 
 const OPTION = "-f";
@@ -17,7 +17,7 @@ export function takeFile(args: readonly string[]): {
   if (isOther) return { file: {}, others: args };
   const file = args[at + 1];
   const others = [...args.slice(0, at), ...args.slice(at + 2)];
-  if (file === undefined || others.length === 0) throw refused("usage: lbctl -f FILE COMMAND");
+  if (file === undefined || others.length === 0) throw badUsage("-f FILE COMMAND");
   const [family = "", command = ""] = firstWords(others, 2);
   const isRead = READERS.includes(family) || READERS.includes(`${family} ${command}`);
   return isRead ? { file: {}, others: [...others, file] } : { file: { file }, others };

@@ -41,7 +41,7 @@ const COMMANDS: Outputs = {
 };
 
 /** The folder for the files, their period, and the function that runs commands for them. */
-export interface Collecting {
+interface Collecting {
   readonly folder: string;
   readonly period: Period;
   readonly run: typeof runForReport;

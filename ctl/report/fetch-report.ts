@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { reportPartName } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { CtlError, isUnknownThere } from "../ctl-error.ts";
+import { CtlError, isUnknownThere, orError } from "../ctl-error.ts";
 import type { Period } from "./collect-host.ts";
 
 /** More parts than the largest archive that a node can produce. */
@@ -15,15 +15,14 @@ export async function fetchReport(
 ): Promise<string> {
   for (let number = 0; number < PARTS_MAX; number++) {
     const name = reportPartName({ number, sinceMs, untilMs });
-    try {
-      const [part] = await agent.readFiles(node, [name]);
-      if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";
-      if (part.text === "") return number === 0 ? "an empty answer" : "";
-      appendFileSync(path, Buffer.from(part.text, "base64"));
-    } catch (error) {
-      if (!(error instanceof CtlError)) throw error;
-      return isUnknownThere(error) ? "its release cannot create reports" : error.lines.join("; ");
+    const files = await orError(agent.readFiles(node, [name]));
+    if (files instanceof CtlError) {
+      return isUnknownThere(files) ? "its release cannot create reports" : files.message;
     }
+    const [part] = files;
+    if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";
+    if (part.text === "") return number === 0 ? "an empty answer" : "";
+    appendFileSync(path, Buffer.from(part.text, "base64"));
   }
   return `more than ${PARTS_MAX} parts`;
 }

@@ -12,14 +12,13 @@ export type Outputs = Readonly<Record<string, readonly [string, ...string[]]>>;
 /** Runs them all at once. `lbctl` is this very program. */
 export async function runForReport(outputs: Outputs, folder: string): Promise<void> {
   const own = [...process.execArgv, process.argv[1] ?? ""];
-  const run = async ([name, words]: readonly [string, Outputs[string]]): Promise<void> => {
-    const [program, ...rest] = words ?? [""];
+  const runs = Object.entries(outputs).map(async ([name, [program, ...rest]]) => {
     const isOwn = program === "lbctl";
     const args = isOwn ? [...own, ...rest] : rest;
     const text = await outputOf(isOwn ? process.execPath : program, args);
     writeFileSync(join(folder, name), text);
-  };
-  await Promise.all(Object.entries(outputs).map(run));
+  });
+  await Promise.all(runs);
 }
 
 /** All that it wrote, and why it failed where it has not said so itself. */

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import { ALERT_AGENTS, type Change } from "../../../agent/core/model/index.ts";
 import { failed, refused, systemCode } from "../../ctl-error.ts";
-import { expectWords } from "../../parse/parse-values.ts";
+import { optionalWord, someWords } from "../../parse/parse-values.ts";
 import { renderAlerts } from "../../render/configuration/render-alerts.ts";
 import type { Session } from "../../session.ts";
 import {
@@ -63,15 +63,15 @@ export function addAlertCommands(program: Command, session: Session): void {
     name: "delete ID...",
     summary: "remove alerts with their recipients",
     aliases: ["remove"],
-    parse: (ids) => ({ kind: "deleteAlerts", ids: someOf(ids, "alert delete ID...") }),
+    parse: (ids) => ({ kind: "deleteAlerts", ids: someWords(ids, "alert delete ID...") }),
   });
   addCommand(alert, {
     name: "test [ID]",
     summary: "send an alert from this host to each recipient, and show what the agent says",
     run: (words) => {
-      expectWords(words, [0, 1], "alert test [ID]");
+      const id = optionalWord(words, "alert test [ID]");
       return session.withAgent(async (agent) => {
-        const tests = await agent.testAlerts(words[0] ?? "");
+        const tests = await agent.testAlerts(id ?? "");
         if (tests.length === 0)
           throw refused("there is no recipient to notify; 'lbctl alert' shows why");
         for (const { to, isOk, said } of tests) {
@@ -109,7 +109,7 @@ function addRecipientCommands(alert: Command, session: Session): void {
     aliases: ["remove"],
     parse: (ids) => ({
       kind: "deleteRecipients",
-      ids: someOf(ids, "alert recipient delete ID..."),
+      ids: someWords(ids, "alert recipient delete ID..."),
     }),
   });
 }
@@ -136,9 +136,4 @@ function warnOfAgent({ file, terminal }: Session, path: string): void {
     if (systemCode(error) === "") throw error;
     terminal.err(`Warning: ${path}: cannot be executed on this host; both hosts need it`);
   }
-}
-
-function someOf(words: readonly string[], usage: string): readonly string[] {
-  if (words.length === 0) throw refused(`usage: lbctl ${usage}`);
-  return words;
 }

@@ -1,6 +1,6 @@
 /** The words of `lbctl alert …` to changes. Pure; throws `CtlError`. */
 import type { Change, NameValues } from "../../../agent/core/model/index.ts";
-import { refused } from "../../ctl-error.ts";
+import { badUsage, refused } from "../../ctl-error.ts";
 import { parseValues } from "../../parse/parse-values.ts";
 
 const SETTINGS = "[description=TEXT] [options NAME=[VALUE]...] [meta NAME=[VALUE]...]";
@@ -16,13 +16,13 @@ export const ALERT_USAGE = {
 export function parseAlertCreate(words: readonly string[]): Change {
   const { main, ...settings } = readSections(words, ["path", "id", "description"]);
   const { path = "", id = null } = main;
-  if (path === "") throw refused(`usage: lbctl alert ${ALERT_USAGE.create}`);
+  if (path === "") throw badUsage(`alert ${ALERT_USAGE.create}`);
   return { kind: "createAlert", id, path, ...settings };
 }
 
 /** `alert update ID …`. */
 export function parseAlertUpdate([id = "", ...words]: readonly string[]): Change {
-  if (isAssignment(id)) throw refused(`usage: lbctl alert ${ALERT_USAGE.update}`);
+  if (isAssignment(id)) throw badUsage(`alert ${ALERT_USAGE.update}`);
   const { main, ...settings } = readSections(words, ["path", "description"]);
   return { kind: "updateAlert", id, path: main["path"] ?? null, ...settings };
 }
@@ -32,18 +32,14 @@ export function parseRecipientAdd(words: readonly string[], isForced: boolean): 
   const [alert = "", ...rest] = words;
   const { main, ...settings } = readSections(rest, ["value", "id", "description"]);
   const { value = "", id = null } = main;
-  if (isAssignment(alert) || value === "") {
-    throw refused(`usage: lbctl alert recipient ${ALERT_USAGE.add}`);
-  }
+  if (isAssignment(alert) || value === "") throw badUsage(`alert recipient ${ALERT_USAGE.add}`);
   return { kind: "addRecipient", alert, id, value, ...settings, isForced };
 }
 
 /** `alert recipient update ID …`. */
 export function parseRecipientUpdate(words: readonly string[], isForced: boolean): Change {
   const [id = "", ...rest] = words;
-  if (isAssignment(id)) {
-    throw refused(`usage: lbctl alert recipient ${ALERT_USAGE.updateRecipient}`);
-  }
+  if (isAssignment(id)) throw badUsage(`alert recipient ${ALERT_USAGE.updateRecipient}`);
   const { main, ...settings } = readSections(rest, ["value", "description"]);
   return { kind: "updateRecipient", id, value: main["value"] ?? null, ...settings, isForced };
 }

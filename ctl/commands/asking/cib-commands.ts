@@ -9,16 +9,12 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Cib, NodeName } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import type { ImportPlan, planImport } from "../../cib-xml/index.ts";
+import type { ImportPlan } from "../../cib-xml/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
-import {
-  hasCluster,
-  parseConfigText,
-  readClusterTexts,
-  replaceFile,
-} from "../../host/cluster-texts.ts";
+import { hasCluster, readClusterConfig, replaceFile } from "../../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { parseNodeMap } from "../../parse/parse-node-words.ts";
+import { oneWord, parseChoice } from "../../parse/parse-values.ts";
 import { renderImportCounts, renderImportLines } from "../../render/configuration/render-import.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
@@ -35,7 +31,7 @@ import {
   optionText,
   WAIT,
 } from "../command-kit.ts";
-import { nameOf, readCibText, readTextFile, refusedIn } from "./read-text-file.ts";
+import { nameOf, parseCibText, readCibFile, readTextFile, refusedIn } from "./read-text-file.ts";
 
 /** A configuration may hold passwords. */
 const SECRET_MODE = 0o600;
@@ -76,7 +72,7 @@ export function addCibCommands(program: Command, session: Session): void {
       ["--to <file>", "write it into this file, which only its owner can read"],
       ["--show-secrets", "accepted; passwords are always exported for root, and only for root"],
     ],
-    run: (words, options) => exportCib(session, words, options),
+    run: (_words, options) => exportCib(session, options),
   });
 }
 
@@ -85,13 +81,9 @@ async function importCib(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  const [file, ...rest] = words;
-  if (file === undefined || rest.length > 0) {
-    throw refused("usage: lbctl cib import FILE [--dry-run] [--map OLD=NEW]...");
-  }
-  const { planImport, readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(readCibText(file), { clockMs: Date.now() });
-  if (read.kind === "refused") throw refusedIn(file, read.problems);
+  const file = oneWord(words, "cib import FILE [--dry-run] [--map OLD=NEW]...");
+  const read = await readCibFile(file);
+  const { planImport } = await import("../../cib-xml/index.ts");
   const map = parseNodeMap(options["map"]);
   if (isGiven(options, "dryRun")) {
     const plan = planImport(read, { nodes: await readOwnNodes(session), map });
@@ -109,7 +101,10 @@ async function importCib(
     const { nodes } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
     const against = optionText(options, "against");
-    if (against !== undefined) await refuseIfChanged(agent, against, { nodes: names, map });
+    if (against !== undefined) {
+      const { cib } = planImport(await readCibFile(against), { nodes: names, map });
+      await refuseIfChanged(agent, against, cib);
+    }
     const plan = planImport(read, { nodes: names, map });
     report(session, options, plan);
     const changes = [{ kind: "replaceConfiguration", cib: plan.cib }] as const;
@@ -118,15 +113,8 @@ async function importCib(
 }
 
 /** Throws when somebody has changed the configuration since it was written into this file. */
-async function refuseIfChanged(
-  agent: AgentClient,
-  file: string,
-  target: Parameters<typeof planImport>[1],
-): Promise<void> {
-  const { planImport, readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(readCibText(file), { clockMs: Date.now() });
-  if (read.kind === "refused") throw refusedIn(file, read.problems);
-  if (hasSameContent(planImport(read, target).cib, await agent.getCib())) return;
+async function refuseIfChanged(agent: AgentClient, file: string, cib: Cib): Promise<void> {
+  if (hasSameContent(cib, await agent.getCib())) return;
   throw refused(
     `--against ${file}: the cluster's configuration has changed; export it again, and make ` +
       "your changes in the new file",
@@ -136,7 +124,7 @@ async function refuseIfChanged(
 /** The nodes of this host's cluster.yaml; null when it is in no cluster, which a dry run allows. */
 async function readOwnNodes({ paths }: Session): Promise<readonly NodeName[] | null> {
   if (!hasCluster(paths.etc)) return null;
-  const { nodes } = await parseConfigText(readClusterTexts(paths.etc).config);
+  const { nodes } = await readClusterConfig(paths.etc);
   return nodes.map(({ name }) => name);
 }
 
@@ -151,33 +139,18 @@ function report({ terminal }: Session, options: Options, { lines, problems }: Im
   if (problems.length > 0) throw refusedBy(problems);
 }
 
-async function exportCib(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
-  if (words.length > 0) {
-    throw refused("usage: lbctl cib export [--format xml|pcs|json] [--from FILE]");
-  }
-  const given = optionText(options, "format") ?? "xml";
-  const format = FORMATS.find((each) => each === given);
-  if (format === undefined) {
-    throw refused(`'${given}' is not a valid format, use 'xml', 'pcs', 'json'`);
-  }
-  isShowingSecrets(options);
+async function exportCib(session: Session, options: Options): Promise<void> {
+  const format = parseChoice("format", optionText(options, "format") ?? "xml", FORMATS);
+  isShowingSecrets(options); // Refuses the option for users other than root.
   const from = optionText(options, "from");
+  const cib =
+    from === undefined
+      ? await exported(session, await session.withAgent((agent) => agent.getCib()))
+      : await readConfiguration(session, from);
+  const text = (await render(cib, format)).trimEnd();
   const to = optionText(options, "to");
-  const write = async (cib: Cib): Promise<void> => {
-    const text = (await render(cib, format)).trimEnd();
-    if (to === undefined) session.terminal.data(text);
-    else replaceFile(to, `${text}\n`, SECRET_MODE);
-  };
-  if (from !== undefined) {
-    await write(await readConfiguration(session, from));
-  } else {
-    const cib = await session.withAgent((agent) => agent.getCib());
-    await write(await exported(session, cib));
-  }
+  if (to === undefined) session.terminal.data(text);
+  else replaceFile(to, `${text}\n`, SECRET_MODE);
 }
 
 /** Whole for root, who restores from it; a file that has lost something must not look whole. */
@@ -219,9 +192,7 @@ async function readConfiguration({ terminal }: Session, file: string): Promise<C
     if (problems.length > 0) throw refusedIn(file, problems);
     return cib;
   }
-  const { readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(text, { clockMs: Date.now() });
-  if (read.kind === "refused") throw refusedIn(file, read.problems);
+  const read = await parseCibText(file, text);
   for (const { kind, subject, text: reason, line } of read.notes) {
     if (kind === "changed") continue;
     terminal.err(visibleLine(`Warning: line ${line}: left out: ${subject}: ${reason}`));

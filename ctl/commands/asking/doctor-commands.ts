@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { addressFamily, CLUSTER_LIMITS, isMulticast } from "../../../agent/wire/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
-import { CtlError, EXIT, refused, unreachable } from "../../ctl-error.ts";
+import { CtlError, EXIT, refuseAll, refused, unreachable } from "../../ctl-error.ts";
 import type { ExaminedHost } from "../../doctor/examine-host.ts";
 import type { KnownCluster, PeerLink } from "../../doctor/find-ways.ts";
 import type { Beside } from "../../doctor/render-doctor.ts";
@@ -50,7 +50,7 @@ export function addDoctorCommand(program: Command, session: Session): void {
   });
 }
 
-interface Wish {
+interface Request {
   readonly peers: readonly string[];
   readonly addresses: readonly string[];
   /** Null: that of cluster.yaml. */
@@ -60,9 +60,9 @@ interface Wish {
 }
 
 async function examine(session: Session, options: Options): Promise<void> {
-  const wish = parseWish(session, options);
+  const request = parseRequest(session, options);
   const isAgentHere = !["ENOENT", "ECONNREFUSED"].includes(await probeSocket(session.paths.socket));
-  if (isAgentHere && wish.peers.length > 0) {
+  if (isAgentHere && request.peers.length > 0) {
     throw refused(
       "--peer: lb-agent is running here and measures the links itself; leave --peer out",
     );
@@ -70,20 +70,17 @@ async function examine(session: Session, options: Options): Promise<void> {
   const { examineHost, fixFindings } = await import("../../doctor/examine-host.ts");
   const { linksTo, readCluster } = await import("../../doctor/find-ways.ts");
   const cluster = await readCluster(session.paths);
-  const typed = wish.peers.length === 0 ? [] : await linksTo(wish.peers);
-  const port = wish.port ?? cluster?.config.port ?? CLUSTER_LIMITS.port;
-  const held = wish.addresses.filter((each) => cluster?.virtualAddresses.includes(each));
-  if (held.length > 0) {
-    const what =
-      "a cluster resource already has it; expected an address that is not configured yet";
-    throw refused(...held.map((each) => `--address ${each}: ${what}`));
-  }
+  const typed = request.peers.length === 0 ? [] : await linksTo(request.peers);
+  const port = request.port ?? cluster?.config.port ?? CLUSTER_LIMITS.port;
+  const held = request.addresses.filter((each) => cluster?.virtualAddresses.includes(each));
+  const what = "a cluster resource already has it; expected an address that is not configured yet";
+  refuseAll(held.map((each) => `--address ${each}: ${what}`));
   const links = typed.map(({ local }) => local);
   const known = cluster?.config.nodes.flatMap(({ addresses }) => addresses) ?? [];
   const linkAddresses = typed.length > 0 ? links : known;
-  const plan = { port, addresses: wish.addresses, linkAddresses, digest: cluster?.digest };
+  const plan = { port, addresses: request.addresses, linkAddresses, digest: cluster?.digest };
   let own = await examineHost(plan);
-  const beside = await lookBeside(session, { own, wish, port, typed, cluster, isAgentHere });
+  const beside = await examinePair(session, { own, request, port, typed, cluster, isAgentHere });
   if (isGiven(options, "fix")) {
     const how = { terminal: session.terminal, isAgreed: isGiven(options, "yes") };
     if (await fixFindings(own.findings, how)) own = await examineHost(plan);
@@ -94,15 +91,13 @@ async function examine(session: Session, options: Options): Promise<void> {
   if (!facts.isHealthy) throw new CtlError(EXIT.amiss);
 }
 
-function parseWish({ terminal }: Session, options: Options): Wish {
+function parseRequest({ terminal }: Session, options: Options): Request {
   const [peers, addresses] = [wordsOfOption(options, "peer"), wordsOfOption(options, "address")];
   const isAlone = isGiven(options, "here");
   if (isAlone && peers.length > 0)
     throw refused("--here: examines only this host, so it cannot be used with --peer");
   const strange = addresses.filter((each) => addressFamily(each) === null || isMulticast(each));
-  if (strange.length > 0) {
-    throw refused(...strange.map((each) => `--address '${each}': expected an IP address`));
-  }
+  refuseAll(strange.map((each) => `--address '${each}': expected an IP address`));
   const [isFixing, isAgreed] = [isGiven(options, "fix"), isGiven(options, "yes")];
   if (isAgreed && !isFixing) throw refused("--yes: only applies to --fix");
   if (isFixing && !isRoot()) throw unreachable("--fix: changes this host; run as root");
@@ -126,7 +121,7 @@ function wordsOfOption(options: Options, name: string): readonly string[] {
 
 interface Known {
   readonly own: ExaminedHost;
-  readonly wish: Wish;
+  readonly request: Request;
   readonly port: number;
   readonly typed: readonly PeerLink[];
   readonly cluster: KnownCluster | null;
@@ -134,11 +129,11 @@ interface Known {
 }
 
 /** The other host, and all that lies between: by the agents, by a meeting, or not at all. */
-async function lookBeside(session: Session, known: Known): Promise<Beside> {
-  const { own, wish, port, typed, cluster, isAgentHere } = known;
+async function examinePair(session: Session, known: Known): Promise<Beside> {
+  const { own, request, port, typed, cluster, isAgentHere } = known;
   const { examineByAgent, examineByMeeting } = await import("../../doctor/examine-pair.ts");
   const alone = { hosts: [own.report.name], ways: [], roundTrips: [], findings: [] };
-  if (wish.isAlone) return alone;
+  if (request.isAlone) return alone;
   if (isAgentHere) return session.withAgent((agent) => examineByAgent(agent, own.report));
   const { linksOf, waysOf } = await import("../../doctor/find-ways.ts");
   const links = typed.length > 0 || cluster === null ? typed : linksOf(cluster.config);
@@ -154,7 +149,7 @@ async function lookBeside(session: Session, known: Known): Promise<Beside> {
   const there = links.map(({ local }) => local).join(",");
   const more = port === CLUSTER_LIMITS.port ? "" : ` --port ${port}`;
   const peerCommand = typed.length === 0 ? "lbctl doctor" : `lbctl doctor --peer ${there}${more}`;
-  const limit = `${wish.patienceMs / 1000} s`;
+  const limit = `${request.patienceMs / 1000} s`;
   if (cluster !== null && typed.length === 0) {
     terminal.err("lb-agent is not running here; to start it: lbctl cluster start");
   }
@@ -164,7 +159,7 @@ async function lookBeside(session: Session, known: Known): Promise<Beside> {
   const plan = {
     ways: waysOf(links, { port, group }, own.facts.nics),
     report: own.report,
-    patienceMs: wish.patienceMs,
+    patienceMs: request.patienceMs,
     peerCommand,
     onMet: () => terminal.err(`${first.peer} has answered: measuring for 10 s`),
   };

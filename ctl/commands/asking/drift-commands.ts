@@ -3,12 +3,12 @@ import type { Command } from "commander";
 import { visibleLine, withoutAssignedSecrets } from "../../../agent/core/base/index.ts";
 import type { ClusterStatus, ShownFile } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, EXIT } from "../../ctl-error.ts";
+import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { type Comparisons, renderDriftReport } from "../../render/status/render-drift.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { addCommand, FORMAT, isGiven, isJson, type Options, show } from "../command-kit.ts";
-import { lookNow } from "../resources/check-commands.ts";
+import { inspectNodes } from "../resources/check-commands.ts";
 
 /** Files that are asked for at once. */
 const FILES_AT_ONCE = 8;
@@ -35,7 +35,7 @@ export function addDriftCommand(program: Command, session: Session): void {
 function showDrift(session: Session, options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
     const isNow = isGiven(options, "now");
-    const isLooked = !isNow || (await lookNow(agent, session.terminal));
+    const isInspected = !isNow || (await inspectNodes(agent, session.terminal));
     const status = await agent.getStatus();
     const isShort = isJson(options) || isGiven(options, "namesOnly");
     const comparisons = isShort ? new Map() : await compareFiles(agent, status);
@@ -44,7 +44,7 @@ function showDrift(session: Session, options: Options): Promise<void> {
       render: () => renderDriftReport(inLines(status), comparisons),
     });
     const { comparedAtWallMs, differenceCount } = status.drift;
-    if (comparedAtWallMs === 0 || !isLooked) throw new CtlError(EXIT.failed);
+    if (comparedAtWallMs === 0 || !isInspected) throw new CtlError(EXIT.failed);
     if (differenceCount > 0) throw new CtlError(EXIT.amiss);
   });
 }
@@ -60,8 +60,8 @@ async function compareFiles(agent: AgentClient, status: ClusterStatus): Promise<
   for (let at = 0; at < names.length; at += FILES_AT_ONCE) {
     const wanted = names.slice(at, at + FILES_AT_ONCE);
     const [here, there] = await Promise.all([
-      readFrom(agent, left, wanted),
-      readFrom(agent, right, wanted),
+      orError(agent.readFiles(left, wanted)),
+      orError(agent.readFiles(right, wanted)),
     ]);
     for (const name of wanted) {
       const sides = { left: sideOf(here, left, name), right: sideOf(there, right, name) };
@@ -71,29 +71,16 @@ async function compareFiles(agent: AgentClient, status: ClusterStatus): Promise<
   return comparisons;
 }
 
-/** A node that cannot be asked is noted in the answer; the known facts are still shown. */
-async function readFrom(
-  agent: AgentClient,
-  node: string,
-  names: readonly string[],
-): Promise<readonly ShownFile[] | string> {
-  try {
-    return await agent.readFiles(node, names);
-  } catch (error) {
-    if (error instanceof CtlError) return error.lines.join("; ");
-    throw error;
-  }
-}
-
 interface Side {
   readonly title: string;
   readonly text: string;
   readonly problem: string;
 }
 
-function sideOf(files: readonly ShownFile[] | string, node: string, name: string): Side {
+/** The error of a node that cannot be asked is shown in place of its file. */
+function sideOf(files: readonly ShownFile[] | CtlError, node: string, name: string): Side {
   const title = visibleLine(`${node}:${name}`);
-  if (typeof files === "string") return { title, text: "", problem: files };
+  if (files instanceof CtlError) return { title, text: "", problem: files.message };
   const file = files.find((each) => each.name === name);
   return { title, text: file?.text ?? "", problem: file?.problem ?? "is missing" };
 }
@@ -101,10 +88,7 @@ function sideOf(files: readonly ShownFile[] | string, node: string, name: string
 async function compareTexts({
   left,
   right,
-}: {
-  readonly left: Side;
-  readonly right: Side;
-}): Promise<readonly string[]> {
+}: Record<"left" | "right", Side>): Promise<readonly string[]> {
   const problems = [left, right].filter(({ problem }) => problem !== "");
   if (problems.length > 0) return problems.map(({ title, problem }) => `${title}: ${problem}`);
   if (left.text === right.text) return ["no longer different; to check again: lbctl drift --now"];

@@ -1,15 +1,16 @@
 /** `lbctl explain`: the reasons for a resource's placement, and the ways to change it. */
 import type { Command } from "commander";
 import { refused } from "../../ctl-error.ts";
+import { oneWord } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { unknownResource } from "../../unknown-name.ts";
+import { expectNodes, unknownResource } from "../../unknown-name.ts";
 import type { Explanation } from "../../what-if/index.ts";
 import { addCommand, FORMAT, isGiven, type Options, optionText, show } from "../command-kit.ts";
 import { explainPast } from "../history/timeline-commands.ts";
-import { checkNode, type Facts, readFacts } from "./read-facts.ts";
+import { type Facts, readFacts } from "./read-facts.ts";
 
 /** Adds `explain`. */
 export function addExplainCommand(program: Command, session: Session): void {
@@ -32,17 +33,14 @@ async function explain(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  const [id] = words;
   if (isGiven(options, "lastFailover") || isGiven(options, "at")) {
-    if (id !== undefined) throw refused(`'${id}': --last-failover and --at take no resource`);
+    if (words.length > 0) throw refused(`'${words[0]}': --last-failover and --at take no resource`);
     return explainPast(session, options);
   }
-  if (id === undefined || words.length > 1) {
-    throw refused("usage: lbctl explain RESOURCE [--node NODE] [--file FILE]");
-  }
+  const id = oneWord(words, "explain RESOURCE [--node NODE] [--file FILE]");
   const facts = await readFacts(session, optionText(options, "file"));
   const node = optionText(options, "node");
-  if (node !== undefined) checkNode(facts, node);
+  if (node !== undefined) expectNodes(facts.input.nodes, node);
   const { explainCluster, explainFacts } = await import("../../what-if/index.ts");
   const found = explainFacts(facts.input, id, facts.status?.readiness);
   if (found === null) throw refused(unknownResource(id, facts.input.cib));

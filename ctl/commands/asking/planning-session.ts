@@ -14,7 +14,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
-import { type Telling, tellingAgent } from "../../forecast/index.ts";
+import { type Audience, forecastingAgent } from "../../forecast/index.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import type { Effect } from "../../what-if/index.ts";
@@ -31,7 +31,7 @@ import { fileAgent } from "../configuration/file-agent.ts";
 import { readLiveInput } from "./read-facts.ts";
 
 /** A session, and what tells it whether the command that begins is only to be planned. */
-export interface PlanningSession {
+interface PlanningSession {
   readonly session: Session;
   begin(options: Options): void;
 }
@@ -51,7 +51,7 @@ export function planningSession(session: Session): PlanningSession {
           if (isPlanned(options)) return use(planningAgent(session, agent, options));
           // A request that the agent refuses gets no forecast and no question.
           if (agent.isForReaders === true) return use(agent);
-          return use(tellingAgent(agent, tellingOf(session, options)));
+          return use(forecastingAgent(agent, audienceOf(session, options)));
         }),
     },
     begin: (given) => {
@@ -61,7 +61,7 @@ export function planningSession(session: Session): PlanningSession {
 }
 
 /** The terminal to tell people on, and whether they have agreed beforehand (`--yes`). */
-export function tellingOf({ terminal }: Session, options: Options): Telling {
+export function audienceOf({ terminal }: Session, options: Options): Audience {
   return { terminal, isAgreed: isGiven(options, "yes") };
 }
 
@@ -86,10 +86,6 @@ function planningAgent(session: Session, agent: AgentClient, options: Options): 
       return showPlan(session, options, { present, changed, notes: [], tell });
     },
   };
-}
-
-function asPlan(note: string): string {
-  return note.replace(/^Removing /, "Would remove ");
 }
 
 /** Throws if the agent would refuse the command. */
@@ -139,11 +135,10 @@ async function showPlan(
     const { renderPlan } = await import("../../render/transition/render-transition-plan.ts");
     session.terminal.out(renderPlan(effects));
     // Only warnings and removals: notes about additions belong to a change that was really made.
+    const shown = notes.filter((note) => /^(?:Warning:|Removing )/.test(note));
     printNotes(
       session,
-      notes
-        .filter((note) => note.startsWith("Warning:") || note.startsWith("Removing "))
-        .map(asPlan),
+      shown.map((note) => note.replace(/^Removing /, "Would remove ")),
     );
   }
   throw new CtlError(EXIT.done);

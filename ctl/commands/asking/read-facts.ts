@@ -1,14 +1,11 @@
 /** Facts for the asking commands: a CIB file, which needs no agent, or the live cluster. */
 import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import type { CibDocument, Note } from "../../cib-xml/index.ts";
-import { refused, unreachable } from "../../ctl-error.ts";
+import type { Note } from "../../cib-xml/index.ts";
+import { unreachable } from "../../ctl-error.ts";
 import type { Session } from "../../session.ts";
-import { unknownNode } from "../../unknown-name.ts";
-import { type FileLimits, QUESTION_LIMITS } from "./count-contents.ts";
-import { readCibText, refusedIn } from "./read-text-file.ts";
-
-type ReadDocument = Extract<CibDocument, { readonly kind: "cib" }>;
+import { QUESTION_LIMITS } from "./count-contents.ts";
+import { type ReadDocument, readCibFile } from "./read-text-file.ts";
 
 /** Facts and where they are from. */
 export interface Facts {
@@ -29,7 +26,10 @@ export async function readFacts(
   file: string | undefined,
   limits = QUESTION_LIMITS,
 ): Promise<Facts> {
-  if (file !== undefined) return readFileFacts(file, limits);
+  if (file !== undefined) {
+    const document = await readCibFile(file, limits);
+    return { input: document.input, file, notes: document.notes, document, status: null };
+  }
   return session.withAgent(async (agent) => {
     const [input, status] = await Promise.all([readLiveInput(agent), agent.getStatus()]);
     return { input, file: null, notes: [], document: null, status };
@@ -43,25 +43,4 @@ export async function readLiveInput(agent: AgentClient): Promise<SchedulerInput>
     throw unreachable("lb-agent on this host is an older release and cannot answer this");
   }
   return input;
-}
-
-async function readFileFacts(file: string, limits: FileLimits): Promise<Facts> {
-  const text = readCibText(file, limits);
-  const { readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(text, { clockMs: Date.now(), elementsMax: limits.elements });
-  if (read.kind === "refused") throw refusedIn(file, read.problems);
-  return { input: read.input, file, notes: read.notes, document: read, status: null };
-}
-
-/** The one word that may be a file; throws for more. */
-export function parseFile(words: readonly string[], usage: string): string | undefined {
-  if (words.length > 1) throw refused(`usage: lbctl ${usage}`);
-  return words[0];
-}
-
-/** Throws when a node is named that the facts do not have. */
-export function checkNode({ input }: Facts, node: string): void {
-  const names = input.nodes.map(({ name }) => name);
-  if (names.includes(node)) return;
-  throw refused(unknownNode(node, names));
 }

@@ -1,5 +1,6 @@
 import { closeSync, constants, openSync, readSync, statSync } from "node:fs";
 import type { Problem } from "../../../agent/core/model/index.ts";
+import type { CibDocument } from "../../cib-xml/index.ts";
 import { type CtlError, refused, refusedBy, systemCode } from "../../ctl-error.ts";
 import { CLUSTER_LIMITS, checkCounts } from "./count-contents.ts";
 
@@ -124,6 +125,26 @@ export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
     `${nameOf(file)}: is JSON, not a CIB file; "lbctl cib export --from ${file}" converts an ` +
       "export into one",
   );
+}
+
+/** A CIB file that could be read. */
+export type ReadDocument = Extract<CibDocument, { readonly kind: "cib" }>;
+
+/** Reads and parses a CIB file; throws with its problems. */
+export function readCibFile(file: string, limits = CLUSTER_LIMITS): Promise<ReadDocument> {
+  return parseCibText(file, readCibText(file, limits), limits);
+}
+
+/** The same for a text that has already been read from `file`. */
+export async function parseCibText(
+  file: string,
+  text: string,
+  limits = CLUSTER_LIMITS,
+): Promise<ReadDocument> {
+  const { readCibDocument } = await import("../../cib-xml/index.ts");
+  const read = readCibDocument(text, { clockMs: Date.now(), elementsMax: limits.elements });
+  if (read.kind === "refused") throw refusedIn(file, read.problems);
+  return read;
 }
 
 /** Mistakes in a file, each with its name in front. */

@@ -5,11 +5,13 @@ import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
+import { optionalWord, parseChoice } from "../../parse/parse-values.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
+import { expectNodes } from "../../unknown-name.ts";
 import type { Fault, NodeSupposition } from "../../what-if/index.ts";
-import { addCommand, isGiven, type Options, optionText } from "../command-kit.ts";
-import { checkNode, type Facts, parseFile, readFacts } from "./read-facts.ts";
+import { addCommand, isGiven, type Options, optionText, optionTexts } from "../command-kit.ts";
+import { type Facts, readFacts } from "./read-facts.ts";
 
 const USAGE = "simulate [FILE] [--node-down NODE] [--fail RSC_OP_INTERVAL@NODE=RC] [--steps] ...";
 const FORMATS = ["text", "json", "dot"] as const;
@@ -41,10 +43,14 @@ async function simulate(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  const format = readFormat(options);
-  const facts = await readFacts(session, parseFile(words, USAGE));
+  const format = parseChoice(
+    "output format",
+    optionText(options, "outputFormat") ?? "text",
+    FORMATS,
+  );
+  const facts = await readFacts(session, optionalWord(words, USAGE));
   const suppositions = readSuppositions(options);
-  for (const { node } of suppositions) checkNode(facts, node);
+  for (const { node } of suppositions) expectNodes(facts.input.nodes, node);
   const whatIf = await import("../../what-if/index.ts");
   const faults = readFaults(options, facts, whatIf.parseFault);
   const atMs = await readTime(options, facts);
@@ -96,13 +102,6 @@ function readQuorum(options: Options): boolean | null {
   return isQuorate;
 }
 
-function readFormat(options: Options): (typeof FORMATS)[number] {
-  const given = optionText(options, "outputFormat") ?? "text";
-  const format = FORMATS.find((each) => each === given);
-  if (format !== undefined) return format;
-  throw refused(`'${given}' is not a valid output format, use 'text', 'json', 'dot'`);
-}
-
 function readSuppositions(options: Options): readonly NodeSupposition[] {
   const kinds = [
     ["nodeUp", "up"],
@@ -111,7 +110,7 @@ function readSuppositions(options: Options): readonly NodeSupposition[] {
     ["standby", "standby"],
   ] as const;
   const all = kinds.flatMap(([option, kind]) =>
-    listTexts(options[option]).map((node) => ({ kind, node })),
+    optionTexts(options, option).map((node) => ({ kind, node })),
   );
   for (const { kind, node } of all) {
     const other = all.find((each) => each.node === node && each.kind !== kind);
@@ -127,14 +126,14 @@ function readFaults(
   facts: Facts,
   parse: (text: string) => Fault | null,
 ): readonly Fault[] {
-  return listTexts(options["fail"]).map((text) => {
+  return optionTexts(options, "fail").map((text) => {
     const fault = parse(text);
     if (fault === null) {
       throw refused(
         `--fail ${text}: must be RSC_OP_INTERVAL@NODE=RC, such as web_monitor_10000@ip1=7`,
       );
     }
-    checkNode(facts, fault.node);
+    expectNodes(facts.input.nodes, fault.node);
     if (!isKnown(facts, fault.resource)) {
       throw refused(`--fail ${text}: resource '${fault.resource}' is not known`);
     }
@@ -191,8 +190,4 @@ async function readTime(options: Options, { input }: Facts): Promise<number | nu
     durationMs === null ? readTimeText(text) : asTime((input.wallNowMs ?? input.now) + durationMs);
   if (atMs !== null) return atMs;
   throw refused(`'${text}' is not a valid time: give ISO 8601, seconds since 1970, or +1h`);
-}
-
-function listTexts(value: unknown): readonly string[] {
-  return Array.isArray(value) ? value.map(String) : [];
 }

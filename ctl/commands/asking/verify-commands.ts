@@ -7,13 +7,14 @@ import {
   renderProblem,
 } from "../../../agent/core/model/index.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
+import { optionalWord } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { findingsOf } from "../../render/status/findings-of.ts";
 import type { Session } from "../../session.ts";
 import type { Finding } from "../../what-if/index.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
 import { CLUSTER_LIMITS } from "./count-contents.ts";
-import { type Facts, parseFile, readFacts } from "./read-facts.ts";
+import { type Facts, readFacts } from "./read-facts.ts";
 
 /** Adds `verify`. */
 export function addVerifyCommand(program: Command, session: Session): void {
@@ -29,7 +30,7 @@ export function addVerifyCommand(program: Command, session: Session): void {
 }
 
 async function verify(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const facts = await readFacts(session, parseFile(words, "verify [FILE]"), CLUSTER_LIMITS);
+  const facts = await readFacts(session, optionalWord(words, "verify [FILE]"), CLUSTER_LIMITS);
   const findings = await findAll(facts);
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
@@ -56,7 +57,7 @@ async function findAll({ input, document, status }: Facts): Promise<readonly Fin
     // Properties in which a CIB file describes its own cluster mean nothing in another one.
     if ((kind !== "dropped" && kind !== "outOfScope") || own.includes(subject)) return [];
     const code = kind === "dropped" ? "not-understood" : "out-of-scope";
-    return [{ severity: "warning", code, path: subject, found: "", expected: text }];
+    return [warningOf(code, { path: subject, expected: text })];
   });
   return [...verifyInput({ ...input, cib }, problems), ...leftOut];
 }
@@ -66,16 +67,14 @@ function findRunning(status: ClusterStatus, found: readonly Finding[]): readonly
   const codes = new Set(found.map(({ code }) => code));
   return findingsOf(status)
     .filter(({ code }) => !codes.has(code))
-    .map((one): Finding => {
-      const { code } = one;
-      return {
-        severity: "warning",
-        code,
-        path: "cluster",
-        found: "",
-        expected: renderFinding(one),
-      };
-    });
+    .map((one) => warningOf(one.code, { path: "cluster", expected: renderFinding(one) }));
+}
+
+function warningOf(
+  code: Finding["code"],
+  { path, expected }: Pick<Finding, "path" | "expected">,
+): Finding {
+  return { severity: "warning", code, path, found: "", expected };
 }
 
 function renderFindings(

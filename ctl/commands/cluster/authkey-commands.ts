@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import type { Command } from "commander";
-import { type Authkeys, encodeAuthkeys, parseAuthkeys } from "../../../agent/wire/index.ts";
+import { type Authkeys, encodeAuthkeys } from "../../../agent/wire/index.ts";
 import { refused } from "../../ctl-error.ts";
 import { readAgentPid } from "../../host/agent-process.ts";
 import {
@@ -15,6 +15,7 @@ import {
   makeAuthkeyHex,
   readClusterTexts,
   replaceAuthkey,
+  requireAuthkeys,
 } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, addFamily } from "../command-kit.ts";
@@ -86,8 +87,7 @@ async function add(session: Session, words: readonly string[]): Promise<void> {
 async function fromToken(session: Session): Promise<Authkeys> {
   const here = readClusterTexts(session.paths.etc);
   const given = await readToken(session);
-  const keys = parseAuthkeys(given.authkey);
-  if (keys === null) throw refused("cluster token: authkey: damaged or too short");
+  const keys = requireAuthkeys(given.authkey, "cluster token: authkey");
   if (given.config !== here.config) {
     throw refused(
       "cluster token: belongs to another cluster, or the two cluster.yaml files differ",
@@ -126,9 +126,7 @@ function write(session: Session, keys: Authkeys): void {
 }
 
 function readKeys({ paths }: Session): Authkeys {
-  const keys = parseAuthkeys(readClusterTexts(paths.etc).authkey);
-  if (keys === null) throw refused(`${clusterFilePaths(paths.etc).authkey}: damaged or too short`);
-  return keys;
+  return requireAuthkeys(readClusterTexts(paths.etc).authkey, clusterFilePaths(paths.etc).authkey);
 }
 
 /** A step that the agent of this host does not know of must not be followed by another one. */

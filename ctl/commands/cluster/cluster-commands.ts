@@ -1,10 +1,12 @@
 /** `lbctl cluster …`: the life of the cluster on this host. */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { probeSocket } from "../../../proto/probe-socket.ts";
 import { findAgent } from "../../agent-client/find-agent.ts";
 import { noAgent } from "../../agent-client/no-agent.ts";
-import { CtlError, failed, unreachable } from "../../ctl-error.ts";
-import { tellCommand } from "../../forecast/index.ts";
+import { CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
+import { announceCommand } from "../../forecast/index.ts";
 import {
   hasSystemd,
   hasUnit,
@@ -22,11 +24,12 @@ import {
 } from "../../host/cluster-texts.ts";
 import { renderStatusCluster } from "../../render/status/render-status.ts";
 import type { Session } from "../../session.ts";
-import { tellingOf } from "../asking/planning-session.ts";
+import { audienceOf } from "../asking/planning-session.ts";
 import {
   addCommand,
   addFamily,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   type Options,
   PLAN,
@@ -36,7 +39,7 @@ import {
   YES,
 } from "../command-kit.ts";
 import { showPart } from "../status-commands.ts";
-import { parseWait, pause, waitUntilStable } from "../wait-until-stable.ts";
+import { parseWait, waitUntilStable } from "../wait-until-stable.ts";
 import { addAuthkeyCommands } from "./authkey-commands.ts";
 import { setup } from "./found-cluster.ts";
 import { importCluster } from "./import-cluster.ts";
@@ -48,6 +51,7 @@ const STOP_LIMIT_MS = 600_000;
 const PEER_WAIT_MS = 1500;
 /** Errors of a socket that has no agent behind it. */
 const GONE = ["ENOENT", "ECONNREFUSED"];
+const REPLACE = ["--force", "replace the files of another cluster"] as const;
 const ALL = ["--all", "on both nodes"] as const;
 /** Options of the commands that write the files of a cluster. */
 const BEGIN = [
@@ -79,7 +83,7 @@ export function addClusterCommands(program: Command, session: Session): void {
     summary: "move resources to the other node, leave the cluster, stop lb-agent",
     options: [
       ALL,
-      ["--force", "accepted for pcs compatibility"],
+      IGNORED_FORCE,
       ["--wait [seconds]", "accepted; the command always waits until lb-agent has exited"],
       PLAN,
       YES,
@@ -118,7 +122,7 @@ function addFoundingCommands(cluster: Command, session: Session): void {
       ["--port <n>", "UDP port for tokens; messages use the next port"],
       ["--wait-for-all [flag]", "make a starting node wait for its peer indefinitely"],
       ["--quorum-timeout <ms>", "how long a node that starts alone waits; 0 for no wait"],
-      ["--force", "replace the files of another cluster"],
+      REPLACE,
       ...BEGIN,
     ],
     run: (words, options) => begin(session, options, () => setup(session, words, options)),
@@ -131,7 +135,7 @@ function addFoundingCommands(cluster: Command, session: Session): void {
       ["--map <pairs...>", "OLD=NEW: rename node OLD in the files to NEW"],
       ["--addr <pairs...>", "NODE=ADDRESS[,ADDRESS]: for a name that does not resolve"],
       ["--to <folder>", "write the two files to this folder, for use on other hosts"],
-      ["--force", "replace the files of another cluster"],
+      REPLACE,
       WAIT,
     ],
     run: (words, options) => importCluster(session, words, options),
@@ -144,7 +148,7 @@ function addFoundingCommands(cluster: Command, session: Session): void {
   addCommand(cluster, {
     name: "join -",
     summary: "read the secret line from standard input and write the same files here",
-    options: [["--force", "replace the files of another cluster"], ...BEGIN],
+    options: [REPLACE, ...BEGIN],
     run: (words, options) => begin(session, options, () => join(session, words, options)),
   });
 }
@@ -224,12 +228,8 @@ async function start(session: Session, options: Options): Promise<void> {
 
 /** False also where the agent ends while it is asked: then its end says why. */
 async function isUp(session: Session): Promise<boolean> {
-  try {
-    return await session.withAgent(async (agent) => !(await agent.getStatus()).isStarting);
-  } catch (error) {
-    if (error instanceof CtlError) return false;
-    throw error;
-  }
+  const status = await orError(session.withAgent((agent) => agent.getStatus()));
+  return !(status instanceof CtlError || status.isStarting);
 }
 
 /** The peer may just be joining: it gets a moment before ssh is tried. */
@@ -240,7 +240,7 @@ async function hasPeerOnline(session: Session): Promise<boolean> {
       const { nodes } = await agent.getStatus();
       if (nodes.every(({ isOnline }) => isOnline)) return true;
       if (Date.now() > end) return false;
-      await pause(100);
+      await sleep(100);
     }
   });
 }
@@ -259,9 +259,8 @@ async function stop(session: Session, options: Options): Promise<void> {
     return;
   }
   // A stop by systemd sends no request to the agent, so its effects are told here.
-  if (isByUnit && !isWholeCluster && state === "answers") {
-    await tellOfStop(session, isWholeCluster, options);
-  }
+  if (isByUnit && !isWholeCluster && state === "answers")
+    await announceStop(session, false, options);
   terminal.out("Stopping Cluster...");
   const pid = readAgentPid(paths);
   // Systemd would restart an agent that exits on its own, so it is told to stop the unit; that asks
@@ -271,13 +270,13 @@ async function stop(session: Session, options: Options): Promise<void> {
   if (pid !== null) await waitForEnd(pid, STOP_LIMIT_MS);
 }
 
-async function tellOfStop(
+async function announceStop(
   session: Session,
   isWholeCluster: boolean,
   options: Options,
 ): Promise<void> {
   const command = { kind: "stopNode", isWholeCluster } as const;
-  await session.withAgent((agent) => tellCommand(agent, command, tellingOf(session, options)));
+  await session.withAgent((agent) => announceCommand(agent, command, audienceOf(session, options)));
 }
 
 async function askToStop(session: Session, isWholeCluster: boolean): Promise<void> {
@@ -302,7 +301,7 @@ async function destroy(session: Session, options: Options): Promise<void> {
   const isAnswering = (await probeSocket(paths.socket)) === "answers";
   const isForAll = isGiven(options, "all");
   if (isForAll) {
-    if (isAnswering) await tellOfStop(session, true, options);
+    if (isAnswering) await announceStop(session, true, options);
     await onPeer(session, "destroy");
   }
   // With `--all` the whole cluster is to stop and the peer has gone: nothing more is asked.

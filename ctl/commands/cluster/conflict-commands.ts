@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { ClusterStatus, UnsharedChange } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, failed } from "../../ctl-error.ts";
+import { CtlError, failed, orError } from "../../ctl-error.ts";
 import type { Session } from "../../session.ts";
 import { readCopies, removeCopy, type SetAsideCopy } from "../../set-aside-copies.ts";
 import {
@@ -19,6 +19,7 @@ import {
 } from "../command-kit.ts";
 import { compareConfigurations } from "../configuration/compare-configurations.ts";
 
+const NONE = "No conflicts on this host";
 const WAYS =
   '"lbctl config conflicts apply" reapplies the changes, "discard" drops them, "show" shows ' +
   "how the configurations differ";
@@ -61,28 +62,27 @@ function list(session: Session, options: Options): Promise<void> {
     const elsewhere = countElsewhere(status);
     show(session, options, {
       facts,
-      render: (shown) =>
-        [
-          ...(shown.length === 0 ? ["No conflicts on this host"] : shown.flatMap(renderConflict)),
-          ...(shown.length === 0 ? [] : [WAYS]),
-          ...elsewhere,
-        ].join("\n"),
+      render: (shown) => {
+        const here = shown.length === 0 ? [NONE] : [...shown.flatMap(renderConflict), WAYS];
+        return [...here, ...elsewhere].join("\n");
+      },
     });
   });
 }
 
-function renderConflict({
-  file,
-  missing,
-}: {
-  readonly file: string;
-  readonly missing: readonly Pick<UnsharedChange, "command" | "by" | "at">[];
+/** A change without its content: the command line, who ran it, and when. */
+type NamedChange = Pick<UnsharedChange, "command" | "by" | "at">;
+
+function renderConflict(conflict: {
+  file: string;
+  missing: readonly NamedChange[];
 }): readonly string[] {
+  const { file, missing } = conflict;
   if (missing.length === 0) return [`${file}: no change is missing`];
   return [`${file}: not in force:`, ...missing.map((one) => `  ${nameChange(one)}`)];
 }
 
-function nameChange({ command, by, at }: Pick<UnsharedChange, "command" | "by" | "at">): string {
+function nameChange({ command, by, at }: NamedChange): string {
   const what = command === "" ? "a change whose command line is not known" : command;
   const who = [by, at].filter((word) => word !== "").join(", ");
   return who === "" ? what : `${what} (${who})`;
@@ -130,7 +130,7 @@ function apply(session: Session, words: readonly string[], options: Options): Pr
     const act = async (): Promise<void> => {
       const problems: string[] = [];
       for (const copy of copies) {
-        const failures = await makeAgain(session, agent, copy);
+        const failures = await reapply(session, agent, copy);
         problems.push(...failures);
         // A copy is kept while some of its changes could not be made again.
         if (failures.length === 0) removeCopy(session.paths.lib, copy);
@@ -142,7 +142,7 @@ function apply(session: Session, words: readonly string[], options: Options): Pr
   });
 }
 
-async function makeAgain(
+async function reapply(
   session: Session,
   agent: AgentClient,
   { missing }: SetAsideCopy,
@@ -153,14 +153,13 @@ async function makeAgain(
       failures.push(`${nameChange(change)}: too long to be kept; type it again`);
       continue;
     }
-    try {
-      const { notes } = await agent.apply(change.changes);
-      session.terminal.out(`Reapplied: ${nameChange(change)}`);
-      printNotes(session, notes);
-    } catch (error) {
-      if (!(error instanceof CtlError)) throw error;
-      failures.push(...error.lines.map((line) => `${nameChange(change)}: ${line}`));
+    const applied = await orError(agent.apply(change.changes));
+    if (applied instanceof CtlError) {
+      failures.push(...applied.lines.map((line) => `${nameChange(change)}: ${line}`));
+      continue;
     }
+    session.terminal.out(`Reapplied: ${nameChange(change)}`);
+    printNotes(session, applied.notes);
   }
   return failures;
 }
@@ -181,6 +180,6 @@ function discard(session: Session, words: readonly string[], options: Options): 
       removeCopy(paths.lib, copy);
       terminal.out(`Removed ${copy.name}`);
     }
-    if (copies.length === 0) terminal.out("No conflicts on this host");
+    if (copies.length === 0) terminal.out(NONE);
   });
 }

@@ -3,11 +3,12 @@ import { accessSync, constants } from "node:fs";
 import type { Command } from "commander";
 import type { WitnessConfig } from "../../../agent/core/model/index.ts";
 import { checkDevice, DEVICE_FIELDS } from "../../../agent/wire/index.ts";
-import { CtlError, refused, refusedBy } from "../../ctl-error.ts";
+import { badUsage, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
+import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { renderDevice, renderDeviceConfig } from "../../render/status/render-device.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
-import { readClusterFile, writeClusterFile } from "./edit-cluster-file.ts";
+import { writeClusterFile } from "./edit-cluster-file.ts";
 
 const USAGE =
   "quorum device add model etcd host=https://ADDRESS[:PORT]... [cafile=PATH] " +
@@ -50,7 +51,7 @@ export function addDeviceCommands(quorum: Command, session: Session): void {
     summary: "show the witness settings in this host's cluster.yaml",
     options: [FORMAT],
     run: async (_words, options) => {
-      const { witness } = await readClusterFile(session);
+      const { witness } = await readClusterConfig(session.paths.etc);
       if (witness === undefined) throw refused(NONE);
       show(session, options, { facts: witness, render: renderDeviceConfig });
     },
@@ -59,7 +60,7 @@ export function addDeviceCommands(quorum: Command, session: Session): void {
 
 /** The file names it before the agent has read it: that takes a restart. */
 async function whyNone(session: Session): Promise<string> {
-  const { witness } = await readClusterFile(session);
+  const { witness } = await readClusterConfig(session.paths.etc);
   if (witness === undefined) return NONE;
   return (
     "cluster.yaml names a quorum device that lb-agent does not use yet; " +
@@ -69,14 +70,14 @@ async function whyNone(session: Session): Promise<string> {
 
 async function add(session: Session, words: readonly string[]): Promise<void> {
   const witness = parseWords(words);
-  const config = await readClusterFile(session);
+  const config = await readClusterConfig(session.paths.etc);
   if (config.witness !== undefined) throw refused("quorum device is already defined");
   refuseMissingFiles(witness);
   writeClusterFile(session, { ...config, witness });
 }
 
 async function remove(session: Session): Promise<void> {
-  const { witness, ...config } = await readClusterFile(session);
+  const { witness, ...config } = await readClusterConfig(session.paths.etc);
   if (witness === undefined) throw refused(NONE);
   writeClusterFile(session, config);
 }
@@ -84,9 +85,7 @@ async function remove(session: Session): Promise<void> {
 /** `model etcd host=… host=…`, in the words of pcs. */
 function parseWords(words: readonly string[]): WitnessConfig {
   const [word, model, ...rest] = words;
-  if (word !== "model" || model === undefined || model.includes("=")) {
-    throw refused(`usage: lbctl ${USAGE}`);
-  }
+  if (word !== "model" || model === undefined || model.includes("=")) throw badUsage(USAGE);
   const values = new Map<string, string[]>([["model", [model]]]);
   for (const option of rest) {
     const at = option.indexOf("=");
@@ -122,10 +121,9 @@ function refuseMissingFiles({ caFile, certFile, keyFile, passwordFile }: Witness
     try {
       accessSync(path, constants.R_OK);
       return [];
-    } catch (error) {
-      if (!(error instanceof Error)) throw error;
+    } catch {
       return [`${path}: does not exist on this host, or cannot be read`];
     }
   });
-  if (lines.length > 0) throw new CtlError(refused().exitCode, ...lines);
+  refuseAll(lines);
 }

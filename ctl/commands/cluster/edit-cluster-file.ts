@@ -1,14 +1,9 @@
 /** Changes of the cluster.yaml of this host, which has to be the same on the other one. */
 import type { ClusterConfig } from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
-import { parseConfigText, readClusterTexts } from "../../host/cluster-texts.ts";
+import { readClusterTexts } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
 import { writeTexts } from "./found-cluster.ts";
-
-/** Reads the file as it is now. */
-export function readClusterFile({ paths }: Session): Promise<ClusterConfig> {
-  return parseConfigText(readClusterTexts(paths.etc).config);
-}
 
 /** Writes it, and says what is left to do: until both agents have read it, neither takes over. */
 export function writeClusterFile({ paths, terminal }: Session, config: ClusterConfig): void {

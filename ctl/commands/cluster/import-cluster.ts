@@ -6,13 +6,12 @@ import { encodeClusterFile } from "../../../agent/wire/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
 import type { FilePart, OldFiles, ResourcePlan } from "../../cluster-import/index.ts";
 import { commandLine } from "../../command-line.ts";
-import { CtlError, refused, refusedBy } from "../../ctl-error.ts";
+import { CtlError, orError, refused, refusedBy } from "../../ctl-error.ts";
 import {
   clusterFilePaths,
   hasCluster,
   makeAuthkey,
-  parseConfigText,
-  readClusterTexts,
+  readClusterConfig,
   refuseUnlessFolder,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
@@ -42,7 +41,7 @@ interface Plan {
 }
 
 /** New names and addresses that the options give to nodes. */
-interface Words {
+interface NodeOptions {
   readonly map: ReadonlyMap<NodeName, NodeName>;
   readonly addresses: ReadonlyMap<NodeName, readonly string[]>;
 }
@@ -68,16 +67,12 @@ export async function importCluster(
   const read = readOldFiles(given, Date.now());
   if (read.kind === "refused") throw refusedBy(read.problems);
   const isRunning = folder === undefined && (await probeSocket(session.paths.socket)) === "answers";
-  if (isRunning && !isGiven(options, "dryRun")) {
-    await importResources(session, { files: read.files, about, options });
-    return;
-  }
+  const isDryRun = isGiven(options, "dryRun");
+  if (isRunning && !isDryRun)
+    return importResources(session, { files: read.files, about, options });
   refusePlanning(options);
   const plan = await planPair(read.files, about);
-  if (isGiven(options, "dryRun")) {
-    await showDryRun(session, plan, { options, isRunning });
-    return;
-  }
+  if (isDryRun) return showDryRun(session, plan, { options, isRunning });
   await writePair(session, plan, { options, words, map: about.map });
 }
 
@@ -89,7 +84,7 @@ function refusePlanning(options: Options): void {
 }
 
 /** Nodes, links and timings as cluster.yaml, and the resources for these nodes. */
-async function planPair(files: OldFiles, about: Words): Promise<Plan> {
+async function planPair(files: OldFiles, about: NodeOptions): Promise<Plan> {
   const { ImportLines, nameNodes, planCluster, planResources } = await import(
     "../../cluster-import/index.ts"
   );
@@ -142,14 +137,11 @@ async function resolveAll(nodes: readonly Addressed[]): Promise<{
   const found: Addressed[] = [];
   const problems: Problem[] = [];
   for (const node of nodes) {
-    try {
-      const [resolved] = await resolveNodes([node], `give --addr ${node.name}=ADDRESS`);
-      found.push({ ...node, addresses: resolved?.addresses ?? [] });
-    } catch (error) {
-      if (!(error instanceof CtlError)) throw error;
-      const [path = "", ...rest] = error.lines.join("; ").split(": ");
+    const resolved = await orError(resolveNodes([node], `give --addr ${node.name}=ADDRESS`));
+    if (resolved instanceof CtlError) {
+      const [path = "", ...rest] = resolved.message.split(": ");
       problems.push({ code: "no-address", path, found: "", expected: rest.join(": ") });
-    }
+    } else found.push({ ...node, addresses: resolved[0]?.addresses ?? [] });
   }
   return { nodes: found, problems };
 }
@@ -199,7 +191,7 @@ async function writePair(
     options,
     words,
     map,
-  }: { readonly options: Options; readonly words: readonly string[]; readonly map: Words["map"] },
+  }: Pick<NodeOptions, "map"> & { options: Options; words: readonly string[] },
 ): Promise<void> {
   const { paths, terminal } = session;
   const given = optionText(options, "to");
@@ -241,7 +233,7 @@ function renderLastStep({ cib }: Plan, again: string): string {
 /** With a running agent: the configuration is replaced, cluster.yaml stays as it is. */
 async function importResources(
   session: Session,
-  work: { readonly files: OldFiles; readonly about: Words; readonly options: Options },
+  work: { readonly files: OldFiles; readonly about: NodeOptions; readonly options: Options },
 ): Promise<void> {
   const { planResources } = await import("../../cluster-import/index.ts");
   const { files, about, options } = work;
@@ -273,12 +265,12 @@ async function importResources(
 /** A line for each setting that has another value in the files than in the running cluster. */
 async function differences(
   { paths }: Session,
-  { files, about }: { readonly files: OldFiles; readonly about: Words },
+  { files, about }: { readonly files: OldFiles; readonly about: NodeOptions },
 ): Promise<FilePart["lines"]> {
   if (!hasCluster(paths.etc) || files.cluster.nodes.length === 0) return [];
   const { config } = await planPair(files, about);
   if (config === null) return [];
-  const here = settingsOf(await parseConfigText(readClusterTexts(paths.etc).config));
+  const here = settingsOf(await readClusterConfig(paths.etc));
   return [...settingsOf(config)]
     .filter(([name, value]) => here.get(name) !== value)
     .map(([name, value]) => ({

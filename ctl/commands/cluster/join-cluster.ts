@@ -9,6 +9,7 @@ import {
   parseConfigText,
   readClusterTexts,
   removeState,
+  requireAuthkeys,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
@@ -23,9 +24,7 @@ const BACKUP_ENDING = ".backup";
 export async function printToken({ paths, terminal }: Session): Promise<void> {
   const texts = readClusterTexts(paths.etc);
   await parseConfigText(texts.config);
-  if (parseAuthkeys(texts.authkey) === null) {
-    throw refused(`${clusterFilePaths(paths.etc).authkey}: damaged or too short`);
-  }
+  requireAuthkeys(texts.authkey, clusterFilePaths(paths.etc).authkey);
   terminal.data(encodeJoinToken(texts));
 }
 

@@ -12,7 +12,7 @@ import {
 } from "../../host/cluster-texts.ts";
 import { runHost } from "../../host/run-host.ts";
 import type { Session } from "../../session.ts";
-import { unknownNode } from "../../unknown-name.ts";
+import { expectNodes } from "../../unknown-name.ts";
 import { isGiven, type Options } from "../command-kit.ts";
 
 /** Exit status of ssh itself; others are those of the command that it ran. */
@@ -37,9 +37,7 @@ export async function onNodes(
   const { verb, options, here } = work;
   if (names.length === 0) return here(options);
   const { local, peer } = await readNodes(session);
-  const known = [local.name, peer.name];
-  const strange = names.find((name) => !known.includes(name));
-  if (strange !== undefined) throw refused(unknownNode(strange, known));
+  for (const name of names) expectNodes([local, peer], name);
   const isForPeer = names.includes(peer.name);
   if (names.includes(local.name)) return here(isForPeer ? { ...options, all: true } : options);
   if (isGiven(options, "plan") || isGiven(options, "wait")) {

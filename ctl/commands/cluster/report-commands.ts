@@ -11,9 +11,10 @@ import {
 import { hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
-import { CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
-import { notWritten } from "../../host/cluster-texts.ts";
+import { CtlError, failed, orError, refused, unreachable } from "../../ctl-error.ts";
+import { notWritten, readClusterConfig, requireLocalNode } from "../../host/cluster-texts.ts";
 import { runHost } from "../../host/run-host.ts";
+import { oneWord } from "../../parse/parse-values.ts";
 import type { Period } from "../../report/collect-host.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, isGiven, isRoot, type Options, optionText } from "../command-kit.ts";
@@ -26,7 +27,7 @@ const TIME =
 const FOLDER = "lb-cluster-report";
 
 /** The report that was asked for. */
-interface Wish {
+interface ReportRequest {
   readonly path: string;
   readonly period: Period;
   readonly isHere: boolean;
@@ -68,15 +69,12 @@ export function addClusterReport(cluster: Command, session: Session): void {
       ["--from <time>", "start time: 'YYYY-M-D H:M:S'"],
       ["--to <time>", "end time"],
     ],
-    run: (words, options) => writeReport(session, parsePcsWish(words, options)),
+    run: (words, options) => writeReport(session, parsePcsRequest(words, options)),
   });
 }
 
-function parsePcsWish(words: readonly string[], options: Options): Wish {
-  const [destination] = words;
-  if (destination === undefined || words.length > 1) {
-    throw refused("usage: lbctl cluster report [--from TIME [--to TIME]] DEST");
-  }
+function parsePcsRequest(words: readonly string[], options: Options): ReportRequest {
+  const destination = oneWord(words, "cluster report [--from TIME [--to TIME]] DEST");
   const from = optionText(options, "from");
   const to = optionText(options, "to");
   if (from === undefined && to !== undefined) throw refused("--to: needs --from too");
@@ -100,7 +98,10 @@ function parseTime(option: string, text: string): number {
   return time;
 }
 
-async function writeReport(session: Session, { path, period, isHere }: Wish): Promise<void> {
+async function writeReport(
+  session: Session,
+  { path, period, isHere }: ReportRequest,
+): Promise<void> {
   if (!isRoot()) throw unreachable("no permission to read the files of a report: run as root");
   if (path === "") throw refused("--to: the file name is empty");
   if (existsSync(path)) throw refused(`${path}: already exists; choose another name`);
@@ -158,14 +159,9 @@ function writing<Result>(path: string, act: () => Result): Result {
 }
 
 /** Names of the nodes from the files of the cluster; a host without them gives only its own. */
-async function findNames({
-  paths,
-}: Session): Promise<{ readonly local: string; readonly peer: string | null }> {
-  const { parseConfigText, readClusterTexts, requireLocalNode } = await import(
-    "../../host/cluster-texts.ts"
-  );
+async function findNames({ paths }: Session): Promise<{ local: string; peer: string | null }> {
   try {
-    const config = await parseConfigText(readClusterTexts(paths.etc).config);
+    const config = await readClusterConfig(paths.etc);
     const local = requireLocalNode(config).name;
     return { local, peer: config.nodes.find(({ name }) => name !== local)?.name ?? null };
   } catch (error) {
@@ -174,7 +170,7 @@ async function findNames({
   }
 }
 
-interface Work extends Pick<Wish, "period" | "isHere"> {
+interface Work extends Pick<ReportRequest, "period" | "isHere"> {
   readonly folder: string;
 }
 
@@ -213,13 +209,11 @@ async function fetchAndUnpack(
 ): Promise<string> {
   const path = join(folder, `${node}.tar.gz`);
   const { fetchReport } = await import("../../report/fetch-report.ts");
-  try {
-    const why = await session.withAgent((agent) => fetchReport(agent, node, { ...period, path }));
-    if (why !== "") return why;
-  } catch (error) {
-    if (error instanceof CtlError) return error.lines[0] ?? "";
-    throw error;
-  }
+  const why = await orError(
+    session.withAgent((agent) => fetchReport(agent, node, { ...period, path })),
+  );
+  if (why instanceof CtlError) return why.lines[0] ?? "";
+  if (why !== "") return why;
   const unpacked = runHost("tar", ["-xzf", path, "-C", folder]);
   return unpacked.isDone ? "" : `its archive: ${unpacked.said}`;
 }

@@ -4,10 +4,11 @@ import type { Command } from "commander";
 import type { WatchdogConfig } from "../../../agent/core/model/index.ts";
 import { checkWatchdog } from "../../../agent/wire/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
+import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { renderWatchdogs } from "../../render/status/render-watchdogs.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
-import { readClusterFile, writeClusterFile } from "./edit-cluster-file.ts";
+import { writeClusterFile } from "./edit-cluster-file.ts";
 
 const DEVICE_DEFAULT = "/dev/watchdog";
 /** Pipe that `lb-watchdog.service` makes on a host without a device, or where systemd holds it. */
@@ -49,7 +50,7 @@ export function addWatchdogCommands(stonith: Command, session: Session): void {
 
 async function enable(session: Session, words: readonly string[]): Promise<void> {
   const watchdog = parseWords(words);
-  const config = await readClusterFile(session);
+  const config = await readClusterConfig(session.paths.etc);
   if (!existsSync(watchdog.device)) {
     throw refused(
       `${watchdog.device}: does not exist on this host; expected a watchdog, or device=${PIPE} ` +
@@ -63,7 +64,7 @@ async function enable(session: Session, words: readonly string[]): Promise<void>
 }
 
 async function disable(session: Session): Promise<void> {
-  const { watchdog, ...config } = await readClusterFile(session);
+  const { watchdog, ...config } = await readClusterConfig(session.paths.etc);
   if (watchdog === undefined) throw refused("no watchdog is defined in this cluster");
   writeClusterFile(session, config);
   session.terminal.out('Finally: "lbctl property set stonith-enabled=false"');

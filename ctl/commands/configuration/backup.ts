@@ -73,16 +73,14 @@ export async function restoreBackup(session: Session, file: string): Promise<voi
   const { texts, cib } = parseBackup(file);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
-  const problems = checkCib(
-    cib,
-    config.nodes.map(({ name }) => name),
-  );
+  const names = config.nodes.map(({ name }) => name);
+  const problems = checkCib(cib, names);
   if (problems.length > 0) throw refusedBy(problems);
   await refuseWhileRunning(session);
   refuseUnlessRoot(paths.etc);
   writeCib(paths.lib, cib);
   writeTexts(paths.etc, texts);
-  const other = config.nodes.find(({ name }) => name !== local.name)?.name;
+  const other = names.find((name) => name !== local.name);
   terminal.out(`This host is node ${local.name} of cluster '${config.clusterName}' again`);
   // A node that serves has to go on: only one that has lost its files needs the backup.
   terminal.out(

@@ -9,7 +9,7 @@ import type { AgentClient } from "../../agent-client/connect.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import type { Terminal } from "../../session.ts";
-import { readCibText, refusedIn } from "../asking/read-text-file.ts";
+import { readCibFile, refusedIn } from "../asking/read-text-file.ts";
 import { isGiven, type Options } from "../command-kit.ts";
 
 /** Families of commands that are about the configuration. */
@@ -66,9 +66,8 @@ async function readCib(
   nodes: ClusterStatus["nodes"],
   { err }: Terminal,
 ): Promise<Cib> {
-  const { planImport, readCibDocument } = await import("../../cib-xml/index.ts");
-  const read = readCibDocument(readCibText(file), { clockMs: Date.now() });
-  if (read.kind === "refused") throw refusedIn(file, read.problems);
+  const { planImport } = await import("../../cib-xml/index.ts");
+  const read = await readCibFile(file);
   const names = nodes.map(({ name }) => name);
   const { cib, lines, problems } = planImport(read, { nodes: names, map: new Map() });
   if (problems.length > 0) throw refusedIn(file, problems);

@@ -1,15 +1,15 @@
 /** `lbctl config history`, `diff`, `restore` and `confirm`: undoing a change. */
 import type { Command } from "commander";
 import { RELEASE } from "../../../agent/core/model/index.ts";
-import { refused } from "../../ctl-error.ts";
-import { parseConfigText, readClusterTexts } from "../../host/cluster-texts.ts";
-import { expectWords } from "../../parse/parse-values.ts";
+import { badUsage, refused } from "../../ctl-error.ts";
+import { readClusterConfig } from "../../host/cluster-texts.ts";
+import { expectWords, optionalWord } from "../../parse/parse-values.ts";
 import { type ClusterFacts, renderConfig } from "../../render/configuration/render-config.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
 import {
   addCommand,
-  applyAndReport,
+  change,
   FORMAT,
   isGiven,
   type Options,
@@ -46,8 +46,8 @@ export function addHistoryCommands(config: Command, session: Session): void {
     summary: "write the files and the configuration of the cluster into one file",
     options: [["--force", "overwrite an existing file"]],
     run: (words, options) => {
-      expectWords(words, [0, 1], "config backup [FILE] [--force]");
-      writeBackup(session, words[0], isGiven(options, "force"));
+      const file = optionalWord(words, "config backup [FILE] [--force]");
+      writeBackup(session, file, isGiven(options, "force"));
     },
   });
   addCommand(config, {
@@ -65,9 +65,8 @@ async function showHistory(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  expectWords(words, [0, 1], "config history [NUMBER]");
+  const word = optionalWord(words, "config history [NUMBER]");
   const kept = readKept(session.paths.lib);
-  const [word] = words;
   if (word !== undefined) {
     const { cib } = findKept(kept, word);
     const facts = await readFacts(session);
@@ -109,7 +108,7 @@ async function showDifference(session: Session, words: readonly string[]): Promi
 
 /** Facts that are the same in all configurations. */
 async function readFacts({ paths }: Session): Promise<ClusterFacts> {
-  const { clusterName } = await parseConfigText(readClusterTexts(paths.etc).config);
+  const { clusterName } = await readClusterConfig(paths.etc);
   return { clusterName, release: RELEASE };
 }
 
@@ -118,13 +117,10 @@ async function restore(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  expectWords(words, [0, 1], "config restore NUMBER|FILE");
+  const word = optionalWord(words, "config restore NUMBER|FILE") ?? "-";
   if (words.length === 0 && session.terminal.ask !== undefined) {
-    throw refused(
-      "usage: lbctl config restore NUMBER|FILE; a backup cannot be read from a terminal",
-    );
+    throw badUsage("config restore NUMBER|FILE; a backup cannot be read from a terminal");
   }
-  const [word = "-"] = words;
   if (word === "live") throw refused("live: is already the configuration in force");
   if (!/^\d+$/.test(word)) {
     if (["wait", "plan", "confirmWithin"].some((name) => isGiven(options, name))) {
@@ -134,8 +130,5 @@ async function restore(
     return restoreBackup(session, word);
   }
   const { cib } = findKept(readKept(session.paths.lib), word);
-  await session.withAgent(async (agent) => {
-    const changes = [{ kind: "replaceConfiguration", cib }] as const;
-    await applyAndReport(session, agent, { changes, options });
-  });
+  await change(session, [{ kind: "replaceConfiguration", cib }], options);
 }

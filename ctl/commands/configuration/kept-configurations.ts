@@ -62,8 +62,9 @@ export function findKept(kept: ReturnType<typeof readKept>, word: string): KeptC
 
 function readOne(folder: string, name: string): KeptConfiguration | null {
   const text = readKeptText(folder, name);
-  const opened = text === null ? null : openCib(text);
-  if (text === null || opened?.kind !== "good") return null;
+  if (text === null) return null;
+  const opened = openCib(text);
+  if (opened.kind !== "good") return null;
   const parsed = parseCib(opened.content);
   if (parsed.kind !== "cib") return null;
   const { cib } = parsed;

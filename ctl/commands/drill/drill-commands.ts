@@ -1,12 +1,12 @@
 /** `lbctl drill`: tries a failover on the pair, measures what clients notice, shows past ones. */
 import type { Command } from "commander";
-import { parseDuration } from "../../../agent/core/configuration/index.ts";
+import { DURATION_MAX_MS, parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listDrills, listFailovers } from "../../../agent/core/journal/index.ts";
 import { DRILL_SCENARIOS } from "../../../agent/core/model/index.ts";
 import { readHistory } from "../../agent-client/read-history.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import type { DrillPlan } from "../../drill/plan-drill.ts";
-import { expectWords } from "../../parse/parse-values.ts";
+import { oneWord } from "../../parse/parse-values.ts";
 import { renderReadable } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
 import { endWhenUnread } from "../../terminal/end-unread.ts";
@@ -25,7 +25,7 @@ import { parseMoment } from "../history/parse-moment.ts";
 
 const INTERVAL_DEFAULT = "5ms";
 const INTERVAL_BOUNDS_MS = [1, 60_000] as const;
-const PROBE_BOUNDS_MS = [1, 366 * 86_400_000] as const;
+const PROBE_BOUNDS_MS = [1, DURATION_MAX_MS] as const;
 
 /** Adds `drill` and its commands. */
 export function addDrillCommands(program: Command, session: Session): void {
@@ -69,13 +69,13 @@ export function addDrillCommands(program: Command, session: Session): void {
 }
 
 async function run(session: Session, words: readonly string[], options: Options): Promise<void> {
-  expectWords(words, [1, 1], "drill run SCENARIO");
-  const scenario = DRILL_SCENARIOS.find((known) => known === words[0]);
+  const name = oneWord(words, "drill run SCENARIO");
+  const scenario = DRILL_SCENARIOS.find((known) => known === name);
   if (scenario === undefined) {
-    throw refused(`scenario '${words[0]}': expected one of ${DRILL_SCENARIOS.join(", ")}`);
+    throw refused(`scenario '${name}': expected one of ${DRILL_SCENARIOS.join(", ")}`);
   }
   const page = optionText(options, "url");
-  const wish = {
+  const request = {
     scenario,
     url: page === undefined ? null : parsePage("--url", page),
     resets: optionText(options, "reset") ?? null,
@@ -88,7 +88,7 @@ async function run(session: Session, words: readonly string[], options: Options)
     tell: isJson(options) ? session.terminal.err : session.terminal.out,
   };
   const { tryFailover } = await import("../../drill/try-failover.ts");
-  const report = await session.withAgent((agent) => tryFailover(session, agent, wish));
+  const report = await session.withAgent((agent) => tryFailover(session, agent, request));
   if (report === null) return;
   const { renderReport } = await import("../../drill/render-drill.ts");
   show(session, options, { facts: report, render: renderReport });
@@ -108,8 +108,7 @@ function showPast(session: Session, options: Options): Promise<void> {
 }
 
 async function probe(session: Session, words: readonly string[], options: Options): Promise<void> {
-  expectWords(words, [1, 1], "drill probe URL");
-  const url = parsePage("URL", words[0] ?? "");
+  const url = parsePage("URL", oneWord(words, "drill probe URL"));
   const interval = optionText(options, "interval") ?? INTERVAL_DEFAULT;
   const intervalMs = parseTime("--interval", interval, INTERVAL_BOUNDS_MS);
   const given = optionText(options, "for");

@@ -2,12 +2,12 @@
 import type { Command } from "commander";
 import {
   type Cib,
+  type ClusterStatus,
   type Resource,
-  type ResourceStatus,
   withContents,
 } from "../../../agent/core/model/index.ts";
-import { refused } from "../../ctl-error.ts";
-import { parseCreate, parseIds, parseUpdate } from "../../parse/parse-resource.ts";
+import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
+import { parseCreate, parseDisable, parseIds, parseUpdate } from "../../parse/parse-resource.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
 import type { Session } from "../../session.ts";
@@ -15,10 +15,10 @@ import { inLines } from "../../shown-facts.ts";
 import { unknownResource } from "../../unknown-name.ts";
 import {
   addCommand,
-  applyAndReport,
   change,
   FORCE,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   type Options,
   SHOW_SECRETS,
@@ -27,10 +27,10 @@ import {
   WAIT,
 } from "../command-kit.ts";
 import { deleteResources } from "../resources/delete-resources.ts";
-import { parseDisable } from "../resources/disable-safely.ts";
 import { enableResources } from "../resources/manage-resources.ts";
 
 const PREFIX = "stonith:";
+const NONE = "NO stonith devices configured";
 
 /** Adds them to `stonith`. */
 export function addFenceDeviceCommands(stonith: Command, session: Session): void {
@@ -49,16 +49,12 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
     name: "update ID [NAME=VALUE...] [op ...] [meta ...]",
     summary: "change parameters; an empty value removes one",
     options: [FORCE, WAIT],
-    run: (words, options) =>
-      session.withAgent(async (agent) => {
-        const apply = { isForced: isGiven(options, "force") };
-        await applyAndReport(session, agent, { changes: [parseUpdate(words)], options, apply });
-      }),
+    run: (words, options) => change(session, [parseUpdate(words)], options),
   });
   addCommand(stonith, {
     name: "delete ID...",
     summary: "remove fence devices, with their levels",
-    options: [["--force", "accepted for pcs compatibility"], WAIT],
+    options: [IGNORED_FORCE, WAIT],
     aliases: ["remove"],
     run: async (words, options) => {
       await session.withAgent(async (agent) => refuseOthers(await agent.getCib(), words));
@@ -95,7 +91,7 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
 function create(session: Session, words: readonly string[], options: Options): Promise<void> {
   const [id, agent, ...rest] = words;
   if (id === undefined || agent === undefined || agent.includes("=")) {
-    throw refused("usage: lbctl stonith create ID AGENT [NAME=VALUE...]");
+    throw badUsage("stonith create ID AGENT [NAME=VALUE...]");
   }
   const name = agent.startsWith(PREFIX) ? agent : `${PREFIX}${agent}`;
   if (name.slice(PREFIX.length).includes(":")) {
@@ -103,11 +99,8 @@ function create(session: Session, words: readonly string[], options: Options): P
       `agent '${agent}' is not a fence agent; 'lbctl stonith list' shows the ones on this host`,
     );
   }
-  const wish = parseCreate([id, name, ...rest], { isDisabled: isGiven(options, "disabled") });
-  return session.withAgent(async (client) => {
-    const apply = { isForced: isGiven(options, "force") };
-    await applyAndReport(session, client, { changes: [wish], options, apply });
-  });
+  const isDisabled = isGiven(options, "disabled");
+  return change(session, [parseCreate([id, name, ...rest], { isDisabled })], options);
 }
 
 /** Shows fence devices, or those that are named. */
@@ -119,15 +112,10 @@ export function showDevices(
   return session.withAgent(async (agent) => {
     const status = await agent.getStatus();
     const devices = status.resources.filter((one) => one.agent.startsWith(PREFIX));
-    const unknown = ids.filter((id) => !devices.some((one) => one.id === id));
-    if (unknown.length > 0) throw refused(...unknown.map((id) => unknownResource(id, status)));
-    const isWanted = ({ id }: ResourceStatus) => ids.length === 0 || ids.includes(id);
     show(session, options, {
-      facts: devices.filter(isWanted),
+      facts: pickDevices(devices, ids, status),
       render: (shown) =>
-        shown.length === 0
-          ? "NO stonith devices configured"
-          : renderResourceList(inLines(status), shown, "  ").join("\n"),
+        shown.length === 0 ? NONE : renderResourceList(inLines(status), shown, "  ").join("\n"),
     });
   });
 }
@@ -136,16 +124,22 @@ function showConfig(session: Session, ids: readonly string[], options: Options):
   return session.withAgent(async (agent) => {
     const cib = await agent.getCib();
     const devices = cib.resources.flatMap(withContents).filter(isDevice);
-    const unknown = ids.filter((id) => !devices.some((one) => one.id === id));
-    if (unknown.length > 0) throw refused(...unknown.map((id) => unknownResource(id, cib)));
     await showParameters(session, options, {
-      facts: devices.filter(({ id }) => ids.length === 0 || ids.includes(id)),
-      render: (shown) =>
-        shown.length === 0
-          ? "NO stonith devices configured"
-          : renderResourcesConfig(shown).join("\n"),
+      facts: pickDevices(devices, ids, cib),
+      render: (shown) => (shown.length === 0 ? NONE : renderResourcesConfig(shown).join("\n")),
     });
   });
+}
+
+/** The named devices, or all of them without ids. Throws for an id that is not a device. */
+function pickDevices<Device extends { readonly id: string }>(
+  devices: readonly Device[],
+  ids: readonly string[],
+  known: Cib | ClusterStatus,
+): readonly Device[] {
+  const unknown = ids.filter((id) => !devices.some((one) => one.id === id));
+  refuseAll(unknown.map((id) => unknownResource(id, known)));
+  return devices.filter(({ id }) => ids.length === 0 || ids.includes(id));
 }
 
 /** A typo in an id must not delete the service. */
@@ -153,9 +147,8 @@ function refuseOthers(cib: Cib, ids: readonly string[]): void {
   const others = cib.resources
     .flatMap(withContents)
     .filter((each) => ids.includes(each.id) && !isDevice(each));
-  if (others.length === 0) return;
-  throw refused(
-    ...others.map(({ id }) => `'${id}' is not a fence device; use 'lbctl resource delete ${id}'`),
+  refuseAll(
+    others.map(({ id }) => `'${id}' is not a fence device; use 'lbctl resource delete ${id}'`),
   );
 }
 

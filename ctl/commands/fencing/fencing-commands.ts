@@ -1,9 +1,10 @@
 /** `lbctl stonith fence`, `confirm` and `history`: nodes that are, were or should be fenced. */
 import type { Command } from "commander";
-import { failed, refused } from "../../ctl-error.ts";
+import { failed } from "../../ctl-error.ts";
+import { oneWord, optionalWord } from "../../parse/parse-values.ts";
 import { renderFencing } from "../../render/status/render-fencing.ts";
 import type { Session } from "../../session.ts";
-import { unknownNode } from "../../unknown-name.ts";
+import { expectNodes } from "../../unknown-name.ts";
 import {
   addCommand,
   addFamily,
@@ -57,18 +58,18 @@ export function addFencingCommands(stonith: Command, session: Session): void {
 }
 
 function fence(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const node = oneNode(words, "fence NODE [--off]");
+  const node = oneWord(words, "stonith fence NODE [--off]");
   return session.withAgent(async (agent) => {
-    expectNode(await agent.getStatus(), node);
+    expectNodes((await agent.getStatus()).nodes, node);
     printNotes(session, await agent.fence(node, isGiven(options, "off") ? "off" : "reboot"));
   });
 }
 
 function confirm(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const node = oneNode(words, "confirm NODE [--force]");
+  const node = oneWord(words, "stonith confirm NODE [--force]");
   const { terminal } = session;
   return session.withAgent(async (agent) => {
-    expectNode(await agent.getStatus(), node);
+    expectNodes((await agent.getStatus()).nodes, node);
     const warning =
       `WARNING: if node ${node} is not powered off, or still reaches its address or shared ` +
       "storage, two nodes will use them at once";
@@ -84,18 +85,11 @@ function confirm(session: Session, words: readonly string[], options: Options): 
   });
 }
 
-function oneNode(words: readonly string[], usage: string): string {
-  const [node] = words;
-  if (node === undefined || words.length > 1) throw refused(`usage: lbctl stonith ${usage}`);
-  return node;
-}
-
 function showHistory(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const [node] = words;
-  if (words.length > 1) throw refused("usage: lbctl stonith history show [NODE]");
+  const node = optionalWord(words, "stonith history show [NODE]");
   return session.withAgent(async (agent) => {
     const status = await agent.getStatus();
-    if (node !== undefined) expectNode(status, node);
+    if (node !== undefined) expectNodes(status.nodes, node);
     const { fencings = [] } = status;
     show(session, options, {
       facts: fencings.filter(({ target }) => node === undefined || target === node),
@@ -103,12 +97,4 @@ function showHistory(session: Session, words: readonly string[], options: Option
         records.length === 0 ? "No node was fenced" : records.map(renderFencing).join("\n"),
     });
   });
-}
-
-function expectNode(
-  { nodes }: { readonly nodes: readonly { readonly name: string }[] },
-  node: string,
-): void {
-  const known = nodes.map(({ name }) => name);
-  if (!known.includes(node)) throw refused(unknownNode(node, known));
 }

@@ -1,11 +1,19 @@
 /** `lbctl stonith …`, and which fence devices are tried for a node, in which order. */
 import type { Command } from "commander";
-import type { Change } from "../../../agent/core/model/index.ts";
 import { parseLevelAdd, parseLevelClear, parseLevelRemove } from "../../parse/parse-tag.ts";
 import { renderFencingLevels } from "../../render/configuration/render-config.ts";
 import type { Session } from "../../session.ts";
 import { addWatchdogCommands } from "../cluster/watchdog-commands.ts";
-import { addCommand, addFamily, change, FORMAT, type Options, show, WAIT } from "../command-kit.ts";
+import {
+  addCommand,
+  addFamily,
+  change,
+  FORMAT,
+  IGNORED_FORCE,
+  type Options,
+  show,
+  WAIT,
+} from "../command-kit.ts";
 import { addFenceAgentCommands } from "../resources/agent-commands.ts";
 import { addCleanupCommands } from "../resources/failure-commands.ts";
 import { addFenceDeviceCommands, showDevices } from "./fence-device-commands.ts";
@@ -32,40 +40,26 @@ export function addStonithCommands(program: Command, session: Session): void {
     run,
   });
   addCommand(level, { name: "config", summary: "show the levels", options: [FORMAT], run });
-  const changes = [
-    [
-      "add LEVEL NODE|regexp%PATTERN|attrib%NAME=VALUE DEVICE...",
-      "add a level of devices that are used together; level 1 is tried first",
-      parseLevelAdd,
-      [],
-    ],
-    [
-      "remove LEVEL [target TARGET] [stonith DEVICE...]",
-      "remove a level",
-      parseLevelRemove,
-      ["delete"],
-    ],
-    [
-      "clear [target TARGET | stonith DEVICE...]",
-      "remove all levels, or those of a target or of devices",
-      parseLevelClear,
-      [],
-    ],
-  ] as const satisfies (readonly [
-    string,
-    string,
-    (words: readonly string[]) => Change,
-    string[],
-  ])[];
-  for (const [name, summary, parse, aliases] of changes) {
-    addCommand(level, {
-      name,
-      summary,
-      aliases,
-      options: [["--force", "accepted for pcs compatibility"], WAIT],
-      run: (words, options) => change(session, [parse(words)], options),
-    });
-  }
+  const options = [IGNORED_FORCE, WAIT];
+  addCommand(level, {
+    name: "add LEVEL NODE|regexp%PATTERN|attrib%NAME=VALUE DEVICE...",
+    summary: "add a level of devices that are used together; level 1 is tried first",
+    options,
+    run: (words, given) => change(session, [parseLevelAdd(words)], given),
+  });
+  addCommand(level, {
+    name: "remove LEVEL [target TARGET] [stonith DEVICE...]",
+    summary: "remove a level",
+    aliases: ["delete"],
+    options,
+    run: (words, given) => change(session, [parseLevelRemove(words)], given),
+  });
+  addCommand(level, {
+    name: "clear [target TARGET | stonith DEVICE...]",
+    summary: "remove all levels, or those of a target or of devices",
+    options,
+    run: (words, given) => change(session, [parseLevelClear(words)], given),
+  });
 }
 
 function showLevels(session: Session, options: Options): Promise<void> {

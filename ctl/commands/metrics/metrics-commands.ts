@@ -1,7 +1,7 @@
 /** `lbctl metrics`: the cluster in numbers, for Prometheus. */
 import type { Command } from "commander";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
-import { CtlError, EXIT, refused } from "../../ctl-error.ts";
+import { isUnreachable, refused } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import type { ClusterFacts } from "../../render/metrics/cluster-metrics.ts";
 import type { Session } from "../../session.ts";
@@ -32,16 +32,16 @@ async function runMetrics(session: Session, file: string | undefined): Promise<v
   }
   const { CLUSTER_METRICS } = await import("../../render/metrics/cluster-metrics.ts");
   const { renderMetrics } = await import("../../render/metrics/render-metrics.ts");
-  const tell = (facts: ClusterFacts | null): void => {
+  const write = (facts: ClusterFacts | null): void => {
     const text = renderMetrics(CLUSTER_METRICS, inLines(facts));
     if (file === undefined) session.terminal.data(text.trimEnd());
     else replaceFile(file, text, READABLE_MODE);
   };
   try {
     const status = await session.withAgent((agent) => agent.getStatus());
-    tell({ status, certificates: await readCertificates(status) });
+    write({ status, certificates: await readCertificates(status) });
   } catch (error) {
-    if (error instanceof CtlError && error.exitCode === EXIT.unreachable) tell(null);
+    if (isUnreachable(error)) write(null);
     throw error;
   }
 }

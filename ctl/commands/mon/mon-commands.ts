@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { hideSecrets, visibleLine } from "../../../agent/core/base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, EXIT } from "../../ctl-error.ts";
+import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import { type MonOptions, renderMon, renderMonLine } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
@@ -64,15 +64,11 @@ async function runMon(session: Session, options: Options): Promise<void> {
 
 /** Monitoring systems read the line from the standard output alone, whatever the exit status. */
 async function showLine(session: Session): Promise<void> {
-  const status = await session
-    .withAgent((agent) => agent.getStatus())
-    .catch((error: unknown) => {
-      if (error instanceof CtlError) {
-        session.terminal.out(`CLUSTER UNKNOWN: ${visibleLine(error.message)}`);
-        throw new CtlError(error.exitCode);
-      }
-      throw error;
-    });
+  const status = await orError(session.withAgent((agent) => agent.getStatus()));
+  if (status instanceof CtlError) {
+    session.terminal.out(`CLUSTER UNKNOWN: ${visibleLine(status.message)}`);
+    throw new CtlError(status.exitCode);
+  }
   const { line, isOk } = renderMonLine(inLines(status));
   session.terminal.out(line);
   if (!isOk) throw new CtlError(EXIT.failed);

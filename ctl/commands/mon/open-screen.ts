@@ -10,6 +10,8 @@ const ENTER = "\u001b[?1049h\u001b[?25l\u001b[?7l";
 const LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
 const TO_TOP = "\u001b[H";
 const CLEAR_REST_OF_LINE = "\u001b[K";
+/** Signals that end the process. */
+const ENDS = ["SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 /** Size assumed for a terminal that does not report its own. */
 const USUAL_SIZE: Size = { columns: 80, rows: 24 };
 
@@ -69,12 +71,8 @@ export function openScreen(events: {
   };
 }
 
-/** Signals that end the process. */
-const ENDS = ["SIGTERM", "SIGHUP", "SIGQUIT"] as const;
-
 function inColour({ text, tone, isNew }: Row): string {
   const colour = tone === undefined ? [] : [TONE_COLOURS[tone]];
   const styles = isNew ? [...colour, "bold" as const] : colour;
-  if (styles.length === 0) return text;
   return styles.reduce((done, style) => styleText(style, done, { validateStream: false }), text);
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hideSecrets } from "../../../agent/core/base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError } from "../../ctl-error.ts";
+import { CtlError, orError } from "../../ctl-error.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import type { MonOptions } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
@@ -26,17 +26,13 @@ export async function showLive(session: Session, chosen: Chosen): Promise<void> 
   const page = new LivePage(() => quit.abort());
   try {
     while (!signal.aborted) {
-      const reason = await session
-        .withAgent((agent) => follow(agent, page, { chosen, signal }))
-        .then(
-          () => "it has ended",
-          (error: unknown) => {
-            if (!(error instanceof CtlError) || page.facts === null) throw error;
-            return error.lines.join("; ");
-          },
-        );
+      const end = await orError(
+        session.withAgent((agent) => follow(agent, page, { chosen, signal })),
+      );
       const { facts } = page;
+      if (facts === null && end instanceof CtlError) throw end;
       if (facts === null) return;
+      const reason = end instanceof CtlError ? end.message : "it has ended";
       const sinceWallMs = facts.lost?.sinceWallMs ?? Date.now();
       page.show({ ...facts, lost: { reason, sinceWallMs } });
       await sleep(RETRY_MS, undefined, { signal }).catch(() => {});

@@ -1,10 +1,11 @@
 /** `lbctl resource standards`, `providers`, `agents`, `list`, `describe`: this host's agents. */
 
 import type { Command } from "commander";
-import { oneLine } from "../../../agent/core/base/index.ts";
+import { compareText, oneLine } from "../../../agent/core/base/index.ts";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { KnownResourceAgents, ResourceAgentSummary } from "../../local-agents/index.ts";
+import { oneWord, optionalWord } from "../../parse/parse-values.ts";
 import {
   renderResourceAgentDescription,
   renderResourceAgentLine,
@@ -34,18 +35,17 @@ export function addResourceAgentCommands(resource: Command, session: Session): v
     summary: "list the resource agents of a standard, or all",
     options: [FORMAT],
     run: (words, options) =>
-      showNames(session, options, (agents) => {
-        takeWords(words, 1, "agents [STANDARD[:PROVIDER]]");
-        return typesOf(agents, words[0]);
-      }),
+      showNames(session, options, (agents) =>
+        typesOf(agents, optionalWord(words, "resource agents [STANDARD[:PROVIDER]]")),
+      ),
   });
   addCommand(resource, {
     name: "list [FILTER]",
     summary: "list the full names of resource agents, optionally only those that contain FILTER",
     options: [NO_DESCRIPTIONS, FORMAT],
     run: (words, options) => {
-      takeWords(words, 1, "list [FILTER] [--nodesc]");
-      return showList(session, words[0] ?? "", options);
+      const filter = optionalWord(words, "resource list [FILTER] [--nodesc]");
+      return showList(session, filter ?? "", options);
     },
   });
   addCommand(resource, {
@@ -53,10 +53,7 @@ export function addResourceAgentCommands(resource: Command, session: Session): v
     summary: "describe a resource agent, its parameters and operations",
     options: [FULL, FORMAT],
     run: (words, options) => {
-      const [name] = words;
-      const usage = "describe [STANDARD:[PROVIDER:]]TYPE [--full]";
-      takeWords(words, 1, usage);
-      if (name === undefined) throw refused(`usage: lbctl resource ${usage}`);
+      const name = oneWord(words, "resource describe [STANDARD:[PROVIDER:]]TYPE [--full]");
       return describe(session, name, options);
     },
   });
@@ -74,10 +71,7 @@ export function addFenceAgentCommands(stonith: Command, session: Session): void 
       if (names.length === 0) throw refused("no fence agents matching the filter");
       const lines = await describeEach(agents, names, options);
       const shown = lines.map((line) => ({ ...line, name: line.name.replace("stonith:", "") }));
-      show(session, options, {
-        facts: shown,
-        render: (facts) => facts.map(renderResourceAgentLine).join("\n"),
-      });
+      show(session, options, { facts: shown, render: renderList });
     },
   });
   addCommand(stonith, {
@@ -85,10 +79,7 @@ export function addFenceAgentCommands(stonith: Command, session: Session): void 
     summary: "describe a fence agent and its parameters",
     options: [FULL, FORMAT],
     run: (words, options) => {
-      const [name] = words;
-      if (name === undefined || words.length > 1) {
-        throw refused("usage: lbctl stonith describe AGENT [--full]");
-      }
+      const name = oneWord(words, "stonith describe AGENT [--full]");
       return describe(session, `stonith:${name.replace(/^stonith:/, "")}`, options);
     },
   });
@@ -97,10 +88,6 @@ export function addFenceAgentCommands(stonith: Command, session: Session): void 
 async function openResourceAgents(): Promise<KnownResourceAgents> {
   const { openLocalResourceAgents } = await import("../../local-agents/index.ts");
   return openLocalResourceAgents();
-}
-
-function takeWords(words: readonly string[], most: number, usage: string): void {
-  if (words.length > most) throw refused(`usage: lbctl resource ${usage}`);
 }
 
 async function showNames(
@@ -130,9 +117,7 @@ async function typesOf(agents: KnownResourceAgents, asked = ""): Promise<readonl
     const known = standard === "ocf" ? `; providers are ${providers.join(", ")}` : "";
     throw refused(`no agents found for ${asked}${known}`);
   }
-  const types = names.map((name) => name.split(":").at(-1) ?? name);
-  const key = (type: string): string => type.toLowerCase();
-  return [...new Set(types)].toSorted((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
+  return typesIn(names).toSorted((a, b) => compareText(a.toLowerCase(), b.toLowerCase()));
 }
 
 async function showList(session: Session, text: string, options: Options): Promise<void> {
@@ -144,10 +129,11 @@ async function showList(session: Session, text: string, options: Options): Promi
     throw refused(`no resource agents matching the filter '${text}'; ${hint}`);
   }
   const lines = await describeEach(agents, names, options);
-  show(session, options, {
-    facts: lines,
-    render: (facts) => facts.map(renderResourceAgentLine).join("\n"),
-  });
+  show(session, options, { facts: lines, render: renderList });
+}
+
+function renderList(agents: readonly ResourceAgentSummary[]): string {
+  return agents.map(renderResourceAgentLine).join("\n");
 }
 
 async function describe(session: Session, asked: string, options: Options): Promise<void> {

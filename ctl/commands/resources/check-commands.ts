@@ -11,13 +11,12 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, EXIT, refused } from "../../ctl-error.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
+import { CtlError, EXIT, orError } from "../../ctl-error.ts";
+import { expectResources } from "../../named-resources.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { renderCheck } from "../../render/status/render-readiness.ts";
 import type { Session, Terminal } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { unknownResource } from "../../unknown-name.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
 
 /** Adds the command. */
@@ -33,30 +32,20 @@ export function addCheckCommand(resource: Command, session: Session): void {
 }
 
 /** Makes each online node check itself now. False: one has not, and standard error says why. */
-export async function lookNow(agent: AgentClient, terminal: Terminal): Promise<boolean> {
+export async function inspectNodes(agent: AgentClient, terminal: Terminal): Promise<boolean> {
   const { nodes } = await agent.getStatus();
-  const here = nodes.filter(({ isOnline }) => isOnline).map(({ name }) => name);
-  const problems = await Promise.all(here.map((node) => lookAt(agent, node)));
-  const told = problems.flat();
-  for (const line of told) terminal.err(`Warning: ${line}`);
-  return told.length === 0;
-}
-
-async function lookAt(agent: AgentClient, node: string): Promise<readonly string[]> {
-  try {
-    await agent.inspectNow(node);
-    return [];
-  } catch (error) {
-    // The last known result is shown anyway, with its age.
-    if (error instanceof CtlError) return error.lines.map((line) => `could not check now: ${line}`);
-    throw error;
-  }
+  const online = nodes.filter(({ isOnline }) => isOnline).map(({ name }) => name);
+  const results = await Promise.all(online.map((node) => orError(agent.inspectNow(node))));
+  // Only warnings: the last known result is shown anyway, with its age.
+  const problems = results.flatMap((each) => (each instanceof CtlError ? each.lines : []));
+  for (const line of problems) terminal.err(`Warning: could not check now: ${line}`);
+  return problems.length === 0;
 }
 
 function check(session: Session, ids: readonly string[], options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
     const wanted = namedResources(await agent.getStatus(), ids);
-    const isLooked = await lookNow(agent, session.terminal);
+    const isInspected = await inspectNodes(agent, session.terminal);
     const status = await agent.getStatus();
     const found =
       wanted === null ? status.readiness : status.readiness.map((one) => narrow(one, wanted));
@@ -65,7 +54,7 @@ function check(session: Session, ids: readonly string[], options: Options): Prom
     if (found.some((one) => one.state === "notReady" || isBlocked(one))) {
       throw new CtlError(EXIT.amiss);
     }
-    if (!isLooked || found.some(({ state }) => state === "unknown")) {
+    if (!isInspected || found.some(({ state }) => state === "unknown")) {
       throw new CtlError(EXIT.failed);
     }
   });
@@ -86,9 +75,5 @@ function isBlocked({ findings }: ReadinessStatus): boolean {
 /** Resources, and members of groups and clones, without numbers; null: all. */
 function namedResources(status: ClusterStatus, ids: readonly string[]): ReadonlySet<string> | null {
   if (ids.length === 0) return null;
-  const { resources } = status;
-  const unknown = ids.filter((id) => !resources.some((one) => belongsTo(one, id)));
-  if (unknown.length > 0) throw refused(...unknown.map((id) => unknownResource(id, status)));
-  const own = resources.filter((one) => ids.some((id) => belongsTo(one, id)));
-  return new Set(own.map(({ id }) => withoutNumber(id)));
+  return new Set(expectResources(status, ids).map(({ id }) => withoutNumber(id)));
 }

@@ -1,8 +1,8 @@
 /** `lbctl constraint …`: where and in which order resources run. */
 import type { Command } from "commander";
 import { resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
-import type { Change, Cib, Constraint } from "../../../agent/core/model/index.ts";
-import { refused } from "../../ctl-error.ts";
+import type { Change, Constraint } from "../../../agent/core/model/index.ts";
+import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
 import {
   parseColocation,
   parseLocation,
@@ -10,6 +10,7 @@ import {
   parseRuleAdd,
 } from "../../parse/parse-constraint.ts";
 import { parseColocationSets, parseOrderSets } from "../../parse/parse-constraint-set.ts";
+import { someWords } from "../../parse/parse-values.ts";
 import {
   renderColocations,
   renderConstraints,
@@ -25,6 +26,7 @@ import {
   applyAndReport,
   change,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   type Options,
   show,
@@ -36,20 +38,27 @@ const ALL = [
   "--all",
   "accepted for pcs compatibility; expired constraints are always shown",
 ] as const;
-const FORCE = ["--force", "accepted for pcs compatibility"] as const;
 const LISTING = ["config", "show", "list"];
 
-type Render = (constraints: readonly Constraint[], withIds: boolean) => readonly string[];
+/** A listing: the function that renders it, and the test for the constraints that it shows. */
+interface Listing {
+  readonly render: (constraints: readonly Constraint[], withIds: boolean) => readonly string[];
+  readonly isShown: (constraint: Constraint) => boolean;
+}
 
-/** The kinds of constraints that one listing shows. */
-const LOCATIONS: readonly Constraint["kind"][] = ["location", "locationRules"];
-const COLOCATIONS: readonly Constraint["kind"][] = ["colocation", "colocationSets"];
-const ORDERS: readonly Constraint["kind"][] = ["order", "orderSets"];
+const EVERY: Listing = { render: renderConstraints, isShown: () => true };
+const LOCATIONS = listingOf(renderLocations, ["location", "locationRules"]);
+const COLOCATIONS = listingOf(renderColocations, ["colocation", "colocationSets"]);
+const ORDERS = listingOf(renderOrders, ["order", "orderSets"]);
+
+function listingOf(render: Listing["render"], kinds: readonly Constraint["kind"][]): Listing {
+  return { render, isShown: ({ kind }) => kinds.includes(kind) };
+}
 
 /** Adds `constraint` and its commands. */
 export function addConstraintCommands(program: Command, session: Session): void {
   const showAll = (_words: readonly string[], options: Options) =>
-    showConstraints(session, options, { render: renderConstraints });
+    showConstraints(session, options, EVERY);
   const constraint = addFamily(program, {
     name: "constraint",
     summary: "decide where resources run, and in which order",
@@ -70,11 +79,8 @@ export function addConstraintCommands(program: Command, session: Session): void 
     name: "delete ID...",
     summary: "remove constraints, or rules of location constraints, by id",
     aliases: ["remove"],
-    options: [FORCE, WAIT],
-    run: (words, options) => {
-      if (words.length === 0) throw refused("usage: lbctl constraint delete ID...");
-      return change(session, [{ kind: "deleteConstraints", ids: words }], options);
-    },
+    options: [IGNORED_FORCE, WAIT],
+    run: (words, options) => remove(session, someWords(words, "constraint delete ID..."), options),
   });
   addRuleCommands(constraint, session);
   addCommand(constraint, {
@@ -92,15 +98,15 @@ function addLocationCommand(constraint: Command, session: Session): void {
       "add CONSTRAINT-ID ID NODE SCORE",
     summary:
       "set which nodes a resource prefers or avoids; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, FORCE, WAIT],
+    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
     run: (words, options) => {
-      if (isListing(words))
-        return showConstraints(session, options, { render: renderLocations, kinds: LOCATIONS });
-      const chosen = chooseLocations(words);
-      if (chosen !== null) {
-        return showConstraints(session, options, { render: renderLocations, isShown: chosen });
+      if (isListing(words)) return showConstraints(session, options, LOCATIONS);
+      const isShown = chooseLocations(words);
+      if (isShown !== null) return showConstraints(session, options, { ...LOCATIONS, isShown });
+      if (isRemoval(words)) {
+        const ids = someWords(words.slice(1), "constraint location remove CONSTRAINT-ID...");
+        return remove(session, ids, options);
       }
-      if (isRemoval(words)) return removeConstraints(session, words.slice(1), options);
       return change(session, parseLocation(words), options);
     },
   });
@@ -112,25 +118,15 @@ function addColocationCommand(constraint: Command, session: Session): void {
       "colocation add [ROLE] ID with [ROLE] ID [SCORE] [OPTIONS] | " +
       "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID ID",
     summary: "keep resources on the same node, or apart; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, FORCE, WAIT],
+    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
     run: (words, options) => {
-      if (isListing(words))
-        return showConstraints(session, options, { render: renderColocations, kinds: COLOCATIONS });
-      if (isRemoval(words)) {
-        const [resource, withResource] = words.slice(1);
-        return removeMatching(session, options, (each) => {
-          const isPair =
-            each.kind === "colocation" &&
-            each.resource === resource &&
-            each.withResource === withResource;
-          return isPair;
-        });
-      }
+      if (isListing(words)) return showConstraints(session, options, COLOCATIONS);
+      if (isRemoval(words)) return removeColocations(session, words.slice(1), options);
       if (words[0] === "set") {
         return change(session, [parseColocationSets(words.slice(1))], options);
       }
       if (words[0] !== "add") {
-        throw refused("usage: lbctl constraint colocation add ID with ID [SCORE] [OPTIONS]");
+        throw badUsage("constraint colocation add ID with ID [SCORE] [OPTIONS]");
       }
       return change(session, [parseColocation(words.slice(1))], options);
     },
@@ -143,10 +139,9 @@ function addOrderCommand(constraint: Command, session: Session): void {
       "order [ACTION] ID then [ACTION] ID [OPTIONS] | " +
       "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID...",
     summary: "set which resource starts first; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, FORCE, WAIT],
+    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
     run: (words, options) => {
-      if (isListing(words))
-        return showConstraints(session, options, { render: renderOrders, kinds: ORDERS });
+      if (isListing(words)) return showConstraints(session, options, ORDERS);
       if (isRemoval(words)) {
         const resources = words.slice(1);
         return change(session, [{ kind: "removeFromOrders", resources }], options);
@@ -166,7 +161,7 @@ function addRuleCommands(constraint: Command, session: Session): void {
   addCommand(rule, {
     name: "add CONSTRAINT-ID [OPTIONS] EXPRESSION",
     summary: "add a rule to a location constraint that has rules",
-    options: [FORCE, WAIT],
+    options: [IGNORED_FORCE, WAIT],
     run: (words, options) => change(session, [parseRuleAdd(words)], options),
   });
   addCommand(rule, {
@@ -179,7 +174,7 @@ function addRuleCommands(constraint: Command, session: Session): void {
 }
 
 function removeRules(session: Session, ids: readonly string[], options: Options): Promise<void> {
-  if (ids.length === 0) throw refused("usage: lbctl constraint rule delete RULE-ID...");
+  if (ids.length === 0) throw badUsage("constraint rule delete RULE-ID...");
   return session.withAgent(async (agent) => {
     const { constraints } = await agent.getCib();
     const known = constraints.flatMap((each) =>
@@ -189,7 +184,7 @@ function removeRules(session: Session, ids: readonly string[], options: Options)
     );
     // A constraint or a resource of the same name would go as well.
     const missing = ids.filter((id) => !known.includes(id));
-    if (missing.length > 0) throw refused(...missing.map((id) => `unable to find rule: ${id}`));
+    refuseAll(missing.map((id) => `unable to find rule: ${id}`));
     const changes: readonly Change[] = [{ kind: "deleteConstraints", ids }];
     await applyAndReport(session, agent, { changes, options });
   });
@@ -210,7 +205,7 @@ function chooseLocations(words: readonly string[]): ((each: Constraint) => boole
   const [verb = "", by, ...names] = words;
   if (!LISTING.includes(verb) || (by !== "resources" && by !== "nodes")) return null;
   return (each) => {
-    if (!LOCATIONS.includes(each.kind)) return false;
+    if (!LOCATIONS.isShown(each)) return false;
     if (names.length === 0) return true;
     if (by === "resources") return resourcesNamedIn(each).some((id) => names.includes(id));
     if (each.kind === "location") return names.includes(each.node);
@@ -220,46 +215,33 @@ function chooseLocations(words: readonly string[]): ((each: Constraint) => boole
   };
 }
 
-function removeConstraints(
-  session: Session,
-  ids: readonly string[],
-  options: Options,
-): Promise<void> {
-  if (ids.length === 0) throw refused("usage: lbctl constraint location remove CONSTRAINT-ID...");
+function remove(session: Session, ids: readonly string[], options: Options): Promise<void> {
   return change(session, [{ kind: "deleteConstraints", ids }], options);
 }
 
-function removeMatching(
+function removeColocations(
   session: Session,
+  [first, second]: readonly string[],
   options: Options,
-  isWanted: (constraint: Constraint) => boolean,
 ): Promise<void> {
   return session.withAgent(async (agent) => {
     const { constraints } = await agent.getCib();
-    const ids = constraints.filter(isWanted).map(({ id }) => id);
+    const ids = constraints
+      .filter((each) => each.kind === "colocation")
+      .filter(({ resource, withResource }) => resource === first && withResource === second)
+      .map(({ id }) => id);
     if (ids.length === 0) throw refused("no matching constraint found");
     const changes: readonly Change[] = [{ kind: "deleteConstraints", ids }];
     await applyAndReport(session, agent, { changes, options });
   });
 }
 
-function showConstraints(
-  session: Session,
-  options: Options,
-  how: {
-    readonly render: Render;
-    readonly kinds?: readonly Constraint["kind"][];
-    readonly isShown?: (constraint: Constraint) => boolean;
-  },
-): Promise<void> {
-  const { render, kinds, isShown = () => true } = how;
+function showConstraints(session: Session, options: Options, listing: Listing): Promise<void> {
   return session.withAgent(async (agent) => {
     const { constraints } = await agent.getCib();
     show(session, options, {
-      facts: constraints
-        .filter(({ kind }) => kinds === undefined || kinds.includes(kind))
-        .filter(isShown),
-      render: (facts) => render(facts, isGiven(options, "full")).join("\n"),
+      facts: constraints.filter(listing.isShown),
+      render: (facts) => listing.render(facts, isGiven(options, "full")).join("\n"),
     });
   });
 }
@@ -269,9 +251,9 @@ function showReferences(
   words: readonly string[],
   options: Options,
 ): Promise<void> {
-  if (words.length === 0) throw refused("usage: lbctl constraint ref ID...");
+  if (words.length === 0) throw badUsage("constraint ref ID...");
   return session.withAgent(async (agent) => {
-    const cib: Cib = await agent.getCib();
+    const cib = await agent.getCib();
     show(session, options, {
       facts: words.map((resource) => ({
         resource,

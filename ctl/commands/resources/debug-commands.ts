@@ -13,7 +13,8 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { failed, refused } from "../../ctl-error.ts";
 import type { HandOperation, HandResult } from "../../local-agents/index.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
+import { resourcesOf } from "../../named-resources.ts";
+import { oneWord } from "../../parse/parse-values.ts";
 import { renderExitStatus } from "../../render/transition/render-transition-action.ts";
 import { renderReadable } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
@@ -68,44 +69,31 @@ async function debug(
   operation: HandOperation,
   { words, options }: Asked,
 ): Promise<void> {
-  const [id] = words;
   const verb = `debug-${operation}`;
-  if (id === undefined || words.length > 1) {
-    throw refused(`usage: lbctl resource ${verb} ID [--full] [--force]`);
-  }
+  const id = oneWord(words, `resource ${verb} ID [--full] [--force]`);
   const facts = await session.withAgent(async (agent) => {
     return { cib: await agent.getCib(), status: await agent.getStatus() };
   });
   const order = await findOrder(facts, { id, operation, verb });
-  const own = facts.status.resources.filter((each) => belongsTo(each, id));
+  const own = resourcesOf(facts.status, id);
   if (!isGiven(options, "force")) checkSafe(operation, { id, own, here: facts.status.localNode });
-  for (const line of warningsOf(operation, { id, own, status: facts.status })) {
-    session.terminal.err(`Warning: ${line}`);
+  if (operation !== "monitor" && !facts.status.isMaintenance && own.some((one) => one.isManaged)) {
+    session.terminal.err(
+      `Warning: the cluster manages '${id}' and may undo what is done here, or count it as a ` +
+        `failure; "lbctl resource unmanage ${id}" prevents that`,
+    );
   }
   const isFull = isGiven(options, "full");
-  const result = await run(session, { order, operation, facts, isFull });
+  const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
   const name = renderResourceAgentName(order.agent);
+  const agent = await knownResourceAgents().find(name);
+  if (typeof agent === "string") throw failed(agent);
+  const host = { node: facts.status.localNode, runFolder: session.paths.run };
+  const result = await runOperation({ agent, operation, order, isFull, ...host });
   const asked = { operation, id: order.resource, name, timeoutMs: order.timeoutMs, isFull };
   session.terminal.out(renderHandResult(asked, result));
   const isOk = result.status === 0 || (operation === "monitor" && STATES.has(result.status));
   if (!isOk || result.hasTimedOut) throw failed(`${operation} of '${id}' did not succeed`);
-}
-
-async function run(
-  session: Session,
-  call: {
-    readonly order: OperationOrder;
-    readonly operation: HandOperation;
-    readonly facts: Facts;
-    readonly isFull: boolean;
-  },
-): Promise<HandResult> {
-  const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
-  const name = renderResourceAgentName(call.order.agent);
-  const agent = await knownResourceAgents().find(name);
-  if (typeof agent === "string") throw failed(agent);
-  const node = call.facts.status.localNode;
-  return runOperation({ ...call, agent, node, runFolder: session.paths.run });
 }
 
 /** The operation that the cluster would run; throws for an id that is not a single resource. */
@@ -151,19 +139,6 @@ function checkSafe(
     `it is not safe to ${operation} '${id}' here: the cluster runs it on ${place}; ` +
       `"lbctl resource disable ${id}" first, or --force`,
   );
-}
-
-function warningsOf(
-  operation: HandOperation,
-  { id, own, status }: { id: string; own: readonly ResourceStatus[]; status: ClusterStatus },
-): readonly string[] {
-  if (operation === "monitor") return [];
-  const isManaged = !status.isMaintenance && own.some((each) => each.isManaged);
-  if (!isManaged) return [];
-  return [
-    `the cluster manages '${id}' and may undo what is done here, or count it as a failure; ` +
-      `"lbctl resource unmanage ${id}" prevents that`,
-  ];
 }
 
 /** An operation that was run by hand, and whether all of its output is wanted. */

@@ -29,9 +29,9 @@ export function addDefaultsCommand(
     ],
     run: (words, options) =>
       session.withAgent(async (agent) => {
-        const wish = parseDefaults(owner, words);
-        if (wish !== null) {
-          await applyAndReport(session, agent, { changes: [wish], options });
+        const wanted = parseDefaults(owner, words);
+        if (wanted !== null) {
+          await applyAndReport(session, agent, { changes: [wanted], options });
           return;
         }
         const cib = await agent.getCib();

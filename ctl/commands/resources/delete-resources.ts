@@ -10,15 +10,14 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, failed } from "../../ctl-error.ts";
+import { CtlError, failed, orError } from "../../ctl-error.ts";
 import { parseDelete } from "../../parse/parse-resource.ts";
 import { belongsTo } from "../../render/belongs-to.ts";
 import type { Session } from "../../session.ts";
 import type { Keepers } from "../../what-if/index.ts";
 import { askKeepers, warnOfNoDevice } from "../ask-keepers.ts";
 import { type Options, printNotes } from "../command-kit.ts";
-import { parseWait, waitAndTell } from "../wait-until-stable.ts";
+import { parseWait, waitAndReport } from "../wait-until-stable.ts";
 
 /** Longest wait for the stops unless `--wait` says otherwise. */
 const STOP_LIMIT_MS = 60_000;
@@ -35,62 +34,38 @@ export function deleteResources(
     const before = await agent.getStatus();
     printNotes(session, (await agent.apply(changes)).notes);
     const own = before.resources.filter((one) => words.some((id) => belongsTo(one, id)));
-    for (const line of tellFailures(before, own)) session.terminal.out(visibleLine(line));
+    for (const line of describeFailures(before, own)) session.terminal.out(visibleLine(line));
     // A resource that runs nowhere, as far as is known, needs no stop.
     const isActive = own.some(({ nodes, isFailed, isBlocked }) => {
       return nodes.length > 0 || isFailed || isBlocked;
     });
-    const problem =
-      isActive || limitMs !== null
-        ? await waitForStops(session, agent, { before, limitMs: limitMs ?? STOP_LIMIT_MS })
-        : null;
+    const wait = { before, limitMs: limitMs ?? STOP_LIMIT_MS };
+    const isWaiting = isActive || limitMs !== null;
+    const result = isWaiting ? await orError(waitAndReport(agent, session.terminal, wait)) : null;
+    const problem = result instanceof CtlError ? result : null;
     const keepers = await askKeepers(agent);
     if (own.some((each) => each.agent.startsWith("stonith:"))) warnOfNoDevice(session, keepers);
-    const left = tellLeft(own, { before, after: await agent.getStatus(), keepers });
+    const left = describeLeftovers(own, { before, after: await agent.getStatus() }, keepers);
     if (left.length > 0) throw failed(...new Set([...(problem?.lines ?? []), ...left]));
     if (problem !== null) throw problem;
   });
 }
 
-/** Waits until the resources are stopped. Null: all that was to be done has been done. */
-async function waitForStops(
-  { terminal }: Session,
-  agent: AgentClient,
-  { before, limitMs }: { readonly before: ClusterStatus; readonly limitMs: number },
-): Promise<CtlError | null> {
-  try {
-    await waitAndTell(agent, { before, limitMs, tell: (line) => terminal.out(line) });
-    return null;
-  } catch (error) {
-    if (error instanceof CtlError) return error;
-    throw error;
-  }
-}
-
 /** Tells the failures of deleted resources, which go with them and cannot be found afterwards. */
-function tellFailures(
+function describeFailures(
   { failures }: ClusterStatus,
   own: readonly ResourceStatus[],
 ): readonly string[] {
   return own
     .flatMap(({ id }) => failures.filter((failure) => isOf(failure, id)))
-    .map(
-      (failure) => `${failure.resource} had failed: ${failure.operation} on ${whereWhy(failure)}`,
-    );
+    .map((one) => `${one.resource} had failed: ${one.operation} on ${one.node} ${outcomeOf(one)}`);
 }
 
 /** One line for each place where something of what was deleted may still run. */
-function tellLeft(
+function describeLeftovers(
   own: readonly ResourceStatus[],
-  {
-    before,
-    after,
-    keepers,
-  }: {
-    readonly before: ClusterStatus;
-    readonly after: ClusterStatus;
-    readonly keepers: Keepers;
-  },
+  { before, after }: Record<"before" | "after", ClusterStatus>,
+  keepers: Keepers,
 ): readonly string[] {
   return own.flatMap(({ id, nodes }) => {
     const now = after.resources.filter((one) => withoutNumber(one.id) === withoutNumber(id));
@@ -124,10 +99,6 @@ function isOf({ resource }: FailureStatus, id: string): boolean {
 
 function isAway({ nodes }: ClusterStatus, node: string): boolean {
   return nodes.some(({ name, isOnline }) => name === node && !isOnline);
-}
-
-function whereWhy(failure: FailureStatus): string {
-  return `${failure.node} ${outcomeOf(failure)}`;
 }
 
 function outcomeOf({ outcome, reason }: FailureStatus): string {

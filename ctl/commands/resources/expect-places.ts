@@ -2,8 +2,7 @@
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
-import { expandTags } from "../../named-resources.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
+import { expandTags, nodesOf } from "../../named-resources.ts";
 import { askKeepers } from "../ask-keepers.ts";
 import type { Options } from "../command-kit.ts";
 import { parseWait } from "../wait-until-stable.ts";
@@ -13,9 +12,7 @@ export async function placeOf(
   agent: AgentClient,
   id: ResourceId,
 ): Promise<{ readonly nodes: readonly string[]; readonly text: string }> {
-  const status = await agent.getStatus();
-  const own = status.resources.filter((each) => belongsTo(each, id));
-  const nodes = [...new Set(own.flatMap((each) => each.nodes))].sort();
+  const nodes = nodesOf(await agent.getStatus(), id);
   if (nodes.length > 0) {
     return { nodes, text: `Resource '${id}' is running on node ${nodes.join(", ")}.` };
   }

@@ -6,20 +6,19 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import type { AgentClient } from "../../agent-client/connect.ts";
-import { failed, refused } from "../../ctl-error.ts";
-import { expectWords, parseFilledValues } from "../../parse/parse-values.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
+import { badUsage, failed, refused } from "../../ctl-error.ts";
+import { expectResources, resourcesOf } from "../../named-resources.ts";
+import { expectWords, oneWord, parseFilledValues } from "../../parse/parse-values.ts";
 import { renderCount } from "../../render/status/status-sections.ts";
 import type { Session } from "../../session.ts";
-import { unknownNode, unknownResource } from "../../unknown-name.ts";
+import { expectNodes, unknownResource } from "../../unknown-name.ts";
 import {
   addCommand,
   addFamily,
-  doAndWait,
   FORMAT,
   type Options,
   printNotes,
+  runAndReport,
   show,
   WAIT,
 } from "../command-kit.ts";
@@ -59,11 +58,7 @@ export function addFailureCommands(resource: Command, session: Session): void {
     summary: "set failcounts to zero",
     options: [WAIT],
     run: (words, options) =>
-      runAndReport(
-        session,
-        { kind: "failcountReset", ...parseTarget("failcount reset", words) },
-        options,
-      ),
+      run(session, { kind: "failcountReset", ...parseTarget("failcount reset", words) }, options),
   });
 }
 
@@ -80,8 +75,7 @@ export function addCleanupCommands(family: Command, session: Session): void {
         ...["--force", "--full", "--strict"].map((flag) => [flag, ACCEPTED] as const),
         WAIT,
       ],
-      run: (words, options) =>
-        runAndReport(session, { kind, ...parseTarget(kind, words) }, options),
+      run: (words, options) => run(session, { kind, ...parseTarget(kind, words) }, options),
     });
   }
 }
@@ -96,29 +90,16 @@ function parseTarget(verb: string, words: readonly string[]): Target {
   const options = parseFilledValues(words.filter((word) => word.includes("=")));
   const unknown = Object.keys(options).find((name) => name !== "node");
   if (plain.length > 1 || unknown !== undefined) {
-    throw refused(`usage: lbctl resource ${verb} [ID] [node=NODE]`);
+    throw badUsage(`resource ${verb} [ID] [node=NODE]`);
   }
   return { resource: plain[0] ?? null, node: options["node"] ?? null };
 }
 
-function runAndReport(session: Session, command: ClusterCommand, options: Options): Promise<void> {
+function run(session: Session, command: ClusterCommand & Target, options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
-    await checkNode(agent, command);
-    await doAndWait(session, agent, {
-      options,
-      act: async () => printNotes(session, await agent.runCommand(command)),
-    });
+    if (command.node !== null) expectNodes((await agent.getStatus()).nodes, command.node);
+    await runAndReport(session, agent, { command, options });
   });
-}
-
-async function checkNode(agent: AgentClient, command: ClusterCommand): Promise<void> {
-  if (!("node" in command) || command.node === null) return;
-  expectNode(await agent.getStatus(), command.node);
-}
-
-function expectNode({ nodes }: ClusterStatus, node: string): void {
-  const known = nodes.map(({ name }) => name);
-  if (!known.includes(node)) throw refused(unknownNode(node, known));
 }
 
 function restart(session: Session, words: readonly string[], options: Options): Promise<void> {
@@ -126,26 +107,24 @@ function restart(session: Session, words: readonly string[], options: Options): 
   const [resource = "", node] = words;
   return session.withAgent(async (agent) => {
     const now = await agent.getStatus();
-    if (node !== undefined) expectNode(now, node);
+    if (node !== undefined) expectNodes(now.nodes, node);
     const before = findRunning(now, resource, node);
     if (node !== undefined && before.length === 0) {
-      const isKnown = now.resources.some((each) => belongsTo(each, resource));
-      throw refused(
-        isKnown ? `${resource} does not run on ${node}` : unknownResource(resource, now),
-      );
+      expectResources(now, [resource]);
+      throw refused(`${resource} does not run on ${node}`);
     }
     // A restart that is requested now would come as a surprise later, once the cluster may do it.
-    if (before.length > 0 && before.every(isLeftAlone)) throw failed(...tellLeftAlone(before));
+    if (before.length > 0 && before.every(isLeftAlone)) throw failed(...describeLeftAlone(before));
     const where = node === undefined ? {} : { node };
     printNotes(session, await agent.runCommand({ kind: "restartResource", resource, ...where }));
     const status = await waitUntilStable(agent, parseWait(options["wait"]) ?? RESTART_LIMIT_MS);
-    const own = status.resources.filter((each) => belongsTo(each, resource));
+    const own = resourcesOf(status, resource);
     const stopped = own.filter(({ nodes }) => nodes.length === 0).map(({ id }) => id);
     if (stopped.length > 0) throw failed(`${stopped.join(", ")}: not running after the restart`);
-    const lost = own.flatMap((each) => tellLost(each, { before, node }));
+    const lost = own.flatMap((each) => describeLost(each, { before, node }));
     if (lost.length > 0) throw failed(...lost);
     const left = findRunning(status, resource, node).filter(isLeftAlone);
-    if (left.length > 0) throw failed(...tellLeftAlone(left));
+    if (left.length > 0) throw failed(...describeLeftAlone(left));
     session.terminal.out(`${resource} successfully restarted`);
   });
 }
@@ -155,15 +134,13 @@ function findRunning(
   id: string,
   node: string | undefined,
 ): readonly ResourceStatus[] {
-  return status.resources.filter(
-    (each) =>
-      belongsTo(each, id) &&
-      (node === undefined ? each.nodes.length > 0 : each.nodes.includes(node)),
+  return resourcesOf(status, id).filter(({ nodes }) =>
+    node === undefined ? nodes.length > 0 : nodes.includes(node),
   );
 }
 
 /** Names the nodes on which a copy did not come back; one that moved is there. */
-function tellLost(
+function describeLost(
   { id, nodes }: ResourceStatus,
   asked: { readonly before: readonly ResourceStatus[]; readonly node: string | undefined },
 ): readonly string[] {
@@ -180,14 +157,13 @@ function isLeftAlone({ isManaged, isBlocked }: ResourceStatus): boolean {
   return !isManaged || isBlocked;
 }
 
-function tellLeftAlone(resources: readonly ResourceStatus[]): readonly string[] {
+function describeLeftAlone(resources: readonly ResourceStatus[]): readonly string[] {
   const what = "not restarted, because the cluster leaves it as it is";
   return resources.map(({ id }) => `${id}: ${what}; "lbctl explain ${id}" says why`);
 }
 
 function reload(session: Session, words: readonly string[]): Promise<void> {
-  const [resource] = words;
-  if (resource === undefined || words.length > 1) throw refused("usage: lbctl resource reload ID");
+  const resource = oneWord(words, "resource reload ID");
   return session.withAgent(async (agent) => {
     printNotes(session, await agent.runCommand({ kind: "reloadResource", resource }));
   });
@@ -201,7 +177,7 @@ function showFailcounts(
   const { resource, node } = parseTarget("failcount show", words);
   return session.withAgent(async (agent) => {
     const status = await agent.getStatus();
-    if (node !== null) expectNode(status, node);
+    if (node !== null) expectNodes(status.nodes, node);
     const wanted = resource === null ? null : countedIds(status, resource);
     const found = status.failcounts.filter(
       (each) =>
@@ -223,7 +199,7 @@ function showFailcounts(
  * still have a failcount.
  */
 function countedIds(status: ClusterStatus, id: string): ReadonlySet<string> {
-  const own = status.resources.filter((each) => belongsTo(each, id)).map((each) => each.id);
+  const own = resourcesOf(status, id).map((each) => each.id);
   const isCounted = status.failcounts.some(({ resource }) => resource === id);
   if (own.length === 0 && !isCounted) throw refused(unknownResource(id, status));
   return new Set([id, ...own]);

@@ -11,8 +11,8 @@ import type {
 } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refused, refusedBy } from "../../ctl-error.ts";
+import { nodesOf, resourcesOf } from "../../named-resources.ts";
 import { parsePlacement } from "../../parse/parse-resource.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
 import { areExpired } from "../../render/configuration/render-constraints.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, applyAndReport, isGiven, type Options, WAIT } from "../command-kit.ts";
@@ -151,7 +151,7 @@ async function checkMove(
   const isStrict = isGiven(options, "strict");
   if (wanted === null && !isStrict) return;
   const { decisions } = await agent.apply(changes, { isDryRun: true });
-  const ids = new Set(status.resources.filter((one) => belongsTo(one, id)).map((one) => one.id));
+  const ids = new Set(resourcesOf(status, id).map((one) => one.id));
   const isOwn = ({ resource }: Decision): boolean => resource !== null && ids.has(resource);
   if (wanted !== null) checkArrival(status, decisions.filter(isOwn), { id, targets: wanted });
   if (!isStrict) return;
@@ -210,7 +210,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
     const hasLeft = nodes.length > 0 && !nodes.some((each) => activeOn.includes(each));
     if (!hasLeft || (node !== null && !nodes.includes(node))) {
       const why = `it runs on ${nodes.join(", ") || "no node"}`;
-      return takeBack(agent, id, late === null ? why : `${why}; ${late.message}`);
+      return undoMove(agent, id, late === null ? why : `${why}; ${late.message}`);
     }
     if (late !== null) {
       throw failed(
@@ -225,7 +225,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
 }
 
 /** Ends a move that has failed. Its constraint could keep the resource from running anywhere. */
-async function takeBack(agent: AgentClient, id: string, why: string): Promise<never> {
+async function undoMove(agent: AgentClient, id: string, why: string): Promise<never> {
   const changes: readonly Change[] = [{ kind: "clearResource", id, node: null }];
   const end = await agent.apply(changes, { isUndo: true }).then(
     () => "its constraint has been removed again",
@@ -258,13 +258,7 @@ async function removeConstraint(
 
 /** Nodes where an instance is promoted: a move of the promoted role leads away from them. */
 function promotedOn(status: ClusterStatus, id: string): readonly string[] {
-  const own = status.resources.filter((each) => belongsTo(each, id));
+  const own = resourcesOf(status, id);
   const promoted = own.flatMap(({ places }) => places.filter(({ role }) => role === "Promoted"));
   return [...new Set(promoted.map(({ node }) => node))].sort();
-}
-
-/** Nodes on which a resource, or the members of a group, are active. */
-function nodesOf(status: ClusterStatus, id: string): readonly string[] {
-  const own = status.resources.filter((each) => belongsTo(each, id));
-  return [...new Set(own.flatMap(({ nodes }) => nodes))].sort();
 }

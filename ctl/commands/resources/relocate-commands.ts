@@ -6,7 +6,6 @@ import { failed } from "../../ctl-error.ts";
 import { primitivesNamed } from "../../named-resources.ts";
 import { parseLocation } from "../../parse/parse-constraint.ts";
 import type { Session } from "../../session.ts";
-import type { Effect } from "../../what-if/index.ts";
 import { readLiveInput } from "../asking/read-facts.ts";
 import {
   addCommand,
@@ -101,16 +100,12 @@ async function listMisplaced(
   const { effects } = planEffects(present, input ?? present);
   const { resources } = await agent.getStatus();
   const groups = new Map(resources.map(({ id, group }) => [id, group]));
-  const moves = effects.flatMap((effect) => {
-    const { resource, from, to } = effect;
-    if (!isMove(effect) || resource === null || from === null || to === null) return [];
+  const moves = effects.flatMap(({ what, resource, from, to }) => {
+    const isMove = what === "move" || what === "migrate";
+    if (!isMove || resource === null || from === null || to === null) return [];
     return [{ id: groups.get(resource) || resource, from, to }];
   });
   return [...new Map(moves.map((move) => [move.id, move])).values()];
-}
-
-function isMove({ what }: Effect): boolean {
-  return what === "move" || what === "migrate";
 }
 
 /** Moves everything as one change, by constraints that go when it has arrived. */

@@ -1,12 +1,9 @@
 /** `lbctl resource …`: commands that make and change resources. */
 import type { Command } from "commander";
 import { listResources } from "../../../agent/core/configuration/index.ts";
-import {
-  type Change,
-  listPrimitives,
-  type ResourceStatus,
-} from "../../../agent/core/model/index.ts";
-import { failed, refused } from "../../ctl-error.ts";
+import { listPrimitives } from "../../../agent/core/model/index.ts";
+import { failed, refuseAll, refused } from "../../ctl-error.ts";
+import { expectResources } from "../../named-resources.ts";
 import {
   type CreateOptions,
   parseCreate,
@@ -16,7 +13,6 @@ import {
   parseOperationChange,
   parseUpdate,
 } from "../../parse/parse-resource.ts";
-import { belongsTo } from "../../render/belongs-to.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
 import type { Session } from "../../session.ts";
@@ -30,8 +26,10 @@ import {
   change,
   FORCE,
   FORMAT,
+  IGNORED_FORCE,
   isGiven,
   type Options,
+  optionPlace,
   optionText,
   SHOW_SECRETS,
   show,
@@ -45,7 +43,7 @@ import { addCloneCommands } from "./clone-commands.ts";
 import { addDebugCommands } from "./debug-commands.ts";
 import { addDefaultsCommand } from "./defaults-commands.ts";
 import { deleteResources } from "./delete-resources.ts";
-import { disable, disableSafely } from "./disable-safely.ts";
+import { disable } from "./disable-resources.ts";
 import { placeOf } from "./expect-places.ts";
 import { addFailureCommands } from "./failure-commands.ts";
 import { enableResources, manageResources, unmanageResources } from "./manage-resources.ts";
@@ -54,7 +52,12 @@ import { addRelocateCommands } from "./relocate-commands.ts";
 import { addUtilizationCommand } from "./utilization-commands.ts";
 
 const ACTIVE = ["--hide-inactive", "show only active resources"] as const;
-const NO_STRICT = ["--no-strict", "with --safe: others may move, but none may stop"] as const;
+const DISABLING = [
+  ["--simulate", "the same as --plan"],
+  ["--brief", "accepted for pcs compatibility"],
+  ["--no-strict", "with --safe: others may move, but none may stop"],
+  WAIT,
+] as const;
 const PLACE = [
   ["--before <id>", "in the group, before this resource"],
   ["--after <id>", "in the group, after this resource"],
@@ -125,30 +128,22 @@ function addCreateCommands(add: Add, session: Session): void {
     name: "update ID [NAME=VALUE...] [op ...] [meta ...]",
     summary: "change parameters; an empty value removes one",
     options: [FORCE, WAIT],
-    run: (words, options) =>
-      session.withAgent(async (agent) => {
-        const changes = [parseUpdate(words)];
-        const apply = { isForced: isGiven(options, "force") };
-        await applyAndReport(session, agent, { changes, options, apply });
-      }),
+    run: (words, options) => change(session, [parseUpdate(words)], options),
   });
   add({
     name: "delete ID...",
     summary: "stop and remove resources, with their constraints",
-    options: [["--force", "accepted for pcs compatibility"], WAIT],
+    options: [IGNORED_FORCE, WAIT],
     aliases: ["remove"],
     run: (words, options) => deleteResources(session, words, options),
   });
 }
 
 function create(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const wish = parseCreate(words, readCreateOptions(options));
+  const wanted = parseCreate(words, readCreateOptions(options));
   return session.withAgent(async (agent) => {
-    const apply = {
-      isForced: isGiven(options, "force"),
-      withoutDefaultOperations: options["defaultOps"] === false,
-    };
-    await applyAndReport(session, agent, { changes: [wish], options, apply });
+    const apply = { withoutDefaultOperations: options["defaultOps"] === false };
+    await applyAndReport(session, agent, { changes: [wanted], options, apply });
     if (parseWait(options["wait"]) === null) return;
     const place = await placeOf(agent, words[0] ?? "");
     if (place.nodes.length > 0 || isGiven(options, "disabled")) session.terminal.out(place.text);
@@ -166,15 +161,9 @@ function readCreateOptions(options: Options): CreateOptions {
 }
 
 function readPlace(options: Options): Pick<CreateOptions, "before" | "after"> {
-  const before = optionText(options, "before");
-  const after = optionText(options, "after");
-  if (before !== undefined && after !== undefined) {
-    throw refused("--before and --after are mutually exclusive");
-  }
-  return {
-    ...(before === undefined ? {} : { before }),
-    ...(after === undefined ? {} : { after }),
-  };
+  const place = optionPlace(options);
+  if (place.before === undefined || place.after === undefined) return place;
+  throw refused("--before and --after are mutually exclusive");
 }
 
 function addMetaCommands(add: Add, session: Session): void {
@@ -210,26 +199,15 @@ function addDisableCommands(add: Add, session: Session): void {
     summary: "stop resources and keep them stopped",
     options: [
       ["--safe", "only if no other resource is stopped, started or moved by it"],
-      ["--simulate", "the same as --plan"],
-      ["--brief", "accepted for pcs compatibility"],
-      NO_STRICT,
-      WAIT,
+      ...DISABLING,
     ],
-    run: (words, options) =>
-      isGiven(options, "safe")
-        ? disableSafely(session, words, options)
-        : disable(session, words, options),
+    run: (words, options) => disable(session, words, options),
   });
   add({
     name: "safe-disable ID...",
     summary: "the same as disable --safe",
-    options: [
-      ["--simulate", "the same as --plan"],
-      ["--brief", "accepted for pcs compatibility"],
-      NO_STRICT,
-      WAIT,
-    ],
-    run: (words, options) => disableSafely(session, words, options),
+    options: DISABLING,
+    run: (words, options) => disable(session, words, { ...options, safe: true }),
   });
 }
 
@@ -271,12 +249,9 @@ function removeOperation(
       operations.some((operation) => operation.id === id),
     );
     if (owner === undefined) throw refused(`unable to find operation id: ${id}`);
-    const wish: Change = {
-      kind: "removeOperation",
-      id: owner.id,
-      operation: { name: id, options: {} },
-    };
-    await applyAndReport(session, agent, { changes: [wish], options });
+    const operation = { name: id, options: {} };
+    const changes = [{ kind: "removeOperation", id: owner.id, operation }] as const;
+    await applyAndReport(session, agent, { changes, options });
   });
 }
 
@@ -318,10 +293,7 @@ function addGroupCommands(resource: Command, session: Session): void {
 function showList(session: Session, ids: readonly string[], options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
     const status = await agent.getStatus();
-    const isWanted = (each: ResourceStatus) => ids.some((id) => belongsTo(each, id));
-    const found = ids.length === 0 ? status.resources : status.resources.filter(isWanted);
-    const unknown = ids.filter((id) => !found.some((each) => belongsTo(each, id)));
-    if (unknown.length > 0) throw refused(...unknown.map((id) => unknownResource(id, status)));
+    const found = ids.length === 0 ? status.resources : expectResources(status, ids);
     const isHidden = isGiven(options, "hideInactive");
     const shown = found.filter(({ nodes }) => !isHidden || nodes.length > 0);
     show(session, options, {
@@ -339,9 +311,7 @@ function showConfig(session: Session, ids: readonly string[], options: Options):
     const cib = await agent.getCib();
     const all = listResources(cib);
     const unknown = ids.filter((id) => !all.some((each) => each.id === id));
-    if (unknown.length > 0) {
-      throw refused(...unknown.map((id) => unknownResource(id, cib)));
-    }
+    refuseAll(unknown.map((id) => unknownResource(id, cib)));
     const found = ids.length === 0 ? cib.resources : all.filter(({ id }) => ids.includes(id));
     await showParameters(session, options, {
       facts: found,

@@ -1,7 +1,8 @@
 /** `lbctl tag …`: names for several resources. */
 import type { Command } from "commander";
-import { refused } from "../../ctl-error.ts";
+import { refuseAll } from "../../ctl-error.ts";
 import { parseTagCreate, parseTagUpdate } from "../../parse/parse-tag.ts";
+import { someWords } from "../../parse/parse-values.ts";
 import { renderTags } from "../../render/configuration/render-config.ts";
 import type { Session } from "../../session.ts";
 import { unknownTag } from "../../unknown-name.ts";
@@ -10,8 +11,9 @@ import {
   addFamily,
   change,
   FORMAT,
+  IGNORED_FORCE,
   type Options,
-  optionText,
+  optionPlace,
   show,
   WAIT,
 } from "../command-kit.ts";
@@ -35,7 +37,7 @@ export function addTagCommands(program: Command, session: Session): void {
   addCommand(tag, {
     name: "create TAG ID...",
     summary: "create a tag",
-    options: [["--force", "accepted for pcs compatibility"], WAIT],
+    options: [IGNORED_FORCE, WAIT],
     run: (words, options) => change(session, [parseTagCreate(words)], options),
   });
   addCommand(tag, {
@@ -46,14 +48,8 @@ export function addTagCommands(program: Command, session: Session): void {
       ["--after <id>", "add after this one"],
       WAIT,
     ],
-    run: (words, options) => {
-      const [before, after] = [optionText(options, "before"), optionText(options, "after")];
-      const place = {
-        ...(before === undefined ? {} : { before }),
-        ...(after === undefined ? {} : { after }),
-      };
-      return change(session, [parseTagUpdate(words, place)], options);
-    },
+    run: (words, options) =>
+      change(session, [parseTagUpdate(words, optionPlace(options))], options),
   });
   addCommand(tag, {
     name: "delete TAG...",
@@ -61,8 +57,8 @@ export function addTagCommands(program: Command, session: Session): void {
     aliases: ["remove"],
     options: [WAIT],
     run: (words, options) => {
-      if (words.length === 0) throw refused("usage: lbctl tag delete TAG...");
-      return change(session, [{ kind: "deleteTags", ids: words }], options);
+      const ids = someWords(words, "tag delete TAG...");
+      return change(session, [{ kind: "deleteTags", ids }], options);
     },
   });
 }
@@ -72,7 +68,7 @@ function showTags(session: Session, ids: readonly string[], options: Options): P
     const { tags = [] } = await agent.getCib();
     const missing = ids.filter((id) => !tags.some((tag) => tag.id === id));
     const known = tags.map(({ id }) => id);
-    if (missing.length > 0) throw refused(...missing.map((id) => unknownTag(id, known)));
+    refuseAll(missing.map((id) => unknownTag(id, known)));
     const chosen = ids.length === 0 ? tags : tags.filter(({ id }) => ids.includes(id));
     show(session, options, { facts: chosen, render: (facts) => renderTags(facts).join("\n") });
   });

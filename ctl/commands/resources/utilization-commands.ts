@@ -1,6 +1,6 @@
 /** `lbctl resource utilization` and `lbctl node utilization`: capacities and their use. */
 import type { Command } from "commander";
-import { type Change, listPrimitives } from "../../../agent/core/model/index.ts";
+import { type Change, type Cib, listPrimitives } from "../../../agent/core/model/index.ts";
 import { refused } from "../../ctl-error.ts";
 import { parseValues } from "../../parse/parse-values.ts";
 import { renderNodeUtilization } from "../../render/configuration/render-config.ts";
@@ -38,19 +38,17 @@ export function addCapacityCommand(node: Command, session: Session): void {
   });
 }
 
-type Cib = Parameters<typeof renderResourceUtilization>[0];
-
-/** Resources or nodes as bearers of utilization: how it is changed, found and shown. */
-interface Bearers {
+/** The functions that change, find and show the utilization of resources, or of nodes. */
+interface Owners {
   readonly noun: string;
   readonly change: (id: string, values: Readonly<Record<string, string>>) => Change;
-  /** The configuration with only this bearer's utilization; null when there is no such bearer. */
+  /** The configuration with only this resource or node; null if it does not exist. */
   readonly only: (cib: Cib, id: string) => Cib | null;
   readonly facts: (cib: Cib) => readonly object[];
   readonly render: (cib: Cib) => readonly string[];
 }
 
-const OF_RESOURCES: Bearers = {
+const OF_RESOURCES: Owners = {
   noun: "resource",
   change: (id, values) => ({ kind: "setResourceUtilization", id, values }),
   only: (cib, id) => {
@@ -64,7 +62,7 @@ const OF_RESOURCES: Bearers = {
   render: renderResourceUtilization,
 };
 
-const OF_NODES: Bearers = {
+const OF_NODES: Owners = {
   noun: "node",
   change: (node, values) => ({ kind: "setNodeUtilization", node, values }),
   only: (cib, name) => {
@@ -81,7 +79,7 @@ const OF_NODES: Bearers = {
 function showOrSet(
   session: Session,
   words: readonly string[],
-  { options, noun, change, only, facts, render }: Bearers & { readonly options: Options },
+  { options, noun, change, only, facts, render }: Owners & { readonly options: Options },
 ): Promise<void> {
   const [id, ...pairs] = words;
   return session.withAgent(async (agent) => {

@@ -11,7 +11,7 @@ import type {
 import { primitivesNamed } from "../named-resources.ts";
 
 /** Ids are those of primitives. */
-export interface Wish {
+export interface Intent {
   /** Nodes whose resources are to run elsewhere. */
   readonly leaves: ReadonlySet<NodeName>;
   /** Resources that are to be stopped, wherever they run. */
@@ -22,7 +22,7 @@ export interface Wish {
   readonly stopsAll: boolean;
 }
 
-const NOTHING: Wish = {
+const NOTHING: Intent = {
   leaves: new Set(),
   stops: new Set(),
   moves: new Set(),
@@ -31,19 +31,19 @@ const NOTHING: Wish = {
 };
 
 /** `cib` is the configuration before the changes, `nodes` are all there are. */
-export function wishOfChanges(
+export function intentOfChanges(
   changes: readonly Change[],
   { cib, nodes }: { readonly cib: Cib; readonly nodes: readonly NodeName[] },
-): Wish {
-  const wish = changes.map((change) => wishOf(change, cib)).reduce(join, NOTHING);
-  return { ...wish, stopsAll: wish.stopsAll || nodes.every((node) => wish.leaves.has(node)) };
+): Intent {
+  const intent = changes.map((change) => intentOf(change, cib)).reduce(join, NOTHING);
+  return { ...intent, stopsAll: intent.stopsAll || nodes.every((node) => intent.leaves.has(node)) };
 }
 
 /** `local` is the node on which the command is given. */
-export function wishOfCommand(
+export function intentOfCommand(
   command: Command,
   { cib, local }: { readonly cib: Cib; readonly local: NodeName },
-): Wish {
+): Intent {
   switch (command.kind) {
     case "restartResource":
       return { ...NOTHING, restarts: primitivesNamed(cib, [command.resource]) };
@@ -56,7 +56,7 @@ export function wishOfCommand(
   }
 }
 
-function wishOf(change: Change, cib: Cib): Wish {
+function intentOf(change: Change, cib: Cib): Intent {
   switch (change.kind) {
     case "setNodeAttributes":
       return leaving(change.node, change.values);
@@ -76,17 +76,17 @@ function wishOf(change: Change, cib: Cib): Wish {
   }
 }
 
-function stopping(cib: Cib, ids: readonly string[], meta: NameValues): Wish {
+function stopping(cib: Cib, ids: readonly string[], meta: NameValues): Intent {
   return /^(?:stopped|unpromoted|slave)$/i.test(meta["target-role"] ?? "")
     ? { ...NOTHING, stops: primitivesNamed(cib, ids) }
     : NOTHING;
 }
 
-function leaving(node: NodeName, values: NameValues): Wish {
+function leaving(node: NodeName, values: NameValues): Intent {
   return readBoolean(values, "standby", false) ? { ...NOTHING, leaves: new Set([node]) } : NOTHING;
 }
 
-function join(one: Wish, other: Wish): Wish {
+function join(one: Intent, other: Intent): Intent {
   return {
     leaves: new Set([...one.leaves, ...other.leaves]),
     stops: new Set([...one.stops, ...other.stops]),

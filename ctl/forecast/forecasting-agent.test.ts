@@ -10,7 +10,7 @@ import { exampleInput } from "../../test/what-if/example.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
-import { tellCommand } from "./index.ts";
+import { announceCommand } from "./index.ts";
 
 const NODES = ["ip1", "ip2"];
 const [EXAMPLE_NODE] = EXAMPLE_STATUS.nodes;
@@ -136,19 +136,19 @@ suite("what a command stops or moves", () => {
     const restart = async (words: string, answers: readonly boolean[] = []) => {
       const { agent, made, ask } = agentWith(exampleInput(), { answers });
       const isAgreed = words === " --yes";
-      const looked: string[] = [];
+      const inspected: string[] = [];
       const looking: Partial<AgentClient> = {
         ...agent,
-        inspectNow: async (name) => void looked.push(name),
+        inspectNow: async (name) => void inspected.push(name),
         getStatus: async () => {
-          const isKnown = isAgreed || looked.includes("ip1");
+          const isKnown = isAgreed || inspected.includes("ip1");
           const readiness = isKnown ? [{ ...node, findings: [finding] }] : [];
           return { ...EXAMPLE_STATUS, localNode: "ip1", readiness };
         },
       };
       const { err } = await runWithAgent(`resource restart server${words}`, looking, {}, ask);
       assert.ok(err.includes(`Warning: ip1 could not start server again: ${problem}`), err);
-      assert.equal(looked.length === 0, isAgreed, "with --yes nobody waits for a look");
+      assert.equal(inspected.length === 0, isAgreed, "with --yes nobody waits for a look");
       return made;
     };
     assert.deepEqual(await restart(""), []);
@@ -169,7 +169,7 @@ suite("what a command stops or moves", () => {
     const outlet = { write: (text: string) => told.push(text) };
     const terminal = openTerminal(outlet, outlet);
     const command = { kind: "stopNode", isWholeCluster: false } as const;
-    await tellCommand(busy, command, { terminal, isAgreed: false });
+    await announceCommand(busy, command, { terminal, isAgreed: false });
     assert.match(told.join(""), /^Moves /m);
     assert.doesNotMatch(told.join(""), /could not be worked out/);
   });
@@ -199,7 +199,7 @@ suite("what a command stops or moves", () => {
     const outlet = { write: (text: string) => told.push(text) };
     const command = { kind: "stopNode", isWholeCluster: true } as const;
     const terminal = { ...openTerminal(outlet, outlet), ask: () => assert.fail("not asked") };
-    await tellCommand({ ...changingAgent().agent, ...agent }, command, {
+    await announceCommand({ ...changingAgent().agent, ...agent }, command, {
       terminal,
       isAgreed: false,
     });
@@ -215,13 +215,13 @@ suite("what a command stops or moves", () => {
       remedy: "",
     } as const;
     const node = { node: "ip2", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
-    const looked: string[] = [];
+    const inspected: string[] = [];
     const looking: AgentClient = {
       ...changingAgent().agent,
       ...agent,
-      inspectNow: async (name) => void looked.push(name),
+      inspectNow: async (name) => void inspected.push(name),
       getStatus: async () => {
-        const readiness = looked.includes("ip2") ? [{ ...node, findings: [finding] }] : [];
+        const readiness = inspected.includes("ip2") ? [{ ...node, findings: [finding] }] : [];
         return { ...EXAMPLE_STATUS, localNode: "ip1", readiness };
       },
     };
@@ -229,7 +229,7 @@ suite("what a command stops or moves", () => {
     const outlet = { write: (text: string) => told.push(text) };
     const terminal = openTerminal(outlet, outlet);
     const command = { kind: "stopNode", isWholeCluster: false } as const;
-    await tellCommand(looking, command, { terminal, isAgreed: false });
+    await announceCommand(looking, command, { terminal, isAgreed: false });
     assert.match(told.join(""), /^Warning: ip2 is not ready for server: busy$/m);
   });
 

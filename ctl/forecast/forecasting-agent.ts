@@ -11,12 +11,12 @@ import {
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
-import { CtlError, failed } from "../ctl-error.ts";
+import { CtlError, failed, orError } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";
 import { findHazards, listMoves, listStarts } from "./find-hazards.ts";
-import { type Blow, type Impact, judgeImpact } from "./judge-impact.ts";
+import { type Intent, intentOfChanges, intentOfCommand } from "./intent.ts";
+import { type Disruption, type Impact, judgeImpact } from "./judge-impact.ts";
 import { renderAskedFor, renderSideEffects } from "./render-impact.ts";
-import { wishOfChanges, wishOfCommand } from "./wish.ts";
 
 /** Longest wait for a forecast: an agent that takes longer would delay the change as much. */
 const FORECAST_MAX_MS = 10_000;
@@ -26,7 +26,7 @@ const FORECAST_MAX_MS = 10_000;
  * earlier results have to do, because the command may be what ends their trouble. A restart is not
  * worth a server that would not come back.
  */
-const LOOK_MAX_MS = 2000;
+const INSPECTION_MAX_MS = 2000;
 
 /** Changes that name resources, which may be gone from the configuration afterwards. */
 const NAMING: ReadonlySet<Change["kind"]> = new Set([
@@ -47,23 +47,23 @@ const MOVING: ReadonlySet<Command["kind"]> = new Set([
 ]);
 
 /** The terminal on which people are told and asked, and whether they agree beforehand. */
-export interface Telling {
+export interface Audience {
   readonly terminal: Terminal;
   /** `--yes`: the person agrees to all side effects. */
   readonly isAgreed: boolean;
 }
 
 /** The same agent, but people are told of changes and commands first. */
-export function tellingAgent(agent: AgentClient, telling: Telling): AgentClient {
+export function forecastingAgent(agent: AgentClient, audience: Audience): AgentClient {
   return {
     ...agent,
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
-      return tellThenApply(agent, { changes, how }, telling);
+      return announceThenApply(agent, { changes, how }, audience);
     },
     runCommand: async (command) => {
-      await tellCommand(agent, command, telling);
+      await announceCommand(agent, command, audience);
       return agent.runCommand(command);
     },
   };
@@ -75,22 +75,22 @@ interface Request {
   readonly how: ApplyOptions;
 }
 
-async function tellThenApply(
+async function announceThenApply(
   agent: AgentClient,
   { changes, how }: Request,
-  telling: Telling,
+  audience: Audience,
 ): Promise<Applied> {
-  const isAsked = telling.terminal.ask !== undefined && !telling.isAgreed;
+  const isAsked = audience.terminal.ask !== undefined && !audience.isAgreed;
   // Without a user to agree, a move to a node that is not ready is refused, and so not announced.
-  const withArrivals = !isAsked && !telling.isAgreed && how.isForced !== true;
+  const withArrivals = !isAsked && !audience.isAgreed && how.isForced !== true;
   let input: SchedulerInput | null = null;
   let impact: Impact | null = null;
-  const look = async () => {
+  const foresee = async () => {
     // The agents' own checks belong to the change, and need not be made twice.
     const options = { ...how, isDryRun: true, isForced: true, withArrivals };
-    const looked = await agent.apply(changes, options);
-    input = looked.input;
-    impact = await judgeChanges(agent, changes, looked);
+    const dryRun = await agent.apply(changes, options);
+    input = dryRun.input;
+    impact = await judgeChanges(agent, changes, dryRun);
     return impact;
   };
   // A change that would be refused must not be announced. The forecast does not ask the agents.
@@ -98,72 +98,77 @@ async function tellThenApply(
     if (changes.some(isForResourceAgents)) await agent.apply(changes, { ...how, isDryRun: true });
   };
   const isFinal = changes.some(({ kind }) => kind === "deleteResource");
-  const findThem = async (seen: Impact | null) =>
+  const listHazards = async (seen: Impact | null) =>
     seen === null ? [] : hazardsOf(agent, listMoves(seen));
-  const findFirst = isAsked ? findThem : async () => [];
-  const isHazardAgreed = await tellFirst(telling, { look, check, isFinal, findHazards: findFirst });
-  const isAgreed = telling.isAgreed || isHazardAgreed || (withArrivals && input !== null);
+  const questions = {
+    foresee,
+    check,
+    isFinal,
+    listHazards: isAsked ? listHazards : async () => [],
+  };
+  const isHazardAgreed = await announceAndAsk(audience, questions);
+  const isAgreed = audience.isAgreed || isHazardAgreed || (withArrivals && input !== null);
   const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
   // Where they cannot hold a move back, it does not wait for them.
-  const hazards = isAsked ? null : await inTime(() => findThem(impact), telling.terminal);
-  for (const hazard of hazards ?? []) telling.terminal.err(`Warning: ${hazard}`);
+  const hazards = isAsked ? null : await inTime(() => listHazards(impact), audience.terminal);
+  for (const hazard of hazards ?? []) audience.terminal.err(`Warning: ${hazard}`);
   return { ...applied, input: applied.input ?? input };
 }
 
 /** Tells people of a command first, for commands that are not given to the agent itself. */
-export async function tellCommand(
+export async function announceCommand(
   agent: AgentClient,
   command: Command,
-  telling: Telling,
+  audience: Audience,
 ): Promise<void> {
   if (!MOVING.has(command.kind)) return;
-  const look = () => foretellCommand(agent, command);
+  const foresee = () => forecastCommand(agent, command);
   const isRestart = command.kind === "restartResource";
-  const findThem = async (impact: Impact): Promise<readonly string[]> => {
+  const listHazards = async (impact: Impact): Promise<readonly string[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
     // Before a change the agent looks itself; a command is carried out without that. A user who has
     // agreed to everything gets the known results and does not wait for a check.
-    const limitMs = isRestart ? FORECAST_MAX_MS : LOOK_MAX_MS;
-    if (!telling.isAgreed) await lookAtTargets(agent, starts, limitMs);
+    const limitMs = isRestart ? FORECAST_MAX_MS : INSPECTION_MAX_MS;
+    if (!audience.isAgreed) await inspectTargets(agent, starts, limitMs);
     return hazardsOf(agent, starts);
   };
-  await tellFirst(telling, { look, findHazards: findThem, isRefusedByHazards: isRestart });
+  await announceAndAsk(audience, { foresee, listHazards, isRefusedByHazards: isRestart });
 }
 
 /** Asks for the state of the nodes only when something starts there. */
-async function hazardsOf(agent: AgentClient, starts: readonly Blow[]): Promise<readonly string[]> {
+async function hazardsOf(
+  agent: AgentClient,
+  starts: readonly Disruption[],
+): Promise<readonly string[]> {
   return starts.length === 0 ? [] : findHazards(starts, await agent.getStatus());
 }
 
 /** Makes the nodes on which something starts check now whether they are ready for it. */
-async function lookAtTargets(
+async function inspectTargets(
   agent: AgentClient,
-  starts: readonly Blow[],
+  starts: readonly Disruption[],
   limitMs: number,
 ): Promise<void> {
   const targets = new Set(starts.flatMap(({ to }) => (to === null ? [] : [to])));
-  const looks = [...targets].map(async (node) => {
-    try {
-      await agent.inspectNow(node);
-    } catch (error) {
-      // The earlier results are still the best available.
-      if (!(error instanceof CtlError)) throw error;
-    }
-  });
+  // Errors are ignored: the earlier results are then still the best available.
+  await within(limitMs, Promise.all([...targets].map((node) => orError(agent.inspectNow(node)))));
+}
+
+/** The result of the work, or "late" after the limit; the work itself goes on. */
+async function within<Result>(limitMs: number, work: Promise<Result>): Promise<Result | "late"> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, limitMs);
+  const late = new Promise<"late">((resolve) => {
+    timer = setTimeout(() => resolve("late"), limitMs);
   });
-  await Promise.race([Promise.all(looks), late]);
-  clearTimeout(timer);
+  return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }
 
 interface Questions {
-  readonly look: () => Promise<Impact | null>;
+  readonly foresee: () => Promise<Impact | null>;
   /** Throws when the request would be refused. */
   readonly check?: () => Promise<unknown>;
   /** Things that are in the way on the nodes on which something starts. */
-  readonly findHazards: (impact: Impact) => Promise<readonly string[]>;
+  readonly listHazards: (impact: Impact) => Promise<readonly string[]>;
   /** A running resource would not come back: without a user to agree to that, nothing is done. */
   readonly isRefusedByHazards?: boolean;
   /**
@@ -178,22 +183,22 @@ interface Questions {
  * changed meanwhile. Throws when the answer is no. True: the person was told that a node is not
  * ready for what moves there, and agreed.
  */
-async function tellFirst(
-  { terminal, isAgreed }: Telling,
-  { look, check, findHazards: findThem, isFinal = false, isRefusedByHazards = false }: Questions,
+async function announceAndAsk(
+  { terminal, isAgreed }: Audience,
+  { foresee, check, listHazards, isFinal = false, isRefusedByHazards = false }: Questions,
 ): Promise<boolean> {
   let agreed: string | null = null;
   let isHazardAgreed = false;
   for (;;) {
     const seen = await inTime(async () => {
-      const impact = await look();
-      return impact === null ? null : { impact, hazards: await findThem(impact) };
+      const impact = await foresee();
+      return impact === null ? null : { impact, hazards: await listHazards(impact) };
     }, terminal);
     if (seen === null) return isHazardAgreed;
     const { impact, hazards } = seen;
     const [asked, others] = [renderAskedFor(impact), renderSideEffects(impact)];
     // Past durations do not change what the user has agreed to.
-    const key = JSON.stringify(impact.blows);
+    const key = JSON.stringify(impact.disruptions);
     if (key === agreed) return isHazardAgreed;
     if (agreed === null && `${asked}${others}` !== "") await check?.();
     if (asked !== "") terminal.err(asked);
@@ -216,15 +221,11 @@ async function tellFirst(
 
 /** Null: nothing to say, or nothing known. The change itself reports a refusal. */
 async function inTime<Seen>(
-  look: () => Promise<Seen | null>,
+  foresee: () => Promise<Seen | null>,
   terminal: Terminal,
 ): Promise<Seen | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<"late">((resolve) => {
-    timer = setTimeout(() => resolve("late"), FORECAST_MAX_MS);
-  });
   try {
-    const seen = await Promise.race([look(), late]);
+    const seen = await within(FORECAST_MAX_MS, foresee());
     if (seen !== "late") return seen;
     terminal.err("Warning: the effects of this command could not be worked out in time");
     return null;
@@ -232,8 +233,6 @@ async function inTime<Seen>(
     if (error instanceof CtlError) return null;
     terminal.err(`Warning: the effects of this command are unknown: ${messageOf(error)}`);
     return null;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -247,35 +246,33 @@ async function judgeChanges(
   const isNaming = changes.some(({ kind }) => NAMING.has(kind));
   const cib = isNaming ? await agent.getCib() : input.cib;
   const nodes = input.nodes.map(({ name }) => name);
-  return judgeImpact({ decisions, ...forecast }, wishOfChanges(changes, { cib, nodes }));
+  return judgeImpact({ decisions, ...forecast }, intentOfChanges(changes, { cib, nodes }));
 }
 
-async function foretellCommand(agent: AgentClient, command: Command): Promise<Impact | null> {
+async function forecastCommand(agent: AgentClient, command: Command): Promise<Impact | null> {
   const [{ input }, { localNode }] = await Promise.all([
     agent.apply([], { isDryRun: true }),
     agent.getStatus(),
   ]);
   if (input === null) return null;
-  const wish = wishOfCommand(command, { cib: input.cib, local: localNode });
+  const intent = intentOfCommand(command, { cib: input.cib, local: localNode });
   if (command.kind === "stopNode" && input.cib.properties["shutdown-lock"] !== "true") {
     const nodes = command.isWholeCluster ? input.nodes.map(({ name }) => name) : [localNode];
-    return foretellLeaving(agent, { nodes, wish });
+    return forecastLeaving(agent, nodes, intent);
   }
   const { decideCommand } = await import("./decide-command.ts");
-  return judgeImpact(decideCommand(input, command, localNode), wish);
+  return judgeImpact(decideCommand(input, command, localNode), intent);
 }
 
 /** Nodes that leave give up what they have, as in standby; the agent knows what follows. */
-async function foretellLeaving(
+async function forecastLeaving(
   agent: AgentClient,
-  {
-    nodes,
-    wish,
-  }: { readonly nodes: readonly NodeName[]; readonly wish: ReturnType<typeof wishOfCommand> },
+  nodes: readonly NodeName[],
+  intent: Intent,
 ): Promise<Impact | null> {
   const values = { standby: "on" };
   const leaving = nodes.map((node) => ({ kind: "setNodeAttributes", node, values }) as const);
   const { decisions, forecast } = await agent.apply(leaving, { isDryRun: true });
   if (forecast === undefined || forecast === null) return null;
-  return judgeImpact({ decisions, ...forecast }, wish);
+  return judgeImpact({ decisions, ...forecast }, intent);
 }
