@@ -148,6 +148,20 @@ suite("cluster.yaml", () => {
     );
   });
 
+  const witnesses = [
+    ["https://etcd.example", "https://etcd.example:2379"],
+    ["https://etcd.example:8443/", "https://etcd.example:8443"],
+    ["https://etcd.example:443", "https://etcd.example:443"],
+    ["https://[fd00::30]:443/", "https://[fd00::30]:443"],
+    ["https://[fd00::443]", "https://[fd00::443]:2379"],
+  ] as const;
+  for (const [host, stored] of witnesses) {
+    test(`the witness ${host} is asked at ${stored}`, () => {
+      const { witness } = parsed({ ...DOCUMENT, quorum: { device: { model: "etcd", host } } });
+      assert.deepEqual(witness?.hosts, [stored]);
+    });
+  }
+
   test("no document at all makes it throw", () => {
     fc.assert(
       fc.property(fc.anything(), (document) => {

@@ -118,7 +118,9 @@ function parseHost(check: FileCheck, path: string, value: unknown): string {
     check.refuse(path, shown, "must be an address such as https://192.0.2.30:2379");
     return text;
   }
-  return `https://${url.hostname}:${url.port === "" ? ETCD_PORT : url.port}`;
+  // `URL` drops the port 443, because it is the default of https.
+  const fallback = /:443\/?$/.test(text) ? "443" : ETCD_PORT;
+  return `https://${url.hostname}:${url.port || fallback}`;
 }
 
 function parseFile(check: FileCheck, path: string, value: unknown): string | null {
