@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { suite, test } from "mocha";
 import type { ClusterConfig } from "../../core/model/index.ts";
 import { encodeClusterFile, multicastGroupOf, parseClusterFile } from "./cluster-file.ts";
-import { addressFamily, canonicalAddress } from "./ip-address.ts";
+import { addressFamily, canonicalAddress, isMulticast } from "./ip-address.ts";
 import { encodeJoinToken, parseJoinToken } from "./join-token.ts";
 import { findLocalNode } from "./local-node.ts";
 
@@ -186,6 +186,8 @@ suite("addresses", () => {
     ["1:2:3:4:5:6:7::", 6],
     ["1:2:3:4:5:6:7:8:9", null],
     ["1::2::3", null],
+    ["fd00:::1", null],
+    [":::", null],
     ["1:2:3:4:5:6:7:8::", null],
     [":1::2", null],
     ["1::2:", null],
@@ -197,6 +199,11 @@ suite("addresses", () => {
   for (const [text, family] of rows) {
     test(`"${text}" is of family ${family}`, () => assert.equal(addressFamily(text), family));
   }
+
+  test("an IPv6 group has ff as its first byte, not only as its first digits", () => {
+    const texts = ["ff15::1", "FF02::1", "ff::1", "ff5::1"];
+    assert.deepEqual(texts.filter(isMulticast), ["ff15::1", "FF02::1"]);
+  });
 
   test("two spellings of one address are the same", () => {
     assert.equal(canonicalAddress("FD00:0:0::0001"), canonicalAddress("fd00::1"));

@@ -10,7 +10,7 @@ export function addressFamily(text: string): 4 | 6 | null {
 export function isMulticast(text: string): boolean {
   const family = addressFamily(text);
   if (family === 4) return /^(22[4-9]|23[0-9])\./.test(text);
-  return family === 6 && /^ff/i.test(text);
+  return family === 6 && /^ff[0-9a-f]{2}:/i.test(text);
 }
 
 /**
@@ -38,7 +38,7 @@ function isIpv4(text: string): boolean {
 
 function isIpv6(text: string): boolean {
   if (!/^[0-9a-fA-F:]{2,39}$/.test(text) || text.split("::").length > 2) return false;
-  if (/^:(?!:)|(?<!:):$/.test(text)) return false;
+  if (/^:(?!:)|(?<!:):$|:::/.test(text)) return false;
   const isShort = text.includes("::");
   const groups = text.split(":").filter((group) => group !== "");
   if (!groups.every((group) => group.length <= 4)) return false;
