@@ -6,7 +6,7 @@ import { followPair } from "./live/follow-pair.ts";
 import { NO_FACTS } from "./live/pair-facts.ts";
 import { TaskRunner } from "./operate/run-task.ts";
 import { followTheme } from "./theme.ts";
-import { type Deeds, type PageFacts, renderPage } from "./view/page.ts";
+import { type Actions, type PageFacts, renderPage } from "./view/page.ts";
 
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);
@@ -15,7 +15,7 @@ const root = document.getElementById("page") ?? document.body;
 let facts: PageFacts = { pair: NO_FACTS, task: null, room: root.clientWidth, nowMs: Date.now() };
 
 const runner = new TaskRunner(lbctl, (task) => change({ task }));
-const deeds: Deeds = {
+const actions: Actions = {
   open: (task) => void runner.open(task),
   agree: () => void runner.agree(),
   stop: () => runner.stop(),
@@ -29,7 +29,7 @@ const followAgain = followPair(lbctl, (news) => change({ pair: { ...facts.pair, 
 followAccess(cockpit.permission({ admin: true }));
 new ResizeObserver(() => change({ room: root.clientWidth })).observe(root);
 
-/** Asks again when the user gains or gives up administrative access. */
+/** Starts following again when the user gains or gives up administrative access. */
 function followAccess(access: Permission): void {
   let { allowed } = access;
   access.addEventListener("changed", () => {
@@ -41,7 +41,7 @@ function followAccess(access: Permission): void {
 
 function change(news: Partial<PageFacts>): void {
   facts = { ...facts, ...news, nowMs: Date.now() };
-  render(renderPage(facts, deeds), root);
-  // The button that was pressed may be gone: the focus stays in the dialog anyway.
+  render(renderPage(facts, actions), root);
+  // Keeps the focus in the dialog when the button that was pressed has gone.
   if (document.activeElement === document.body) root.querySelector("dialog")?.focus();
 }

@@ -13,7 +13,7 @@ export function followTheme(): void {
   };
   set();
   isSystemDark.addEventListener("change", set);
-  // The first comes from other windows of Cockpit, the second from the one around this page.
+  // `storage` comes from other Cockpit windows, `cockpit-style` from the one around this page.
   window.addEventListener("storage", set);
   window.addEventListener("cockpit-style", () => set());
 }

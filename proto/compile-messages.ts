@@ -13,7 +13,7 @@ export function compileMessages(protoFolder: string): string {
   const names = new Map(types.map((type, index) => [type, `T${index}`]));
   const nameOf = (type: protobuf.ReflectionObject | null): string => {
     const found = type instanceof protobuf.Type ? names.get(type) : undefined;
-    // The API has no enumerations: it names what later releases may add to.
+    // The API has no enums: it uses strings, so that later releases can add values.
     if (found === undefined) throw new Error(`${type?.fullName}: expected a message`);
     return found;
   };
@@ -50,7 +50,7 @@ export function listTypes(namespace: protobuf.NamespaceBase): readonly protobuf.
   ]);
 }
 
-/** The name of a message as codecs are asked for it. */
+/** The name of a message as `codecOf` takes it. */
 export function fullNameOf(type: protobuf.Type): string {
   return type.fullName.replace(/^\./, "");
 }
@@ -67,7 +67,7 @@ function compileType(
     toObject: protobuf.converter.toObject(type),
   };
   const texts = Object.entries(parts).map(([name, code]) => {
-    // At run time a list of the types of the fields would be given to the function.
+    // At run time protobufjs would pass the field types in a list; here they are named directly.
     const text = String(code).replace(/\btypes\[(\d+)\]/g, (_all, index: string) =>
       nameOf(type.fieldsArray[Number(index)]?.resolvedType ?? null),
     );

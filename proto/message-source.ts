@@ -4,7 +4,7 @@ export interface MessageCodec {
   deserialize(bytes: Buffer): object;
 }
 
-/** One call of the service, with the full names of what it takes and gives. */
+/** One call of the service, with the full names of its request and response types. */
 export interface ApiCall {
   readonly name: string;
   readonly request: string;

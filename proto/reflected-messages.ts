@@ -5,9 +5,9 @@ import { API_NAMES, LOADER_OPTIONS, PROTO_FILE, protoFolders } from "../agent/wi
 import type { ApiCall, MessageSource } from "./message-source.ts";
 
 /**
- * The messages as the .proto files beside or above the program define them. The build puts compiled
- * ones in the place of this module (compile-messages.ts): reading the files takes longer
- * than a call.
+ * Loads the messages from the .proto files beside or above the program. The build replaces this
+ * module with compiled messages (compile-messages.ts), because reading the files takes longer than
+ * a call.
  */
 export function loadMessages(): MessageSource {
   const program = dirname(realpathSync(process.argv[1] ?? "/"));

@@ -1,12 +1,12 @@
-/** The agent's two sockets, and the groups whose members may connect to them; root may always. */
+/** The agent's two sockets, and the groups that may connect to them. Root may use both. */
 import { dirname, join } from "node:path";
 
-/** Its members may do all that the agent offers: `agent.sock` is theirs. */
+/** The group of `agent.sock`, whose members may use every call. */
 export const CHANGING_GROUP = "haadmin";
-/** Its members may see the cluster: `read.sock` is theirs. */
+/** The group of `read.sock`, whose members may only read. */
 export const READING_GROUP = "haclient";
 
-/** The socket for readers, beside the one for everything. */
+/** The path of the read-only socket, which lies beside the main one. */
 export function readingSocket(socketPath: string): string {
   return join(dirname(socketPath), "read.sock");
 }

@@ -5,6 +5,6 @@ export interface Clock {
   now(): Instant;
   /** Wall-clock milliseconds since 1970: for people to read, and for rules on dates. */
   wallMs(): number;
-  /** Calls the driver once at this instant; replaces what was set before. Null: no call. */
+  /** Calls the driver once at this instant, replacing any earlier request. Null cancels it. */
   wakeAt(at: Instant | null): void;
 }

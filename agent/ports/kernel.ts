@@ -3,20 +3,20 @@ import type { KernelAnswer, KernelTask } from "../core/model/index.ts";
 
 /** The addresses of this host, as the heartbeat process holds them. */
 export interface KernelAddresses {
-  /** Carries out a task after all those given before, and answers later, once. */
+  /** Carries out a task after all earlier ones, and answers later, exactly once. */
   tell(task: KernelTask, talk: KernelTalk): void;
 }
 
-/** Questions and answers about one task. */
+/** The callbacks of one task. */
 export interface KernelTalk {
-  /** Asked right before the kernel is told: null lets it pass, a text says why it must not. */
+  /** Called right before the task goes to the kernel. Returns a reason to refuse it, or null. */
   refuse(): string | null;
   answer(writtenAt: Instant, answer: KernelAnswer): void;
 }
 
 /** The watchdog of this host. Both calls return at once; their results are reported. */
 export interface Watchdog {
-  /** Opens it if it is not open, and starts its time again. */
+  /** Opens the device if necessary, and restarts its countdown. */
   feed(): void;
   /** Stops it, so that it will not reset the host; does nothing if it is not open. */
   stop(): void;

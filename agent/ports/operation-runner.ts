@@ -14,6 +14,6 @@ export interface OperationRunner {
   cancel(resource: ResourceId, operation: string, intervalMs: number): void;
   /** Runs the resource's quickest recurring monitor at once; ignored when it has none. */
   monitorNow(resource: ResourceId): void;
-  /** Announces again the addresses that are started here (after any doubt about who has them). */
+  /** Announces the addresses that are started here again, after any doubt about their owner. */
   announceAgain(resources: readonly ResourceId[]): void;
 }

@@ -19,45 +19,45 @@ export interface Transport {
   send(packet: MessagePacket): void;
 }
 
-/** Asks the service network who has an address; ends in one `addressesProbed` event a probe. */
+/** Asks the service network who has an address. Each probe ends in one `addressesProbed` event. */
 export interface AddressProber {
   probe(order: AgentEffect & { readonly kind: "probeAddresses" }): void;
 }
 
-/** Takes an address that somebody else has added off this host; no event follows. */
+/** Removes an address that somebody else has added to this host; no event follows. */
 export interface StrayRemover {
   removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void;
 }
 
-/** Reads text files of this host; ends in one `filesRead` event a question. */
+/** Reads text files of this host. Each call ends in one `filesRead` event. */
 export interface FileReader {
   read(askId: number, names: readonly string[]): void;
 }
 
 /**
- * Finds out which deep checks of a monitor fail on this host, without taking part in its
- * operations; ends in one `deepLooked` event a look, within the timeout of the order.
+ * Finds out which deep checks of a monitor fail on this host, apart from the resource's own
+ * operations. Each call ends in one `deepLooked` event, within the timeout of the order.
  */
 export interface DeepLooks {
   look(lookId: number, order: OperationOrder): void;
 }
 
-/** Runs a monitor once; ends in one `monitorTried` event a trial, in bounded time. */
+/** Runs a monitor once. Each call ends in one `monitorTried` event, in bounded time. */
 export interface MonitorTrials {
   tryOnce(askId: number, order: OperationOrder): void;
 }
 
-/** Tells devices what to do to a node; each call ends in one `fenceEnded` event, in time. */
+/** Sends commands to fence devices. Each call ends in one `fenceEnded` event, in bounded time. */
 export interface FenceDevices {
   fence(callId: number, order: FenceOrder): void;
 }
 
-/** Lets something fail on this host, for a drill. Reports nothing back: the failure is seen. */
+/** Causes a failure on this host, for a drill. No event follows: the cluster has to detect it. */
 export interface DrillFaults {
   strike(order: AgentEffect & { readonly kind: "strike" }): void;
 }
 
-/** Looks at what resources need; each look ends in one `inspected` event with the last `askId`. */
+/** Inspects what resources need. Each run ends in one `inspected` event with the last `askId`. */
 export interface InspectorPort {
   inspectNow(askId: number): void;
 }
@@ -78,8 +78,8 @@ export interface Lifecycle {
 }
 
 /**
- * The store that both nodes reach. Carries a question out as a whole or not at all, and ends in one
- * `witnessAnswered` event a question, within its limit.
+ * The store that both nodes reach. A question is carried out atomically, and ends in one
+ * `witnessAnswered` event within its time limit.
  */
 export interface WitnessStore {
   ask(order: AgentEffect & { readonly kind: "askWitness" }): void;

@@ -1,20 +1,20 @@
 /**
- * Texts of the peer, which arrive in packets. A password may begin in one packet and end in the
- * next, so a text is written as a whole, before the first packet that has a part of it.
+ * Messages from the peer, which arrive in packets. A password may begin in one packet and end in
+ * the next, so a message's text is recorded as a whole, before its first packet.
  */
 import type { Instant } from "../core/base/index.ts";
 import type { MessagePacket } from "../core/model/index.ts";
 import type { RecordedStep } from "./recorded-step.ts";
 import type { StandIns } from "./stand-ins.ts";
 
-/** A text that is not whole after this time will never be: its ring has ended. */
+/** A text that is incomplete after this time stays incomplete, because its ring has ended. */
 const ARRIVES_WITHIN_MS = 30_000;
-/** Texts in several packets that are remembered, for those that come late. */
+/** Number of multi-packet texts that are remembered, for packets that arrive late. */
 const KEPT_MAX = 8;
 
 /**
- * The content of a packet: a text of its own, a part of a text that was written before (its number,
- * from, to), or a number of bytes that are never read.
+ * The recorded content of a packet: a whole text, a slice of a text that was written earlier (its
+ * number, from, to), or only the number of bytes, when they are never read.
  */
 export type WrittenBytes = string | readonly [number, number, number] | number;
 
@@ -31,7 +31,7 @@ interface Kept {
   readonly starts: readonly number[];
 }
 
-/** Finds the texts among steps that are still to be written. */
+/** Reassembles texts from the steps that are waiting to be written. */
 export class ArrivedTexts {
   readonly #standIns: StandIns;
   #kept: readonly Kept[] = [];
@@ -42,8 +42,8 @@ export class ArrivedTexts {
   }
 
   /**
-   * The text of the first of these steps, which has this packet. Null: the rest of it has not
-   * arrived, and may. `now`: the last moment that is known; null: nothing more will come.
+   * The recorded form of `packet`, which belongs to the first of `steps`. Null while the rest of
+   * its text may still arrive. `now` is the current time, or null when no more steps will come.
    */
   find(
     packet: MessagePacket,
@@ -67,17 +67,17 @@ export class ArrivedTexts {
     return { bytes: partOf(entry, index), text: { number: entry.number, text } };
   }
 
-  /** A file that begins knows none of the texts that were written to the last one. */
+  /** Called when a new file begins, which cannot refer to texts in the previous one. */
   forget(): void {
     this.#kept = [];
   }
 
   #show(parts: readonly Uint8Array[]): string {
-    return showText(this.#standIns, new TextDecoder().decode(joinBytes(parts)));
+    return showText(this.#standIns, new TextDecoder().decode(Buffer.concat(parts)));
   }
 }
 
-/** The text of a message without its secrets, and as long in bytes. */
+/** The text of a message with its secrets replaced; the length in bytes stays the same. */
 export function showText(standIns: StandIns, text: string): string {
   let message: unknown;
   try {
@@ -119,14 +119,4 @@ function collectParts(
   }
   if (parts.size < first.fragmentCount) return null;
   return [...parts].sort(([a], [b]) => a - b).map(([, bytes]) => bytes);
-}
-
-function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let offset = 0;
-  for (const part of parts) {
-    whole.set(part, offset);
-    offset += part.length;
-  }
-  return whole;
 }

@@ -1,8 +1,8 @@
-/** The decisions of a step, as a few words for people and a digest of all that is in them. */
+/** The effects of a step as marks: a few words for people, and a digest of the whole effect. */
 import { canonicalJson, digestText } from "../core/base/index.ts";
 import type { AgentEffect } from "../core/model/index.ts";
 
-/** Long enough to find a difference: collisions are not made on purpose. */
+/** Long enough to detect a difference, because collisions can only be accidental. */
 const DIGEST_CHARACTERS = 8;
 
 /** The bytes of a packet as they may be written, without secrets. */

@@ -1,16 +1,18 @@
-/** Answers for clients that may read and not change: without secrets, and otherwise as useful. */
+/** Replies for read-only clients: the same as for others, but without secrets. */
 import { hideSecrets } from "../core/base/index.ts";
 import type { ApiReply, Cib, SchedulerInput } from "../core/model/index.ts";
 import { ShownDigests } from "./shown-digests.ts";
 import { StandIns } from "./stand-ins.ts";
 
-/** Says in the place of a secret that there is one. `lbctl` shows `(hidden)`, which is no value. */
+/**
+ * Replaces a secret. It differs from the `(hidden)` that `lbctl` shows, which is no valid value.
+ */
 const STAND_IN = "(secret)";
 
 /**
- * The reply with another text in the place of each secret. Digests over secrets are replaced as
- * well, so the input of the scheduler still leads to the same decisions. `secretNames`: parameters
- * that are secrets by the metadata of their agents.
+ * The reply with each secret replaced. Digests over secrets are replaced too, so the scheduler's
+ * input still leads to the same decisions. `secretNames`: parameters that the metadata of their
+ * agents marks as secret.
  */
 export function hideReply(reply: ApiReply, secretNames: readonly string[]): ApiReply {
   switch (reply.kind) {

@@ -1,5 +1,5 @@
 export { hideReply } from "./hide-reply.ts";
-export { FILE_CHARACTERS_MAX, Recorder, type RecordingSink } from "./recorder.ts";
+export { Recorder } from "./recorder.ts";
 export {
   type Difference,
   type RecordingHead,

@@ -2,8 +2,8 @@
  * Keeps the steps of the driver and writes them later, a little at a time, so that no decision
  * waits.
  *
- * A file is replayable by itself: it begins with the state before its first step. The states of the
- * core never change in place, so to keep one costs nothing, and it is written when there is time.
+ * Each file can be replayed by itself: it begins with the state before its first step. States of
+ * the core are immutable, so keeping one costs nothing, and it is written when there is time.
  *
  *     resting ──begin──▶ writing the state ──all parts──▶ writing steps ──file full──▶ resting
  */
@@ -26,16 +26,16 @@ import { StandIns } from "./stand-ins.ts";
 import { EventShortener, RECORDING_FORMAT, type RecordingLine, sealLine } from "./step-lines.ts";
 
 /** A file is ended after the first step that makes it larger. */
-export const FILE_CHARACTERS_MAX = 8 * 1024 * 1024;
+const FILE_CHARACTERS_MAX = 8 * 1024 * 1024;
 /** Time without writing after a decision: the node may be busy with a takeover. */
 const CALM_AFTER_MS = 3000;
-/** Steps without a decision are gathered: at most so many, and for no longer than this. */
+/** Steps without a decision are gathered up to this number, and for at most `WAIT_MAX_MS`. */
 const GATHERED_MAX = 200;
 const WAIT_MAX_MS = 60_000;
-/** More steps than this, or older ones, are written even while the node is busy. */
+/** Steps are written even while the node is busy once this many wait, or after `BUSY_MAX_MS`. */
 const WAITING_MAX = 2000;
 const BUSY_MAX_MS = 120_000;
-/** Parts of the state that are written at once: less than a millisecond. */
+/** Number of parts of the state that are written at once; takes less than a millisecond. */
 const PARTS_AT_ONCE = 200;
 
 /** The target of the recorded lines. */
@@ -54,21 +54,21 @@ export class Recorder implements StepRecorder {
   readonly #texts = new ArrivedTexts(this.#standIns);
   readonly #knownResourceAgents = new Set<string>();
   readonly #usedResourceAgents = new Set<string>();
-  /** Configurations whose agents are not among those yet. */
+  /** Configurations whose resource agents have not been added to the used ones yet. */
   readonly #unreadCibs: Cib[] = [];
   readonly #sentTexts = new WeakMap<ArrayBufferLike, Uint8Array>();
   #shortener = new EventShortener();
   #waiting: RecordedStep[] = [];
-  /** Number of waiting steps, from the first, that have been looked at for digests. */
+  /** Number of waiting steps, from the first, whose digests have been learned. */
   #learned = 0;
-  /** The state before the first of those that wait; null: nothing has happened yet. */
+  /** The state before the first waiting step; null until the first step begins. */
   #before: { readonly state: AgentState; readonly at: Instant } | null = null;
   #open: { readonly event: AgentEvent; readonly at: Instant } | null = null;
   #decidedAt: Instant = Number.NEGATIVE_INFINITY;
   #stateWriter: GraphWriter | null = null;
-  /** Characters of the file that is open; null: none is. */
+  /** Characters written to the open file; null when no file is open. */
   #written: number | null = null;
-  /** A state may be larger than a file should be: each has a step at least. */
+  /** Every file gets at least one step, even if its state alone exceeds the size limit. */
   #hasStep = false;
 
   constructor(sink: RecordingSink, fileMax = FILE_CHARACTERS_MAX) {
@@ -90,7 +90,7 @@ export class Recorder implements StepRecorder {
     if (step === null) return;
     const before = this.#waiting.at(-1)?.state ?? this.#before?.state;
     const isAnswer = effects.every(({ kind }) => kind === "reply");
-    // A step that changes nothing need not be repeated: most of those of an idle node.
+    // A step that changes nothing is not recorded. Most steps of an idle node are of this kind.
     if (isAnswer && before !== undefined && isSame(state, before)) return;
     this.#waiting.push({ ...step, state, effects });
     if (state.cib !== before?.cib) this.#unreadCibs.push(state.cib);
@@ -108,12 +108,12 @@ export class Recorder implements StepRecorder {
     return isEnough || this.#decidedAt >= first.at;
   }
 
-  /** True when so much waits that it has to be given up. */
+  /** True when so many steps wait that they have to be dropped. */
   get isFull(): boolean {
     return this.#waiting.length >= 2 * WAITING_MAX;
   }
 
-  /** Agents whose metadata may name secrets, and that have not been asked for yet. */
+  /** Resource agents in use whose metadata, which may name secrets, has not been added yet. */
   unknownResourceAgents(): readonly string[] {
     for (const cib of this.#unreadCibs.splice(0)) {
       for (const { agent } of listPrimitives(cib))
@@ -122,7 +122,7 @@ export class Recorder implements StepRecorder {
     return [...this.#usedResourceAgents].filter((name) => !this.#knownResourceAgents.has(name));
   }
 
-  /** Notes the parameters of an agent that are secrets by its metadata. */
+  /** Notes the parameters that an agent's metadata marks as secret. */
   addResourceAgent(name: string, secretNames: readonly string[]): void {
     this.#knownResourceAgents.add(name);
     this.#standIns.addNames(secretNames);
@@ -140,13 +140,13 @@ export class Recorder implements StepRecorder {
       this.endFile();
       return true;
     }
-    // A digest may come in an earlier step than the configuration that it is of.
+    // A digest may appear in an earlier step than the configuration that it belongs to.
     if (this.#learned < this.#waiting.length) {
       const next = this.#waiting[this.#learned++];
       if (next !== undefined) this.#digests.learn(next.state);
       return true;
     }
-    // Without a file the step is left out: the next one begins once no text is on its way.
+    // Without an open file the step is left out. The next file begins once no text is in transit.
     if (this.#written !== null && !this.#writeStep(step, isLast ? null : now)) return false;
     this.#waiting.shift();
     this.#learned -= 1;
@@ -154,13 +154,13 @@ export class Recorder implements StepRecorder {
     return true;
   }
 
-  /** The next step begins a new file: this one is full, or could not be written. */
+  /** Ends the file, because it is full or could not be written. The next step begins a new one. */
   endFile(): void {
     this.#written = null;
     this.#stateWriter = null;
   }
 
-  /** Forgets the steps that wait: there is no place for them. */
+  /** Drops the waiting steps, because there is no room for them. */
   drop(): void {
     const last = this.#waiting.at(-1);
     if (last !== undefined) this.#before = { state: last.state, at: last.at };
@@ -170,10 +170,7 @@ export class Recorder implements StepRecorder {
     this.endFile();
   }
 
-  /**
-   * The agent is ending: writes everything, with the reason and the event whose step has begun, if
-   * any.
-   */
+  /** Called when the agent ends in the middle of a step: queues that step with the reason. */
   fail(reason: string): void {
     const open = this.#open;
     if (open === null) return;
@@ -191,7 +188,7 @@ export class Recorder implements StepRecorder {
     this.#shortener = new EventShortener();
     this.#texts.forget();
     this.#digests.learn(state);
-    // Digests in the state are known by their own text alone.
+    // The state writer sees a digest only as a string, so the stamps in it are registered first.
     this.#standIns.replace([state.meeting, state.unshared, state.unsharedOnDisk]);
     const { identity, wallAheadMs } = state;
     this.#write({
@@ -213,7 +210,7 @@ export class Recorder implements StepRecorder {
     return true;
   }
 
-  /** False: a text has arrived in parts, and the rest of it may still come. */
+  /** Returns false, and writes nothing, while the rest of the step's text may still arrive. */
   #writeStep({ at, event, effects, failed }: RecordedStep, now: Instant | null): boolean {
     const isPacket = event.kind === "packetReceived";
     const found = isPacket ? this.#texts.find(event.packet, this.#waiting, now) : { bytes: "" };
@@ -235,7 +232,7 @@ export class Recorder implements StepRecorder {
     return true;
   }
 
-  /** The same part of the text without secrets. What is sent is a part of the whole text. */
+  /** The bytes of a sent packet without secrets. They are a view into the message's whole text. */
   readonly #showBytes = (bytes: Uint8Array): Uint8Array => {
     if (!this.#standIns.areNeeded || bytes.length === 0) return bytes;
     const { buffer, byteOffset, length } = bytes;
@@ -256,7 +253,7 @@ export class Recorder implements StepRecorder {
   }
 }
 
-/** Most parts of a step leave the state as it is, and some copy it. */
+/** Compares member by member, because some parts of a step copy the state without changing it. */
 function isSame(a: AgentState, b: AgentState): boolean {
   if (a === b) return true;
   const members: readonly unknown[] = Object.values(b); // A copy has them in the same order.
@@ -276,7 +273,9 @@ function isDecision({ kind }: AgentEffect): boolean {
   return !IDLE.has(kind);
 }
 
-/** True when no text is on its way, of which a file would have the second half only. */
+/**
+ * True when no text is in transit. A file that began now would have only the end of such a text.
+ */
 function isChannelEmpty({ channel }: AgentState): boolean {
   if (channel === null) return true;
   const lists = [channel.waiting, channel.inFlight, channel.early, channel.partial];

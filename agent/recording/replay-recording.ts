@@ -14,10 +14,7 @@ import {
 } from "./step-lines.ts";
 
 /** The origin of a recording. */
-export type RecordingHead = Omit<
-  RecordingLine & { readonly kind: "recording" },
-  "kind" | "format" | "wallAheadMs"
->;
+export type RecordingHead = Omit<HeadLine, "kind" | "format" | "wallAheadMs">;
 
 /** The first step that is decided differently. */
 export interface Difference {
@@ -43,9 +40,10 @@ export type ReplayResult =
       readonly problem: string;
     };
 
+type HeadLine = RecordingLine & { readonly kind: "recording" };
 type Step = RecordingLine & { readonly kind: "step" };
 
-/** Effects named of one step. */
+/** Most effects of one step that are named in a difference. */
 const EFFECTS_SHOWN = 5;
 
 /** Repeats all steps of a file, given as its text, up to the first that differs. */
@@ -58,11 +56,10 @@ export function replayRecording(text: string): ReplayResult {
     const damage = (problem: string): ReplayResult => {
       return { kind: "damaged", line: index + 1, steps: replay.steps, problem };
     };
-    if (isLast)
-      return damage(index === 0 ? "not a recording of lb-agent" : "the file is cut off here");
-    const opened = openLine(line);
+    const opened = isLast ? null : openLine(line);
     if (opened === null) {
-      return damage(index === 0 ? "not a recording of lb-agent" : "the line is damaged");
+      if (index === 0) return damage("not a recording of lb-agent");
+      return damage(isLast ? "the file is cut off here" : "the line is damaged");
     }
     try {
       const found = replay.take(opened, index + 1);
@@ -79,14 +76,14 @@ class Replay {
   steps = 0;
   readonly #reader = new GraphReader();
   readonly #events = new EventRestorer();
-  #head: (RecordingLine & { readonly kind: "recording" }) | null = null;
+  #head: HeadLine | null = null;
   #state: AgentState | null = null;
 
   get hasState(): boolean {
     return this.#state !== null;
   }
 
-  /** Null: go on. Throws a `TypeError` for what is not as it must be. */
+  /** Returns null to continue. Throws a `TypeError` for a line that is not valid here. */
   take(line: RecordingLine, number: number): ReplayResult | null {
     switch (line.kind) {
       case "recording":
@@ -107,7 +104,7 @@ class Replay {
     return { kind: "same", head: this.#known(), steps: this.steps };
   }
 
-  #begin(line: RecordingLine & { readonly kind: "recording" }): null {
+  #begin(line: HeadLine): null {
     if (line.format !== RECORDING_FORMAT) {
       throw new TypeError(`format ${line.format}, this release reads ${RECORDING_FORMAT}`);
     }
@@ -115,9 +112,7 @@ class Replay {
     return null;
   }
 
-  /**
-   * The state of another release may lack parts that this one keeps: they are then as at the start.
-   */
+  /** Adds the parts that the state of another release lacks, with their initial values. */
   #complete(state: AgentState): AgentState {
     const { config, local, release, configHash, startedAt } = state.identity;
     if (release === RELEASE) return state;
@@ -147,7 +142,7 @@ class Replay {
     return { kind: "differs", head: this.#known(), difference };
   }
 
-  #known(): RecordingLine & { readonly kind: "recording" } {
+  #known(): HeadLine {
     if (this.#head === null) throw new TypeError("not a recording of lb-agent");
     return this.#head;
   }
@@ -174,16 +169,15 @@ function decide(
   }
 }
 
-/** The effects from the first that differs on. */
+/** Describes both lists of effects, from the first one that differs. */
 function describeBoth(
   recorded: Decided,
   decided: Decided,
 ): Pick<Difference, "recorded" | "decided"> {
   const at = recorded.effects.findIndex((mark, index) => mark !== decided.effects[index]);
   const first = at === -1 ? recorded.effects.length : at;
-  const [was, is] = [recorded, decided].map((each) => inWords(each, first));
-  const isOther = was === is;
-  return { recorded: was ?? "", decided: `${is}${isOther ? ", with other contents" : ""}` };
+  const [was, is] = [inWords(recorded, first), inWords(decided, first)];
+  return { recorded: was, decided: was === is ? `${is}, with other contents` : is };
 }
 
 function inWords({ effects, failed }: Decided, first: number): string {

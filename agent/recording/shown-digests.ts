@@ -1,6 +1,6 @@
 /**
- * Finds the digests that cover secrets, and the digests of the same things without them. Whoever
- * has such a digest and knows all but the password can find the password.
+ * Finds the digests that cover secrets, and computes their counterparts without the secrets. With
+ * such a digest and everything else that it covers, a password could be guessed.
  */
 import type { AgentState } from "../core/agent/index.ts";
 import { stampOf } from "../core/configuration/index.ts";
@@ -22,7 +22,7 @@ import type { StandIns } from "./stand-ins.ts";
 
 const ONCE = ["start", "stop", "probe", "promote", "demote"] as const;
 
-/** Looks at each part of a state once: the next state has most of them too. */
+/** Visits each part of a state only once, because the next state shares most parts. */
 export class ShownDigests {
   readonly #standIns: StandIns;
   readonly #seen = new WeakSet<object>();
@@ -45,10 +45,18 @@ export class ShownDigests {
 
   /** Learns the digests of a configuration, and of the operations in it. */
   learnCib(cib: Cib): void {
-    if (this.#isNew(cib)) this.#learnCib(cib);
+    if (!this.#isNew(cib)) return;
+    const shown = this.#standIns.replace(cib);
+    this.#standIns.addStamp(stampOf(cib).digest, stampOf(shown).digest);
+    if (shown.resources === cib.resources && shown.templates === cib.templates) return;
+    for (const [at, resource] of cib.resources.entries()) {
+      // The parameters of a group, a clone or a template apply to the resources in it.
+      const isOwn = shown.resources[at] === resource && (cib.templates ?? []).length === 0;
+      if (!isOwn) this.#learnPrimitives(cib, shown, at);
+    }
   }
 
-  /** Learns the digests in what nodes have done. */
+  /** Learns the digests in the histories of the nodes. */
   learnHistories(histories: readonly NodeHistory[]): void {
     for (const history of histories.filter((each) => this.#isNew(each))) {
       for (const each of history.resources) if (this.#isNew(each)) this.#learnHistory(each);
@@ -59,17 +67,6 @@ export class ShownDigests {
     if (this.#seen.has(part)) return false;
     this.#seen.add(part);
     return true;
-  }
-
-  #learnCib(cib: Cib): void {
-    const shown = this.#standIns.replace(cib);
-    this.#standIns.addStamp(stampOf(cib).digest, stampOf(shown).digest);
-    if (shown.resources === cib.resources && shown.templates === cib.templates) return;
-    for (const [at, resource] of cib.resources.entries()) {
-      // The parameters of a group, a clone or a template apply to the resources in it.
-      const isOwn = shown.resources[at] === resource && (cib.templates ?? []).length === 0;
-      if (!isOwn) this.#learnPrimitives(cib, shown, at);
-    }
   }
 
   #learnPrimitives(cib: Cib, shown: Cib, at: number): void {

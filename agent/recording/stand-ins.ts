@@ -8,22 +8,22 @@ const DIGEST_CHARACTERS = 14;
 export const FILLER = "~";
 
 /**
- * Replaces each secret by a text, always by the same one for the same secret, and of the same
- * length in JSON: so a replay compares, counts and cuts as the agent did. A digest over a secret
- * would let others try passwords until one fits: the digest over its replacement takes its place.
+ * Replaces each secret by a stand-in. The same secret always gets the same stand-in, of the same
+ * length in JSON, so that a replay compares, counts and cuts as the agent did. A digest over a
+ * secret would let others try passwords, so it is replaced by the digest over the stand-in.
  */
 export class StandIns {
   readonly #bySecret = new Map<string, string>();
   readonly #digests = new Map<string, string>();
-  /** Names of parameters that hold secrets by what the metadata of agents say. */
+  /** Names of parameters that the metadata of agents marks as secret. */
   readonly #names = new Set<string>();
   #hasFiles = false;
-  /** Digests of configurations that the core has had: it makes the same ones in a replay. */
+  /** Digests of configurations that this core has held; a replay computes them again. */
   readonly #ownStamps = new Set<string>();
   readonly #makeStandIn: (secret: string, count: number) => string;
 
-  /** `makeStandIn` gives the text for the next secret; `count` were replaced before. */
-  constructor(makeStandIn = asLong) {
+  /** `makeStandIn` returns the stand-in for a new secret; `count` is the number of earlier ones. */
+  constructor(makeStandIn = sameLength) {
     this.#makeStandIn = makeStandIn;
   }
 
@@ -42,13 +42,13 @@ export class StandIns {
     if (real !== shown) this.#digests.set(real, shown);
   }
 
-  /** The same for the digest of a whole configuration. */
+  /** As `addDigest`, for the digest of a whole configuration. */
   addStamp(real: string, shown: string): void {
     this.#ownStamps.add(real);
     this.addDigest(real, shown);
   }
 
-  /** The text that may be written for this value of a member of this name. */
+  /** The text to write for the value of a member with this name. */
   readonly write = (name: string, value: string): string => {
     const digest = value.length === DIGEST_CHARACTERS ? this.#digests.get(value) : undefined;
     if (digest !== undefined) return digest;
@@ -56,7 +56,7 @@ export class StandIns {
     return replaceSecret({ name, value, isSecret }, (secret) => this.#standIn(secret));
   };
 
-  /** The same for a value of JSON with all in it; the value itself where nothing changes. */
+  /** As `write`, for all strings in a JSON value. Returns the same object if nothing changes. */
   replace<Value>(value: Value, name?: string): Value;
   replace(value: unknown, name = ""): unknown {
     if (typeof value === "string") return this.write(name, value);
@@ -66,7 +66,7 @@ export class StandIns {
       return items.some((each, at) => each !== value[at]) ? items : value;
     }
     if (isShownFile(value)) return this.#replaceFile(value);
-    if (isStamp(value)) this.#hideStranger(value.digest);
+    if (isStamp(value)) this.#hideForeignStamp(value.digest);
     let isSame = true;
     const members = Object.entries(value).map(([key, inner]: [string, unknown]) => {
       const shown = this.replace(inner, key);
@@ -83,15 +83,16 @@ export class StandIns {
   }
 
   /**
-   * The digest of a configuration that this process has never had: others may know it but for a
-   * password. It is only compared with other such digests, so any other text will do.
+   * Hides the digest of a configuration that this process has never held, because others may know
+   * all of that configuration except a password. It is only compared with other such digests, so
+   * any distinct text will do.
    */
-  #hideStranger(digest: string): void {
+  #hideForeignStamp(digest: string): void {
     if (this.#ownStamps.has(digest) || this.#digests.has(digest)) return;
     this.#digests.set(digest, String(this.#digests.size).padStart(DIGEST_CHARACTERS, "-"));
   }
 
-  /** Nothing is decided from what is in a file, so its length is enough. */
+  /** No decision depends on the content of a file, so only its length is kept. */
   #replaceFile(file: ShownFile): ShownFile {
     if (file.text === "") return file;
     this.#hasFiles = true;
@@ -107,8 +108,8 @@ export class StandIns {
   }
 }
 
-/** A text of the same length in JSON, another one for each secret. */
-function asLong(secret: string, count: number): string {
+/** A stand-in of the same length in JSON, different for each secret. */
+function sameLength(secret: string, count: number): string {
   const length = jsonBytes(secret);
   return count.toString(36).padStart(length, "*").slice(-length);
 }

@@ -1,19 +1,19 @@
 /**
- * The lines of a recording. Each begins with a digest of the rest, so that a damaged one is
- * noticed: `cut -c 16-` leaves the JSON. The first says whose it is, then come the parts of the
- * state, then the steps, each with its event and the marks of its effects.
+ * The lines of a recording. Each begins with a digest of the rest, so that damage is noticed; `cut
+ * -c 16-` leaves the JSON. The first line names the node and its release. Then come the parts of
+ * the state, then the steps, each with its event and the marks of its effects.
  */
 import { canonicalJson, digestText } from "../core/base/index.ts";
 import type { AgentEvent, MessagePacket } from "../core/model/index.ts";
 import type { WrittenBytes } from "./arrived-texts.ts";
 import { FILLER } from "./stand-ins.ts";
 
-/** The format of the lines; a file of another one is not read. */
+/** The version of the format; a file with another version is not read. */
 export const RECORDING_FORMAT = 1;
 
 const DIGEST_CHARACTERS = 14;
 
-/** A packet as it is written. What it has in common with the one before it is left out. */
+/** A recorded packet. Ring and incarnations are left out if the previous packet had the same. */
 type WrittenPacket = Omit<MessagePacket, "bytes" | keyof PacketEnds> &
   Partial<PacketEnds> & { readonly bytes: WrittenBytes };
 type PacketEnds = Pick<MessagePacket, "ring" | "fromIncarnation" | "toIncarnation">;
@@ -52,10 +52,10 @@ export type RecordingLine =
     };
 
 const LONG_FILLER = new RegExp(`${FILLER}{64,}`, "g");
-/** A zero character, which no text of the cluster has, and how long the filler is. */
+/** A shortened filler: a zero character, which no text of the cluster has, and the length. */
 const SHORT_FILLER = new RegExp(`(?<!\\\\)\\\\u0000(\\d+)${FILLER}`, "g");
 
-/** A line with its digest and its end. */
+/** The text of a line, with its digest and its line feed. */
 export function sealLine(line: RecordingLine): string {
   const text = JSON.stringify(line).replace(
     LONG_FILLER,
@@ -64,7 +64,7 @@ export function sealLine(line: RecordingLine): string {
   return `${digestText(text)} ${text}\n`;
 }
 
-/** The line without its end; null: it is not as it was written. */
+/** Parses a line without its line feed; null when the digest does not match. */
 export function openLine(text: string): RecordingLine | null {
   const json = text.slice(DIGEST_CHARACTERS + 1);
   if (digestText(json) !== text.slice(0, DIGEST_CHARACTERS)) return null;
@@ -73,12 +73,12 @@ export function openLine(text: string): RecordingLine | null {
   return line;
 }
 
-/** Leaves out the parts that the last event of its kind had too: a node finds the same for days. */
+/** Leaves out what the previous event of the same kind had too: findings stay the same for days. */
 export class EventShortener {
   #ends: PacketEnds | null = null;
   #inspection = "";
 
-  /** The event with these bytes, if it is a packet. */
+  /** The event as it is written. `bytes` is used only for a packet. */
   shorten(event: AgentEvent, bytes: WrittenBytes): WrittenEvent {
     if (event.kind === "packetReceived") {
       return { kind: event.kind, packet: this.#shortenPacket(event.packet, bytes) };
@@ -100,18 +100,18 @@ export class EventShortener {
   }
 }
 
-/** The reverse. */
+/** Restores the events that `EventShortener` has shortened. */
 export class EventRestorer {
   #ends: PacketEnds | null = null;
   #inspection = "";
   readonly #texts = new Map<number, Uint8Array>();
 
-  /** A text that the next packets have parts of. */
+  /** Adds a text that later packets refer to. */
   addText(number: number, text: string): void {
     this.#texts.set(number, new TextEncoder().encode(text));
   }
 
-  /** The whole event. Throws a `TypeError` where the file does not have it. */
+  /** The whole event. Throws a `TypeError` when the file lacks a part of a packet. */
   restore(event: WrittenEvent): AgentEvent {
     if (event.kind === "packetReceived") {
       return { kind: event.kind, packet: this.#restorePacket(event.packet) };

@@ -1,4 +1,5 @@
 /** API messages <-> model, by the shapes of the model. */
+
 import { assert } from "../core/base/index.ts";
 import {
   type Absence,
@@ -20,6 +21,7 @@ import {
   TEXT,
 } from "../core/model/index.ts";
 import { type ApiMessage, decodeBy, encodeBy } from "./message-codec.ts";
+import { asList, asObject } from "./unknown-values.ts";
 
 const DECISION = object({
   what: TEXT,
@@ -77,7 +79,7 @@ export function encodeStatus(status: ClusterStatus): ApiMessage {
 
 /** The status of a message that an agent sent. */
 export function decodeStatus(message: unknown): ClusterStatus {
-  return asMessage(message) as unknown as ClusterStatus;
+  return asObject(message) as unknown as ClusterStatus;
 }
 
 /** The message of one decision of the scheduler. */
@@ -90,7 +92,7 @@ export function decodeDecision(message: unknown): Decision {
   return decodeBy(DECISION, message) as unknown as Decision;
 }
 
-/** The message of a forecast: what changes mean for the resources that run; absent: null. */
+/** The message of a forecast, which says what changes mean for running resources. */
 export function encodeForecast({ anyway, absence }: Forecast): ApiMessage {
   return { anyway: anyway.map(encodeDecision), ...(absence === null ? {} : { absence }) };
 }
@@ -98,22 +100,14 @@ export function encodeForecast({ anyway, absence }: Forecast): ApiMessage {
 /** The forecast of an agent; null: its release makes none. */
 export function decodeForecast(message: unknown): Forecast | null {
   if (typeof message !== "object" || message === null) return null;
-  const { anyway, absence = null } = asMessage(message);
+  const { anyway, absence = null } = asObject(message);
   return {
     anyway: asList(anyway).map(decodeDecision),
-    absence: absence === null ? null : (asMessage(absence) as unknown as Absence),
+    absence: absence === null ? null : (asObject(absence) as unknown as Absence),
   };
 }
 
 /** The problems of a `ProblemList` message. */
 export function decodeProblems(message: unknown): readonly Problem[] {
-  return asList(asMessage(message)["problems"]) as unknown as readonly Problem[];
-}
-
-function asMessage(value: unknown): ApiMessage {
-  return typeof value === "object" && value !== null ? (value as ApiMessage) : {};
-}
-
-function asList(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
+  return asList(asObject(message)["problems"]) as unknown as readonly Problem[];
 }

@@ -1,4 +1,4 @@
-/** The agreements between client and server of the API besides the .proto files. */
+/** The conventions of the API that the .proto files do not cover. */
 
 /** Versions of the API's protocol that this release speaks. */
 export const API_PROTOCOL = { min: 1, max: 1 } as const;

@@ -9,6 +9,7 @@ import type {
   WitnessQuestion,
   WitnessRecord,
 } from "../core/model/index.ts";
+import { asList, asObject, parseJson } from "./unknown-values.ts";
 
 /** Keys of both nodes' records in the store. */
 export interface WitnessKeys {
@@ -18,7 +19,7 @@ export interface WitnessKeys {
 
 const SIDES = ["own", "peer"] as const;
 
-/** The keys of a pair. `pair` tells it from others of the same name that use the store. */
+/** The keys of a pair. `pair` distinguishes it from others of the same name in the store. */
 export function witnessKeys(
   pair: string,
   nodes: { readonly own: NodeName; readonly peer: NodeName },
@@ -26,7 +27,7 @@ export function witnessKeys(
   return { own: `/lb-cluster/${pair}/${nodes.own}`, peer: `/lb-cluster/${pair}/${nodes.peer}` };
 }
 
-/** The body of `/v3/kv/txn` for a question. Either way the answer has both records. */
+/** The body of `/v3/kv/txn` for a question. The answer has both records, written or not. */
 export function encodeEtcdQuestion(
   { expected, write }: WitnessQuestion,
   keys: WitnessKeys,
@@ -58,7 +59,7 @@ export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer 
   const found = new Map<string, string>();
   for (const response of responses) {
     const { kvs } = asObject(asObject(response)["response_range"]);
-    for (const entry of Array.isArray(kvs) ? kvs : []) {
+    for (const entry of asList(kvs)) {
       const { key, value } = asObject(entry);
       found.set(fromBase64(key), fromBase64(value));
     }
@@ -70,7 +71,7 @@ export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer 
   return { kind: "answered", wasWritten: answer["succeeded"] === true, records: { own, peer } };
 }
 
-/** The message of an answer that is a refusal; "": it has none. */
+/** The error message in a refusal; "" when it has none. */
 export function readEtcdRefusal(text: string): string {
   const { message, error } = asObject(parseJson(text));
   const said = typeof message === "string" ? message : error;
@@ -87,7 +88,7 @@ function encodeRecord({ by, life, count, ring, right }: WitnessRecord): string {
   return JSON.stringify({ by, life, count, ring, right });
 }
 
-/** Null: there is none; undefined: not one of this release. */
+/** Null when there is no record; undefined when the text is not a record of this release. */
 function parseRecord(text: string | undefined): WitnessRecord | null | undefined {
   if (text === undefined) return null;
   const { by, life, count, ring, right } = asObject(parseJson(text));
@@ -99,21 +100,6 @@ function parseRecord(text: string | undefined): WitnessRecord | null | undefined
 
 function failed(problem: string): WitnessAnswer {
   return { kind: "failed", problem };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
-}
-
-function asObject(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null
-    ? Object.fromEntries(Object.entries(value))
-    : {};
 }
 
 function toBase64(text: string): string {

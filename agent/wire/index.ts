@@ -67,14 +67,13 @@ export { findLocalNode, type HostIdentity } from "./files/local-node.ts";
 export { checkDevice, DEVICE_FIELDS, renderDevice, witnessPair } from "./files/quorum-device.ts";
 export { openRecord, sealRecord } from "./files/sealed-record.ts";
 export {
-  CIB_KIND,
   readCopiedCib,
   readLost,
   SET_ASIDE_NAME,
   sealCopy,
   UNSHARED_KIND,
 } from "./files/set-aside-copy.ts";
-export { checkWatchdog, WATCHDOG_FIELDS } from "./files/watchdog-section.ts";
+export { checkWatchdog } from "./files/watchdog-section.ts";
 export type { ApiMessage } from "./message-codec.ts";
 export {
   encodeHeartbeatLine,
@@ -88,31 +87,23 @@ export {
   encodeMessage,
   FRAGMENT_BYTES_MAX,
   type MessageCodec,
-  type OpenedMessage,
 } from "./packets/message-packet.ts";
 export {
   AUTHKEY_BYTES_MIN,
   BODY_BYTES_MAX,
   createOpener,
   createSealer,
-  type OpenedPacket,
-  type Opener,
   PACKET_BYTES_MAX,
   type PacketKind,
   PROTOCOL_VERSIONS,
   type RefusalCause,
-  type RefusedPacket,
-  type Sealer,
-  type SealSender,
   type SealSettings,
 } from "./packets/seal.ts";
 export {
   createTokenCodec,
   decodeToken,
   encodeToken,
-  type OpenedToken,
-  type TokenBody,
   type TokenCodec,
 } from "./packets/token-packet.ts";
 export { decodeSchedulerInput, encodeSchedulerInput } from "./scheduler-input.ts";
-export { GraphReader, GraphWriter, type WriteText } from "./value-graph.ts";
+export { GraphReader, GraphWriter } from "./value-graph.ts";

@@ -2,14 +2,16 @@
  * The model <-> messages, by the shapes of the model. The .proto files mirror it: a union by `kind`
  * is a oneof of the same names; null, or a member that is left out, is an absent field.
  */
+
 import type { Form, Shape } from "../core/model/index.ts";
+import { asList, asObject, parseJson } from "./unknown-values.ts";
 
 /** A message as the loader gives and takes it: plain objects, camelCase names. */
 export type ApiMessage = Readonly<Record<string, unknown>>;
 
 /** The message of a value that has the shape. */
 export function encodeBy(shape: Shape, value: unknown): ApiMessage {
-  return asMessage(encode(shape, value));
+  return asObject(encode(shape, value));
 }
 
 function encode(shape: Shape, value: unknown): unknown {
@@ -19,9 +21,9 @@ function encode(shape: Shape, value: unknown): unknown {
     case "list":
       return asList(value).map((each) => encode(shape.of, each));
     case "object":
-      return encodeMembers(shape, asMessage(value));
+      return encodeMembers(shape, asObject(value));
     case "union": {
-      const kind = String(asMessage(value)["kind"]);
+      const kind = String(asObject(value)["kind"]);
       const inner = shape.kinds[kind];
       return inner === undefined ? {} : { [kind]: encode(inner, value) };
     }
@@ -36,17 +38,14 @@ function encodeMembers({ members }: ObjectForm, value: ApiMessage): ApiMessage {
     if (inner === undefined) return [name, undefined];
     if (member.form === "json") return [`${name}Json`, JSON.stringify(inner)];
     if (member.form === "attributeScore" && typeof inner === "object") {
-      return [`${name}Attribute`, asMessage(inner)["attribute"]];
+      return [`${name}Attribute`, asObject(inner)["attribute"]];
     }
     return [name, encode(member, inner)];
   });
   return Object.fromEntries(fields.filter(([, field]) => field !== undefined));
 }
 
-/**
- * The value of a message. Members that the shape does not know are left out, so that the value
- * lacks it.
- */
+/** The value of a message. Fields that the shape does not know are left out. */
 export function decodeBy(shape: Shape, message: unknown): unknown {
   switch (shape.form) {
     case "nullable":
@@ -54,9 +53,9 @@ export function decodeBy(shape: Shape, message: unknown): unknown {
     case "list":
       return asList(message).map((each) => decodeBy(shape.of, each));
     case "object":
-      return decodeMembers(shape, asMessage(message));
+      return decodeMembers(shape, asObject(message));
     case "union": {
-      const fields = asMessage(message);
+      const fields = asObject(message);
       const kind = String(fields["kind"]);
       const inner = Object.hasOwn(shape.kinds, kind) ? shape.kinds[kind] : undefined;
       return inner === undefined ? {} : decodeBy(inner, fields[kind]);
@@ -69,7 +68,7 @@ export function decodeBy(shape: Shape, message: unknown): unknown {
 function decodeMembers({ kind, members }: ObjectForm, message: ApiMessage): ApiMessage {
   const entries = Object.entries(members).map(([name, member]): readonly [string, unknown] => {
     const field = message[name];
-    if (member.form === "json") return [name, parseJson(message[`${name}Json`])];
+    if (member.form === "json") return [name, parseJson(String(message[`${name}Json`]))];
     if (member.form === "attributeScore" && isAbsent(field)) {
       return [name, { attribute: message[`${name}Attribute`] ?? "" }];
     }
@@ -82,27 +81,9 @@ function decodeMembers({ kind, members }: ObjectForm, message: ApiMessage): ApiM
 
 type ObjectForm = Form & { readonly form: "object" };
 
-/** Undefined for a text that is not JSON. */
-function parseJson(text: unknown): unknown {
-  try {
-    return JSON.parse(String(text));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}
-
 /** Lists and maps have no absent state of their own on the wire: there, empty is absent. */
 function isAbsent(value: unknown): boolean {
   if (value === undefined || value === null) return true;
   if (Array.isArray(value)) return value.length === 0;
   return typeof value === "object" && Object.keys(value).length === 0;
-}
-
-function asMessage(value: unknown): ApiMessage {
-  return typeof value === "object" && value !== null ? (value as ApiMessage) : {};
-}
-
-function asList(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
 }

@@ -1,14 +1,15 @@
 /**
- * Any value of the core as JSON: with its Maps, Sets, bytes and members that are undefined, and
- * what occurs twice in it is one object again. The parts come one after the other, inner ones
+ * Any value of the core as JSON, including Maps, Sets, bytes and undefined members. An object that
+ * occurs twice is read back as one object. The value is written as a sequence of parts, inner ones
  * first, so that a large value can be written a little at a time.
  *
- * A part is an object, or a list that begins with what it is: `a` an array, `m` a Map, `s` a Set,
- * `b` bytes in base64. Within a part texts, numbers, booleans and null stand for themselves, `[n]`
- * for the part number n, `[]` for undefined, `["NaN"]` and the like for numbers that JSON lacks.
+ * A part is an object, or a list that begins with its kind: `a` an array, `m` a Map, `s` a Set,
+ * `b` bytes in base64. Within a part, strings, numbers, booleans and null stand for themselves,
+ * `[n]` for part number n, `[]` for undefined, and `["NaN"]` and the like for numbers that JSON
+ * lacks.
  */
 
-/** The text to write for a text; `name` is that of the member that has it, "" without one. */
+/** Returns the text to write for a string. `name` is the name of its member, or "". */
 export type WriteText = (name: string, text: string) => string;
 
 /** Takes a value apart. The value has no cycles and does not change meanwhile. */
@@ -22,7 +23,7 @@ export class GraphWriter {
     this.#writeText = writeText;
   }
 
-  /** The next parts, at most so many. None: all have been given, and the last one was the value. */
+  /** The next parts, at most `partsMax`; none when all are written. The last part is the value. */
   next(partsMax: number): readonly unknown[] {
     const parts: unknown[] = [];
     while (parts.length < partsMax) {
@@ -37,7 +38,7 @@ export class GraphWriter {
     return parts;
   }
 
-  /** False: all that is in it has been given. */
+  /** Queues the inner parts that are not written yet; false when there are none. */
   #openInner(part: object): boolean {
     const before = this.#open.length;
     for (const inner of innerOf(part)) {

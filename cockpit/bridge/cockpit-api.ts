@@ -2,7 +2,7 @@
 
 /** A program that runs on the host; resolves with its output when it succeeds. */
 export interface SpawnedProgram extends Promise<string> {
-  /** Gives the output as it comes; the promise then has none. */
+  /** Streams the output as it arrives; the promise then resolves without it. */
   stream(take: (text: string) => void): SpawnedProgram;
   /** Ends the program. */
   close(problem: string): void;

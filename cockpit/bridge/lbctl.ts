@@ -1,7 +1,7 @@
 /** `lbctl` on the host that Cockpit shows. */
 import type { Cockpit, SpawnFailure } from "./cockpit-api.ts";
 
-/** The user may not ask the agent, and will not be allowed to soon. */
+/** The user has no permission for the agent's socket, which is unlikely to change soon. */
 export class NoAccess extends Error {}
 
 /** A command that runs. */
@@ -12,7 +12,7 @@ export interface RunningCommand {
   stop(): void;
 }
 
-/** Runs commands with the rights of the user, or as root where the user may be root. */
+/** Runs commands as root if the user has administrative access, otherwise as the user. */
 export interface Lbctl {
   /** Resolves with the output; rejects with an `Error` that holds the command's message. */
   read(words: readonly string[]): Promise<string>;

@@ -1,4 +1,4 @@
-/** Takes a text in pieces, and gives each line to `use` when it is complete. */
+/** Returns a function that takes a text in pieces and calls `use` for each non-empty line. */
 export function splitLines(use: (line: string) => void): (piece: string) => void {
   let rest = "";
   return (piece) => {

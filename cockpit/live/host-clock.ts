@@ -1,4 +1,4 @@
-/** Times as the host tells them, so that they agree with its logs and with `lbctl` there. */
+/** Formats times in the host's time zone, so that they agree with its logs and with `lbctl`. */
 export interface HostClock {
   /** `Thu 2026-12-24`. */
   day(wallMs: number): string;

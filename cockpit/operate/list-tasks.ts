@@ -1,9 +1,9 @@
 /** Tasks that the page offers: each is an `lbctl` command whose plan is shown first. */
 import type { ClusterStatus, ResourceStatus } from "../../agent/core/model/index.ts";
 
-/** A command that the reader may give. */
+/** A command that the user can run. */
 export interface Task {
-  /** The words of the button that opens it, and of the one that gives the command. */
+  /** The label of the button that opens the task, and of the button that runs it. */
   readonly name: string;
   /** Words after `lbctl` that show what it would do. */
   readonly planWords: readonly string[];
@@ -11,7 +11,7 @@ export interface Task {
   readonly words: readonly string[];
 }
 
-/** Scenarios that leave every host running; `host-crash` is for a shell. */
+/** Scenarios that leave every host running; `host-crash` is offered only on the command line. */
 const SCENARIOS = [
   ["switchover", "Try a planned move"],
   ["server-killed", "Try killing the server"],
@@ -19,7 +19,7 @@ const SCENARIOS = [
   ["heartbeat-cut", "Try cutting the heartbeat"],
 ] as const;
 
-/** Standby for each node, or its end. */
+/** For each node, the task that puts it into standby or takes it out. */
 export function listNodeTasks({ nodes }: ClusterStatus): readonly Task[] {
   return nodes.map(({ name, isStandby }) =>
     isStandby
@@ -28,7 +28,7 @@ export function listNodeTasks({ nodes }: ClusterStatus): readonly Task[] {
   );
 }
 
-/** Moves to the other node, for what runs on one node; a group moves as a whole. */
+/** A move to the other node for each resource that runs on one node; a group moves as a whole. */
 export function listMoveTasks({ nodes, resources }: ClusterStatus): readonly Task[] {
   const movable = resources.filter(isMovable);
   const places = new Map(movable.map((one) => [one.group === "" ? one.id : one.group, one]));
@@ -39,13 +39,13 @@ export function listMoveTasks({ nodes, resources }: ClusterStatus): readonly Tas
   });
 }
 
-/** Forgets failures, where there are any. */
+/** A cleanup for each resource that has failures. */
 export function listCleanupTasks({ failures, failcounts }: ClusterStatus): readonly Task[] {
   const failed = [...failures, ...failcounts].map(({ resource }) => resource.replace(/:\d+$/, ""));
   return [...new Set(failed)].map((id) => taskOf(`Clean up ${id}`, ["resource", "cleanup", id]));
 }
 
-/** Drills, on the node that measures them: the passive one. */
+/** Drills, offered only on the passive node, which measures them. */
 export function listDrillTasks({ localNode, resources }: ClusterStatus): readonly Task[] {
   const active = resources.filter(({ nodes, clone }) => clone === "" && nodes.length > 0);
   if (active.length === 0 || active.some(({ nodes }) => nodes.includes(localNode))) return [];

@@ -1,4 +1,4 @@
-/** From the plan of a command to its end: planning, asking, running, over. */
+/** Runs a task through its phases: planning, asking, running, and then done or refused. */
 import type { Lbctl, RunningCommand } from "../bridge/lbctl.ts";
 import type { Task } from "./list-tasks.ts";
 
@@ -13,7 +13,7 @@ export interface OpenTask {
   readonly hasChanged: boolean;
 }
 
-/** Carries out one task at a time, and shows how far it is; null: none is open. */
+/** Carries out one task at a time and passes its progress to `show`; null when none is open. */
 export class TaskRunner {
   readonly #lbctl: Lbctl;
   readonly #show: (open: OpenTask | null) => void;
@@ -31,7 +31,7 @@ export class TaskRunner {
     await this.#plan(task, null);
   }
 
-  /** Gives the command, if its plan is still the one that was shown. */
+  /** Runs the command, if its plan is still the one that was shown. */
   async agree(): Promise<void> {
     const open = this.#open;
     if (open?.phase !== "asking") return;
@@ -44,7 +44,7 @@ export class TaskRunner {
     await this.#running.ended.then(
       () => this.#change(task, () => ({ phase: "done" })),
       (error: Error) => {
-        // With its errors in the output, the command has said everything already.
+        // The output includes standard error, so it usually has the reason already.
         this.#change(task, ({ text }) => ({ phase: "refused", text: text || error.message }));
       },
     );
@@ -56,7 +56,7 @@ export class TaskRunner {
     this.#running?.stop();
   }
 
-  /** Closes what is open; a command that runs goes on. */
+  /** Closes the open task; a running command continues. */
   close(): void {
     this.#set(null);
   }
@@ -74,7 +74,7 @@ export class TaskRunner {
     return false;
   }
 
-  /** Changes what is shown, unless the reader has closed it meanwhile. */
+  /** Updates the open task, unless the user has closed it meanwhile. */
   #change(task: Task, change: (now: OpenTask) => Partial<OpenTask>): void {
     if (this.#open?.task === task) this.#set({ ...this.#open, ...change(this.#open) });
   }

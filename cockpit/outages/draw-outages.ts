@@ -5,7 +5,7 @@ import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { HostClock } from "../live/host-clock.ts";
 import { layOutOutages, type Mark, type OutagePlot } from "./lay-out-outages.ts";
 
-/** The room and the time of the plot. */
+/** The width of the plot, the time at which it ends, and the clock for its labels. */
 export interface PlotOptions {
   readonly width: number;
   readonly nowMs: number;
@@ -52,11 +52,11 @@ function drawMark(
   baseline: number,
   clock: HostClock,
 ): JSX.Element {
-  const { kind, what, node, fromWallMs } = outage;
+  const { kind, what, node } = outage;
   const isDrill = kind === "drill";
-  const when = `${clock.day(fromWallMs)} ${clock.time(fromWallMs)}`;
-  return h("g", { class: kind, key: `${kind} ${fromWallMs} ${what}` }, [
-    h("title", {}, `${when}: ${kind}, ${what} on ${node}: ${tellOutage(outage)}`),
+  const when = renderWhen(outage, clock);
+  return h("g", { class: kind, key: keyOf(outage) }, [
+    h("title", {}, `${when}: ${kind}, ${what} on ${node}: ${renderOutage(outage)}`),
     h("path", { d: `M${x} ${baseline}V${y}`, class: "stem" }),
     promisedY === null ? null : h("path", { d: `M${x - 7} ${promisedY}h14`, class: "promise" }),
     isDrill
@@ -67,38 +67,30 @@ function drawMark(
 
 function drawTable(past: readonly PastFailover[], clock: HostClock): JSX.Element {
   const names = ["When", "Kind", "What", "Host", "Without service"];
+  const head = names.map((name) => h("th", { scope: "col" }, name));
+  const rows = past.map((one) => {
+    const texts = [renderWhen(one, clock), one.kind, one.what, one.node, renderOutage(one)];
+    const cells = texts.map((text) => h("td", {}, text));
+    return h("tr", { key: keyOf(one) }, cells);
+  });
   return h("details", {}, [
     h("summary", {}, "As a table"),
     h("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": "Outages" }, [
-      h("table", {}, [
-        h("thead", {}, [
-          h(
-            "tr",
-            {},
-            names.map((name) => h("th", { scope: "col" }, name)),
-          ),
-        ]),
-        h(
-          "tbody",
-          {},
-          past.map((one) => {
-            const when = `${clock.day(one.fromWallMs)} ${clock.time(one.fromWallMs)}`;
-            const cells = [when, one.kind, one.what, one.node, tellOutage(one)];
-            const key = `${one.kind} ${one.fromWallMs} ${one.what}`;
-            return h(
-              "tr",
-              { key },
-              cells.map((cell) => h("td", {}, cell)),
-            );
-          }),
-        ),
-      ]),
+      h("table", {}, [h("thead", {}, [h("tr", {}, head)]), h("tbody", {}, rows)]),
     ]),
   ]);
 }
 
+function keyOf({ kind, fromWallMs, what }: PastFailover): string {
+  return `${kind} ${fromWallMs} ${what}`;
+}
+
+function renderWhen({ fromWallMs }: PastFailover, clock: HostClock): string {
+  return `${clock.day(fromWallMs)} ${clock.time(fromWallMs)}`;
+}
+
 /** `0.3 s, promised 1.2 s`. */
-export function tellOutage({ outageMs, promisedMs, problem }: PastFailover): string {
+function renderOutage({ outageMs, promisedMs, problem }: PastFailover): string {
   const shown = (ms: number): string => (ms === 0 ? "none" : renderSeconds(ms));
   const measured = outageMs === null ? problem : shown(outageMs);
   return promisedMs === null ? measured : `${measured}, promised ${shown(promisedMs)}`;

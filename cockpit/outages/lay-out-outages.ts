@@ -1,4 +1,4 @@
-/** Outages as points: when they were, and on a logarithmic scale how long clients had to wait. */
+/** Outages as points: their time on one axis, and their duration on a logarithmic one. */
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { HostClock } from "../live/host-clock.ts";
@@ -12,7 +12,7 @@ export interface Tick {
 /** One outage. */
 export interface Mark {
   readonly x: number;
-  /** The baseline for one that clients did not notice. */
+  /** On the baseline for an outage that clients did not notice. */
   readonly y: number;
   /** Height of the promised maximum; null: nothing was promised. */
   readonly promisedY: number | null;
@@ -79,13 +79,13 @@ export function layOutOutages(
     marks: past.map((outage) => {
       const { fromWallMs, outageMs, promisedMs } = outage;
       const promisedY = promisedMs === null || promisedMs === 0 ? null : y(promisedMs);
-      // One that is not over is as long as the plot is high.
+      // An outage of unknown length reaches the top of the plot.
       return { x: x(fromWallMs), y: outageMs === null ? TOP : y(outageMs), promisedY, outage };
     }),
   };
 }
 
-/** Moments with their texts: full hours or midnights of the host, as many as have room. */
+/** Ticks of the time axis: full hours or midnights of the host, as many as fit. */
 function listColumns(
   { fromMs, nowMs, room }: { fromMs: number; nowMs: number; room: number },
   clock: HostClock,

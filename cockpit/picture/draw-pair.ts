@@ -11,7 +11,7 @@ import {
 } from "./lay-out-pair.ts";
 import type { HostView, ItemView, LinkView, PairView, Tone } from "./view-pair.ts";
 
-/** A sign beside each colour, for those who do not see colours. */
+/** A sign beside each colour, for people who cannot tell colours apart. */
 const SIGNS: Readonly<Record<Tone, string>> = { good: "●", warning: "▲", bad: "✕", off: "○" };
 /** Widest usual letter in relation to the size of the font. */
 const LETTER_SHARE = 0.56;
@@ -118,7 +118,7 @@ function drawItems(
   items: readonly ItemView[],
   { x, y, width }: Omit<Box, "height">,
 ): JSX.Element[] {
-  const shown = items.length > ITEMS_MAX ? items.slice(0, ITEMS_MAX) : items;
+  const shown = items.slice(0, ITEMS_MAX);
   const lines = shown.map(({ id, note, tone }, index) => {
     const lineY = y + index * ITEM_HEIGHT + 19;
     const noteClass = tone === "good" ? "quiet" : `sign ${tone}`;

@@ -9,7 +9,7 @@ export interface Box {
   readonly height: number;
 }
 
-/** The places of everything. */
+/** The positions of all parts. */
 export interface PairLayout {
   readonly width: number;
   readonly height: number;

@@ -39,11 +39,11 @@ export interface PairView {
   readonly witness: LinkView | null;
   /** Resources that run on no host. */
   readonly nowhere: readonly ItemView[];
-  /** False: no address is configured, so that the picture cannot say where clients go. */
+  /** False when no address is configured: then the picture cannot show where clients go. */
   readonly hasAddress: boolean;
 }
 
-/** Makes the picture's words of a status; `addresses` by resource. */
+/** Derives the contents of the picture from a status; `addresses` are keyed by resource. */
 export function viewPair(status: ClusterStatus, addresses: ReadonlyMap<string, string>): PairView {
   const shown = status.resources.filter(({ agent }) => !agent.startsWith("stonith:"));
   const { device } = status.quorum;
@@ -82,7 +82,7 @@ function viewHost(node: NodeStatus, { status, shown, addresses }: Surroundings):
   };
 }
 
-/** The same question as in `Failover readiness` of `lbctl status`. */
+/** The node's role, as in `Failover readiness` of `lbctl status`. */
 function viewDuty(node: NodeStatus, status: ClusterStatus): Pick<HostView, "duty" | "dutyTone"> {
   if (isUnheard(node)) return { duty: "not heard, and may be running", dutyTone: "warning" };
   if (!node.isOnline) return { duty: "cannot take over", dutyTone: "bad" };

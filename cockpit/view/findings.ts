@@ -11,7 +11,7 @@ export function renderVerdict({ verdict, findings, lastInterruption }: PairStatu
   const stakes = findings.map(({ affects }) => affects);
   const isAmiss = stakes.includes("failover") || lastInterruption?.untilWallMs === 0;
   const tone = stakes.includes("service") ? "bad" : isAmiss ? "warning" : "good";
-  // The age of the last interruption changes all the time, and is not to be read out each time.
+  // The age of the last interruption keeps changing, so screen readers must not announce it.
   const [state = "", past = ""] = verdict.split(/(?=; last interruption )/);
   return h("section", { class: `card verdict ${tone}` }, [
     h("h1", {}, [

@@ -13,7 +13,7 @@ import { renderDialog } from "./task-dialog.ts";
 import { renderTimeline } from "./timeline.ts";
 
 /** Actions that the user can take. */
-export interface Deeds {
+export interface Actions {
   open(task: Task): void;
   agree(): void;
   stop(): void;
@@ -29,16 +29,16 @@ export interface PageFacts {
   readonly nowMs: number;
 }
 
-/** From this width on the timeline stands beside all else. */
+/** From this width on, the timeline is shown in a column of its own. */
 const WIDE_FROM = 1100;
-/** Width of the timeline there, with the gap; the same as in page.css. */
+/** Width of that column, with the gap; the same as in page.css. */
 const TIMELINE_WIDTH = 436;
 /** Room that a card leaves at both sides of a picture. */
 const CARD_EDGES = 34;
 const PICTURE_MIN = 260;
 
-/** Renders the page; nothing in it remembers anything. */
-export function renderPage({ pair, task, room, nowMs }: PageFacts, deeds: Deeds): JSX.Element {
+/** Renders the page, which keeps no state of its own. */
+export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Actions): JSX.Element {
   const { status, lost } = pair;
   if (status === null) {
     return lost === ""
@@ -53,7 +53,7 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, deeds: Deeds)
       lost === "" ? null : renderLost(clock.time(status.nowWallMs), lost),
       renderVerdict(status),
       renderFindings(status),
-      renderPair(pair, status, { width, open: deeds.open }),
+      renderPair(pair, status, { width, open: actions.open }),
       h("section", { class: "card", "aria-labelledby": "outages" }, [
         h("h2", { id: "outages" }, "How long clients were without service"),
         pair.past === null ? renderReading(pair) : drawOutages(pair.past, { width, nowMs, clock }),
@@ -64,14 +64,14 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, deeds: Deeds)
       pair.timeline === null ? renderReading(pair) : renderTimeline(pair.timeline, clock),
       h("p", { class: "quiet" }, `Times are local to ${status.localNode} (${status.timeZone}).`),
     ]),
-    task === null ? null : renderDialog(task, deeds),
+    task === null ? null : renderDialog(task, actions),
   ]);
 }
 
 function renderPair(
   { addresses, lost }: PairFacts,
   status: PairStatus,
-  { width, open }: { readonly width: number; readonly open: Deeds["open"] },
+  { width, open }: { readonly width: number; readonly open: Actions["open"] },
 ): JSX.Element {
   return h("section", { class: "card", "aria-labelledby": "pair" }, [
     h("h2", { id: "pair" }, status.clusterName),

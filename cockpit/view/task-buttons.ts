@@ -12,7 +12,7 @@ import {
 /** Most buttons of one kind; the rest are folded away. */
 const BUTTONS_MAX = 6;
 
-/** While the pair does not answer, no button can be pressed. */
+/** Renders the buttons; all are disabled while the pair does not answer. */
 export function renderTasks(
   status: PairStatus,
   isAnswering: boolean,
@@ -41,11 +41,11 @@ export function renderTasks(
             : h("details", {}, [h("summary", {}, "More"), tasks.slice(BUTTONS_MAX).map(button)]),
         ]),
       ),
-    drills.length > 0 ? null : tellWhereDrillsAre(status),
+    drills.length > 0 ? null : renderDrillHint(status),
   ]);
 }
 
-function tellWhereDrillsAre({ localNode, nodes, resources }: PairStatus): JSX.Element | null {
+function renderDrillHint({ localNode, nodes, resources }: PairStatus): JSX.Element | null {
   const other = nodes.find(({ name, isOnline }) => name !== localNode && isOnline);
   const isServing = resources.some((one) => one.clone === "" && one.nodes.includes(localNode));
   if (!isServing || other === undefined) return null;

@@ -1,7 +1,7 @@
-/** The dialog that shows the plan of a command, asks, and tells how it went. */
+/** The dialog that shows the plan of a command, asks for confirmation, and shows the result. */
 import { h, type JSX } from "preact";
 import type { OpenTask } from "../operate/run-task.ts";
-import type { Deeds } from "./page.ts";
+import type { Actions } from "./page.ts";
 
 const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
   planning: "Checking what it would do…",
@@ -12,11 +12,11 @@ const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
 };
 
 /** Renders the open task; Escape closes it, unless its command runs. */
-export function renderDialog(open: OpenTask, deeds: Deeds): JSX.Element {
+export function renderDialog(open: OpenTask, actions: Actions): JSX.Element {
   const { task, phase, text, hasChanged } = open;
   const onCancel = (event: Event): void => {
     event.preventDefault();
-    if (phase !== "running") deeds.close();
+    if (phase !== "running") actions.close();
   };
   const title = hasChanged ? "The pair has changed in the meantime. Now this would happen:" : null;
   return h("dialog", { ref: showModal, tabIndex: -1, onCancel, "aria-labelledby": "task" }, [
@@ -26,27 +26,27 @@ export function renderDialog(open: OpenTask, deeds: Deeds): JSX.Element {
       h("p", {}, title ?? TITLES[phase]),
       text === "" ? null : h("pre", { tabIndex: 0 }, text.trimEnd()),
     ]),
-    h("div", { class: "buttons" }, listButtons(open, deeds)),
+    h("div", { class: "buttons" }, listButtons(open, actions)),
   ]);
 }
 
-function listButtons({ task, phase }: OpenTask, deeds: Deeds): readonly JSX.Element[] {
+function listButtons({ task, phase }: OpenTask, actions: Actions): readonly JSX.Element[] {
   const button = (text: string, onClick: () => void, kind = ""): JSX.Element =>
     h("button", { type: "button", class: kind, onClick, key: text }, text);
   switch (phase) {
     case "planning":
-      return [button("Cancel", deeds.close)];
+      return [button("Cancel", actions.close)];
     case "asking":
-      return [button("Cancel", deeds.close), button(task.name, deeds.agree, "main")];
+      return [button("Cancel", actions.close), button(task.name, actions.agree, "main")];
     case "running":
-      return task.words[0] === "drill" ? [button("End the drill now", deeds.stop)] : [];
+      return task.words[0] === "drill" ? [button("End the drill now", actions.stop)] : [];
     case "done":
     case "refused":
-      return [button("Close", deeds.close)];
+      return [button("Close", actions.close)];
   }
 }
 
-/** Keeps the keyboard inside the dialog; its end gives the focus back to the button behind it. */
+/** Keeps the focus inside the dialog. Closing returns it to the button that opened the dialog. */
 function showModal(element: HTMLDialogElement | null): (() => void) | undefined {
   element?.showModal();
   return () => element?.close();

@@ -5,18 +5,18 @@ import type {
   ResourceAgentParameter,
 } from "../../resource-agents/contract.ts";
 import { metadataName } from "../../resource-agents/index.ts";
-import { entry, type PageHead, pageHead, paragraphs, section, seeAlso, verbatim } from "./roff.ts";
+import { type Edition, entry, pageHead, paragraphs, section, seeAlso, verbatim } from "./roff.ts";
 
-/** A page and the name of it without its section. */
+/** A page, and its name without the section number. */
 export interface ResourceAgentPage {
   readonly name: string;
   readonly text: string;
 }
 
-/** The pages of all agents; of two with one type the second is named by its provider too. */
+/** The pages of all agents. If two have the same type, the second is named with its provider. */
 export function renderResourceAgentPages(
   agents: readonly ResourceAgentMetadata[],
-  about: Pick<PageHead, "day" | "release">,
+  about: Edition,
 ): readonly ResourceAgentPage[] {
   return agents.map((metadata, index) => {
     const isSecond = agents.slice(0, index).some(({ type }) => type === metadata.type);
@@ -25,11 +25,7 @@ export function renderResourceAgentPages(
   });
 }
 
-function renderPage(
-  name: string,
-  metadata: ResourceAgentMetadata,
-  about: Pick<PageHead, "day" | "release">,
-): string {
+function renderPage(name: string, metadata: ResourceAgentMetadata, about: Edition): string {
   const full = metadataName(metadata);
   const { shortDescription, longDescription, parameters, actions } = metadata;
   return [

@@ -1,6 +1,6 @@
 /**
  * The fields of cluster.yaml with their limits and defaults, for the manual page and for
- * docs/cluster-yaml.md. The compiler asks for a text of each field that there is.
+ * docs/cluster-yaml.md. A field without a text does not compile.
  */
 import { PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import {
@@ -15,7 +15,7 @@ type Texts<Names extends readonly string[]> = Readonly<Record<Names[number], str
 
 /** The fields of the file itself, or of a part of it. */
 export interface FieldsOfPart {
-  /** `a node`, `quorum`; null: of the file itself. */
+  /** The part, such as `a node` or `quorum`; null for the top level. */
   readonly of: string | null;
   readonly fields: readonly { readonly name: string; readonly text: string }[];
 }

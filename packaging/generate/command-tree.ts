@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { describedProgram } from "../../ctl/describe/described-program.ts";
 
-/** The texts that can stand for a value or a word, as far as they are known. */
+/** The values that an option can take, as far as they are known. */
 export type ValueKind =
   | { readonly kind: "ids"; readonly of: "resources" | "nodes" | "constraints" | "tags" }
   | { readonly kind: "words"; readonly words: readonly string[] }
@@ -17,11 +17,11 @@ export interface TreeOption {
   readonly value: ValueKind | null;
 }
 
-/** One command with all below it. */
+/** One command with its subcommands. */
 export interface TreeCommand {
   readonly name: string;
   readonly aliases: readonly string[];
-  /** Names of the families above, without lbctl. */
+  /** The names of the enclosing families and of the command itself, without lbctl. */
   readonly path: readonly string[];
   readonly usage: string;
   readonly summary: string;
@@ -34,7 +34,7 @@ export function readCommandTree(): TreeCommand {
   return readCommand(describedProgram(), []);
 }
 
-/** A command and all below it, each before those below it. */
+/** A command and all its subcommands, each before its own subcommands. */
 export function flatten(command: TreeCommand): readonly TreeCommand[] {
   return [command, ...command.commands.flatMap(flatten)];
 }
@@ -60,7 +60,7 @@ function readCommand(command: Command, path: readonly string[]): TreeCommand {
   };
 }
 
-/** Placeholders say what they stand for; formats are listed in the description. */
+/** The kind of value, by the placeholder. Choices are taken from the description. */
 function valueKindOf(flags: string, summary: string): ValueKind {
   const placeholder = /[<[]([a-z|]+)/.exec(flags)?.[1] ?? "";
   if (placeholder.includes("|")) return { kind: "words", words: placeholder.split("|") };

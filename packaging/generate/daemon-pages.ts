@@ -1,9 +1,9 @@
 /** lb-agent(8) and lb-cluster.yaml(5). */
 import { exampleClusterFile, listClusterFileFields } from "./cluster-file-fields.ts";
 import {
+  type Edition,
   entry,
   escapeText,
-  type PageHead,
   pageHead,
   paragraphs,
   section,
@@ -11,10 +11,8 @@ import {
   verbatim,
 } from "./roff.ts";
 
-type About = Pick<PageHead, "day" | "release">;
-
 /** lb-agent(8). */
-export function renderAgentDaemonPage(about: About): string {
+export function renderAgentDaemonPage(about: Edition): string {
   const summary = "failover manager of one node of an lb-cluster";
   return [
     ...pageHead({ name: "lb-agent", section: 8, summary, ...about }),
@@ -88,7 +86,7 @@ export function renderAgentDaemonPage(about: About): string {
 }
 
 /** lb-cluster.yaml(5). */
-export function renderClusterFilePage(about: About): string {
+export function renderClusterFilePage(about: Edition): string {
   const summary = "nodes, addresses and timing of an lb-cluster";
   return [
     ...pageHead({ name: "lb-cluster.yaml", section: 5, summary, ...about }),

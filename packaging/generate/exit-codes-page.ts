@@ -1,4 +1,4 @@
-/** docs/exit-codes.md. The compiler asks for a text for each code that there is. */
+/** docs/exit-codes.md. A code without a text does not compile. */
 import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import { describeOutcome } from "../../agent/core/model/index.ts";
 import { EXIT } from "../../ctl/ctl-error.ts";

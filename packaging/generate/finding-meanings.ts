@@ -1,7 +1,7 @@
 /** Meanings of the findings of `lbctl status`; docs/findings.md is made from this table. */
 import type { FindingCode } from "../../agent/core/model/index.ts";
 
-/** The meanings, by code. The compiler asks for one of each code that there is. */
+/** The meanings, by code. A code without a meaning does not compile. */
 export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "no-dc": "the nodes have not agreed on which of them schedules, or have not formed a ring yet",
   "no-quorum": "nothing may be started",

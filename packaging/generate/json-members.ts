@@ -1,6 +1,6 @@
 /**
- * The members of what commands print with `--output-format json`; docs/json.md is made from these
- * tables. The compiler asks for a text of each member that there is.
+ * The members of the JSON that commands print with `--output-format json`; docs/json.md is made
+ * from these tables. In a table with a `Texts` type, a member without a text does not compile.
  */
 import type { Failover } from "../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../agent/core/model/index.ts";
@@ -46,7 +46,7 @@ export function listPrintedObjects(): readonly PrintedObject[] {
   ];
 }
 
-/** The members, and after a list those of each of its entries. */
+/** The members, with those of the entries of `list` inserted after it. */
 function withEntries(
   members: PrintedObject["members"],
   list: string,
@@ -58,7 +58,7 @@ function withEntries(
   );
 }
 
-/** The members of each entry, where a list is printed. */
+/** The members of each entry, for a command that prints a list. */
 function entriesOf(entry: PrintedObject["members"]): PrintedObject["members"] {
   return Object.fromEntries(Object.entries(entry).map(([name, text]) => [`[].${name}`, text]));
 }

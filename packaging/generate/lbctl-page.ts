@@ -1,15 +1,7 @@
 /** lbctl(8), from the tree of commands. */
 import { EXIT } from "../../ctl/ctl-error.ts";
 import type { TreeCommand, TreeOption } from "./command-tree.ts";
-import {
-  entry,
-  escapeText,
-  type PageHead,
-  pageHead,
-  paragraphs,
-  section,
-  seeAlso,
-} from "./roff.ts";
+import { type Edition, entry, escapeText, pageHead, paragraphs, section, seeAlso } from "./roff.ts";
 
 const EXIT_TEXTS: Readonly<Record<keyof typeof EXIT, string>> = {
   done: "Done.",
@@ -23,10 +15,8 @@ const EXIT_TEXTS: Readonly<Record<keyof typeof EXIT, string>> = {
 };
 
 /** The page, with every command and option that lbctl has. */
-export function renderLbctlPage(
-  tree: TreeCommand,
-  about: Pick<PageHead, "day" | "release">,
-): string {
+export function renderLbctlPage(tree: TreeCommand, about: Edition): string {
+  const exitTexts = new Map(Object.entries(EXIT_TEXTS));
   const summary = "control a two-node lb-cluster";
   return [
     ...pageHead({ name: "lbctl", section: 8, summary, ...about }),
@@ -49,9 +39,12 @@ export function renderLbctlPage(
     ),
     ...section("OPTIONS", tree.options.flatMap(renderOption)),
     ...section("COMMANDS", tree.commands.flatMap(renderFamily)),
-    ...section('"EXIT STATUS"', [
-      ...Object.entries(EXIT_TEXTS).flatMap(([name, text]) => entry(String(statusOf(name)), text)),
-    ]),
+    ...section(
+      '"EXIT STATUS"',
+      Object.entries(EXIT).flatMap(([name, code]) =>
+        entry(String(code), exitTexts.get(name) ?? ""),
+      ),
+    ),
     ...section("ENVIRONMENT", [
       ...entry(
         "LB_CLUSTER_ETC, LB_CLUSTER_LIB, LB_CLUSTER_RUN, LB_CLUSTER_LOG",
@@ -72,11 +65,7 @@ export function renderLbctlPage(
   ].join("\n");
 }
 
-function statusOf(name: string): number {
-  return Object.entries(EXIT).find(([known]) => known === name)?.[1] ?? 0;
-}
-
-/** A family is a heading with its commands; a command without others below it is one too. */
+/** A heading with the family's commands. A top-level command without subcommands gets one too. */
 function renderFamily(family: TreeCommand): readonly string[] {
   return [`.SS "lbctl ${escapeText(family.name)}"`, ...renderBody(family, true)];
 }

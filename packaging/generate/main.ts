@@ -1,7 +1,6 @@
 /**
- * `main.ts FOLDER DAY`: writes the documents of the packages about the commands, the agents and the
- * parameters of the cluster, from the code itself: manual pages (`man/`) and completions
- * (`completion/`).
+ * `main.ts FOLDER DAY`: generates the manual pages (`man/`) and shell completions (`completion/`)
+ * of the packages from the code.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

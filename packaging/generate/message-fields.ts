@@ -17,7 +17,7 @@ const FIELD_TYPES: Readonly<Record<string, string>> = {
   values: "map<string, string>",
 };
 
-/** Paths and texts. Fields that are there keep their numbers; others get the next one. */
+/** Paths and texts of the files. Existing fields keep their numbers; new ones get the next. */
 export function renderProtoFiles(): readonly (readonly [path: string, text: string])[] {
   const missing = new Map<protobuf.Type, readonly string[]>();
   const root = readProtoFiles("proto");

@@ -1,4 +1,4 @@
-/** docs/pcs.md: what each command of pcs is here. */
+/** docs/pcs.md: the equivalent of each pcs command. */
 import { readFileSync } from "node:fs";
 import { findElsewhere } from "../../ctl/commands/known-elsewhere.ts";
 import { modernWords } from "../../ctl/parse/old-words.ts";
@@ -8,7 +8,7 @@ import { page, table } from "./reference-pages.ts";
 /** Every command in the help of pcs 0.9, 0.10.8, 0.11.5, 0.12.0 and 0.12.3, a line each. */
 const COMMANDS = new URL("pcs-commands.txt", import.meta.url);
 
-/** What is typed in place of a command of pcs. Null: it works with the same words. */
+/** A pcs command, and the text that says what to use instead; null when the same words work. */
 interface PcsCommand {
   readonly words: string;
   readonly instead: string | null;
@@ -64,7 +64,7 @@ function describeOthers(commands: readonly PcsCommand[]): readonly string[] {
   return table(["pcs", "lb-cluster"], rows);
 }
 
-/** Finds out what `lbctl` does with a command; throws where it knows neither it nor a hint. */
+/** Looks up a pcs command; throws when `lbctl` has neither the command nor a hint for it. */
 function readCommand(words: string, tree: TreeCommand): PcsCommand {
   const given = words.split(" ");
   const found = findElsewhere(given);
@@ -76,7 +76,7 @@ function readCommand(words: string, tree: TreeCommand): PcsCommand {
   return { words, instead: isSame ? null : `'lbctl ${command.path.join(" ")}'` };
 }
 
-/** The command that these words name; null where a family does not know the next one. */
+/** The command that these words name; null when a family has no such subcommand. */
 function findCommand(
   command: TreeCommand,
   [first, ...others]: readonly string[],

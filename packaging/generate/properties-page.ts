@@ -1,9 +1,9 @@
 /** lb-properties(7), from the table of cluster properties. */
 import { PROPERTIES } from "../../agent/core/configuration/index.ts";
-import { entry, type PageHead, pageHead, paragraphs, section, seeAlso } from "./roff.ts";
+import { type Edition, entry, pageHead, paragraphs, section, seeAlso } from "./roff.ts";
 
 /** The page: every property with its default. */
-export function renderPropertiesPage(about: Pick<PageHead, "day" | "release">): string {
+export function renderPropertiesPage(about: Edition): string {
   const summary = "settings of a whole lb-cluster";
   return [
     ...pageHead({ name: "lb-properties", section: 7, summary, ...about }),

@@ -23,9 +23,9 @@ const SHORT_TYPES_NOTE = [
 export function renderClusterFileFields(): string {
   const parts = listClusterFileFields().flatMap(({ of, fields }) => [
     ...(of === null ? ["## Fields", ""] : [`## Fields of ${of}`, ""]),
-    ...table(
-      ["field", "meaning"],
-      fields.map(({ name, text }) => [`\`${name}\``, text]),
+    ...meaningsTable(
+      "field",
+      fields.map(({ name, text }) => [name, text]),
     ),
   ]);
   return page([
@@ -92,10 +92,7 @@ export function renderCodesPage(): string {
     "JSON and through the API each problem has a code, which stays the same from release to",
     "release. The text may change.",
     "",
-    ...table(
-      ["code", "meaning"],
-      Object.entries(PROBLEM_CODES).map(([code, meaning]) => [`\`${code}\``, meaning]),
-    ),
+    ...meaningsTable("code", Object.entries(PROBLEM_CODES)),
   ]);
 }
 
@@ -147,10 +144,7 @@ export function renderJsonPage(): string {
     ...listPrintedObjects().flatMap(({ of, members }) => [
       `## ${of}`,
       "",
-      ...table(
-        ["member", "meaning"],
-        Object.entries(members).map(([name, text]) => [`\`${name}\``, text]),
-      ),
+      ...meaningsTable("member", Object.entries(members)),
     ]),
   ]);
 }
@@ -158,6 +152,12 @@ export function renderJsonPage(): string {
 /** A page of lines that ends in one line feed. */
 export function page(lines: readonly string[]): string {
   return `${lines.join("\n").trimEnd()}\n`;
+}
+
+/** A table of names, set as code, and their meanings. */
+function meaningsTable(noun: string, entries: readonly [string, string][]): readonly string[] {
+  const rows = entries.map(([name, meaning]) => [`\`${name}\``, meaning]);
+  return table([noun, "meaning"], rows);
 }
 
 function definitions(list: readonly ValueDefinition[]): readonly string[] {
@@ -172,7 +172,7 @@ function definitions(list: readonly ValueDefinition[]): readonly string[] {
   );
 }
 
-/** The lines of a table, and an empty one. */
+/** The lines of a table, followed by an empty line. */
 export function table(
   head: readonly string[],
   rows: readonly (readonly string[])[],

@@ -1,13 +1,16 @@
 /** Text for manual pages in the macros of man(7). */
 
-/** The facts that every page tells about itself. */
-export interface PageHead {
+/** The facts that are the same for all pages of one build. */
+export interface Edition {
+  /** Date of the pages, such as 2026-11-21. */
+  readonly day: string;
+  readonly release: string;
+}
+
+interface PageHead extends Edition {
   readonly name: string;
   readonly section: 5 | 7 | 8;
   readonly summary: string;
-  /** Day of the page, as 2026-11-21. */
-  readonly day: string;
-  readonly release: string;
 }
 
 /** The first lines of a page, up to the section NAME. */
@@ -25,7 +28,7 @@ export function section(title: string, lines: readonly string[]): readonly strin
   return lines.length === 0 ? [] : [`.SH ${title}`, ...lines];
 }
 
-/** Paragraphs of plain text, one an argument. */
+/** Paragraphs of plain text, one for each argument. */
 export function paragraphs(...texts: readonly string[]): readonly string[] {
   return texts.flatMap((text, index) => [...(index === 0 ? [] : [".PP"]), escapeText(text)]);
 }
@@ -55,7 +58,7 @@ export function seeAlso(...pages: readonly (readonly [string, number])[]): reado
   return section('"SEE ALSO"', lines);
 }
 
-/** A text of one line or more as roff takes it: nothing in it is a request or an escape. */
+/** Escapes a text, so that roff reads nothing in it as a request or an escape. */
 export function escapeText(text: string): string {
   return text
     .replaceAll("\\", "\\e")

@@ -9,9 +9,7 @@ const LINES_MAX = 2;
 export interface Authkeys {
   /** The secret that this node seals with, and accepts. */
   readonly authkeyHex: string;
-  /**
-   * The other secret that it accepts: the next one, or the one before; null except in a rotation.
-   */
+  /** A second secret that it accepts during a rotation, the next or the previous one; else null. */
   readonly otherAuthkeyHex: string | null;
 }
 

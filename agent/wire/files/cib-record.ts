@@ -1,4 +1,4 @@
-/** The configuration as it lies on a disk: the one in force, and those before it. */
+/** The configuration on disk: the current one, and its older generations. */
 import {
   CIB_NOTES,
   type Cib,
@@ -17,7 +17,7 @@ export const CIB_FILE = "cib.json";
 /** Older contents that are kept, as `cib-1.json` (the newest) to `cib-50.json`. */
 export const GENERATIONS_MAX = 50;
 
-/** A release that does not know them passes over both, and reads the rest. */
+/** Enclosed records. A release that does not know them skips them and reads the rest. */
 const NEWER = { name: "newer", kind: "lb-cluster-newer-members" } as const;
 const NOTES = { name: "notes", kind: "lb-cluster-cib-notes" } as const;
 
@@ -33,7 +33,7 @@ export function sealCib(cib: Cib, notes: CibNotes): string {
   return sealRecord(CIB_KIND, known, ...more, { ...NOTES, content: notes });
 }
 
-/** Reads it; the content is unchecked. */
+/** Reads the text of the file. The shape of the content is not checked. */
 export function openCib(text: string): OpenedRecord {
   const opened = openRecord(CIB_KIND, text);
   if (opened.kind === "bad" || !Object.hasOwn(JSON.parse(text), NEWER.name)) return opened;

@@ -1,7 +1,8 @@
 /**
- * `cluster.yaml`: what is needed before the nodes can talk, as document and as text. Parsing YAML
- * itself is the caller's, so that programs which never read the file do not load the parser.
+ * `cluster.yaml`, the settings that the nodes need before they can talk, as document and as text.
+ * The caller parses the YAML, so that programs which never read the file do not load the parser.
  */
+
 import { createHash } from "node:crypto";
 import {
   type ClusterConfig,
@@ -11,6 +12,7 @@ import {
   type QuorumConfig,
   TOKEN_TIMEOUT_MIN_MS,
 } from "../../core/model/index.ts";
+import { asList, asObject } from "../unknown-values.ts";
 import { FileCheck, showFound } from "./file-check.ts";
 import { addressFamily, canonicalAddress, isHostAddress, isMulticast } from "./ip-address.ts";
 import { DEVICE_FIELDS, parseDevice, renderDevice } from "./quorum-device.ts";
@@ -35,7 +37,7 @@ export type ClusterFile =
   | { readonly kind: "config"; readonly config: ClusterConfig }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
-/** The names that may stand in the file: of the file itself, of each node, of `quorum`, … */
+/** The allowed fields: at the top level, of each node, of `quorum`, and so on. */
 export const CLUSTER_FILE_FIELDS = {
   file: [
     "name",
@@ -56,7 +58,7 @@ export const CLUSTER_FILE_FIELDS = {
 const PROFILES = ["fast", "lan", "vm"] as const;
 const TRANSPORTS = ["udpu", "udp"] as const;
 
-/** Longest time that a lone starting node waits for its peer unless something else is set. */
+/** Default for the longest time that a node which starts alone waits for its peer. */
 export function quorumTimeoutDefaultMs(tokenTimeoutMs: number): number {
   return 3 * tokenTimeoutMs + 2000;
 }
@@ -90,7 +92,7 @@ export function parseClusterFile(document: unknown): ClusterFile {
   const { port: portDefault, portMax } = CLUSTER_LIMITS;
   const port = check.integer("port", root["port"] ?? portDefault, [1, portMax]);
   const quorum = parseQuorum(check, root["quorum"] ?? {}, tokenTimeoutMs);
-  const witness = parseDevice(check, asFields(root["quorum"])["device"]);
+  const witness = parseDevice(check, asObject(root["quorum"])["device"]);
   const watchdog = parseWatchdog(check, root["watchdog"]);
   const family = addressFamily(nodes[0]?.addresses[0] ?? "") ?? 4;
   const multicastGroup = parseGroup(check, root["multicast_group"], {
@@ -145,13 +147,19 @@ function firstLine({ message }: { readonly message: string }): string {
 
 /** The text of `cluster.yaml`: the same configuration gives the same bytes on every host. */
 export function encodeClusterFile(config: ClusterConfig): string {
-  const { quorum } = config;
+  const { quorum, multicastGroup } = config;
   const nodes = config.nodes.flatMap(({ id, name, addresses }) => [
     `  - id: ${id}`,
     `    name: ${JSON.stringify(name)}`,
     `    addresses: [${addresses.map((address) => JSON.stringify(address)).join(", ")}]`,
   ]);
-  const group = config.multicastGroup === null ? [] : groupLines(config.multicastGroup);
+  const group =
+    multicastGroup === null
+      ? []
+      : [
+          "# The multicast group of the tokens.",
+          `multicast_group: ${JSON.stringify(multicastGroup)}`,
+        ];
   return [
     "# What the two nodes of this cluster need before they can talk. The same bytes have to be on",
     "# both hosts: nodes with different files do not take over from each other. After an edit,",
@@ -178,7 +186,7 @@ export function encodeClusterFile(config: ClusterConfig): string {
     "  # With wait_for_all 0: how long a node that starts alone waits for its peer before it",
     "  # starts resources alone. 0: not at all (CMAN_QUORUM_TIMEOUT=0), which risks two active",
     "  # nodes when both start while the network between them is down.",
-    ...quorumTimeoutLine(quorum),
+    ...(quorum.aloneAfterMs === null ? [] : [`  quorum_timeout_ms: ${quorum.aloneAfterMs}`]),
     ...(config.witness === undefined ? [] : renderDevice(config.witness)),
     ...(config.watchdog === undefined ? [] : renderWatchdog(config.watchdog)),
     "",
@@ -187,28 +195,13 @@ export function encodeClusterFile(config: ClusterConfig): string {
 
 const NAME_RULE = "must be letters, digits, '.', '_' and '-', at most 64, letter or digit first";
 
-/** True for what may be the name of a cluster, or of a node. */
+/** True for a valid name of a cluster or a node. */
 export function isClusterName(text: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(text);
 }
 
-/** The fields of an object; anything else has been refused by then. */
-function asFields(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null
-    ? Object.fromEntries(Object.entries(value))
-    : {};
-}
-
-function groupLines(group: string): readonly string[] {
-  return ["# The multicast group of the tokens.", `multicast_group: ${JSON.stringify(group)}`];
-}
-
-function quorumTimeoutLine(quorum: QuorumConfig): readonly string[] {
-  return quorum.aloneAfterMs === null ? [] : [`  quorum_timeout_ms: ${quorum.aloneAfterMs}`];
-}
-
 function parseNodes(check: FileCheck, value: unknown): readonly ClusterNode[] {
-  const list: readonly unknown[] = Array.isArray(value) ? value : [];
+  const list = asList(value);
   if (list.length !== 2) {
     check.refuse("nodes", showList(value), "must be a list of exactly two nodes");
     return [];
@@ -243,7 +236,7 @@ function parseNode(check: FileCheck, value: unknown, path: string): ClusterNode 
   const id = check.integer(`${path}.id`, fields["id"], [1, 2]);
   const name = check.text(`${path}.name`, fields["name"]);
   if (name !== "" && !isClusterName(name)) check.refuse(`${path}.name`, name, NAME_RULE);
-  const list: readonly unknown[] = Array.isArray(fields["addresses"]) ? fields["addresses"] : [];
+  const list = asList(fields["addresses"]);
   if (!isLinkCount(list.length)) {
     const found = showList(fields["addresses"]);
     check.refuse(`${path}.addresses`, found, 'must be a list of one or two, as ["192.0.2.18"]');
@@ -287,8 +280,9 @@ function parseGroup(
   },
 ): string | null {
   if (about.transport === "udpu") {
-    if (value === undefined) return null;
-    check.refuse("multicast_group", String(value), "is only for transport udp");
+    if (value !== undefined) {
+      check.refuse("multicast_group", String(value), "is only for transport udp");
+    }
     return null;
   }
   const group = String(value ?? multicastGroupOf(about.clusterName, about.family));

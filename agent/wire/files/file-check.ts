@@ -4,12 +4,14 @@ import type { Problem } from "../../core/model/index.ts";
 export class FileCheck {
   readonly problems: Problem[] = [];
 
-  /** Notes what is wrong at a place of the file. */
+  /** Records a problem at a path in the file. */
   refuse(path: string, found: string, expected: string): void {
     this.problems.push({ code: "bad-cluster-file", path, found, expected });
   }
 
-  /** The members of an object that may have only these; none where it is something else. */
+  /**
+   * The members of an object, of which only the `known` ones are allowed; none for a non-object.
+   */
   fields(
     path: string,
     value: unknown,
@@ -43,7 +45,7 @@ export class FileCheck {
     return min;
   }
 
-  /** 0 or 1, or as YAML has them. */
+  /** A flag: 0, 1, or a YAML boolean. */
   flag(path: string, value: unknown): boolean {
     if (value === 1 || value === true) return true;
     if (value !== 0 && value !== false) this.refuse(path, showFound(value), "must be 0 or 1");
@@ -63,7 +65,7 @@ export class FileCheck {
   }
 }
 
-/** A value of the file as a message has it. */
+/** A value of the file as messages show it, cut at 80 characters. */
 export function showFound(value: unknown): string {
   return value === undefined ? "nothing" : (JSON.stringify(value) ?? "nothing").slice(0, 80);
 }

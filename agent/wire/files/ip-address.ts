@@ -14,8 +14,8 @@ export function isMulticast(text: string): boolean {
 }
 
 /**
- * True for an address at which another host can reach this one alone: no group, none that every
- * host has, and none of a single link (fe80::/10), which means nothing without its interface.
+ * True for an address at which another host can reach this one. False for multicast, broadcast,
+ * loopback and unspecified addresses, and for link-local ones (fe80::/10), which need an interface.
  */
 export function isHostAddress(text: string): boolean {
   const family = addressFamily(text);

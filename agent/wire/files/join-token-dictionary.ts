@@ -1,7 +1,7 @@
 /**
- * The text of a usual `cluster.yaml`, for the compression of join tokens: the more of it a file
- * repeats, the shorter is its token. It belongs to the form `lbc2` and stays as it is forever, also
- * when the file changes: both hosts need the same bytes.
+ * A typical `cluster.yaml`, as the dictionary for compressing join tokens: the more of it a file
+ * repeats, the shorter its token. It is part of the format `lbc2` and must never change, even when
+ * the file does, because both hosts need the same bytes.
  */
 export const JOIN_TOKEN_DICTIONARY = `\
 # What the two nodes of this cluster need before they can talk. The same bytes have to be on

@@ -1,13 +1,15 @@
 /**
  * The line that takes a cluster's two files to the other host.
  *
- * `lbc2:BODY:SUM`: the keys as bytes, each behind its length, then `cluster.yaml` compressed: two
- * rows of a terminal. `lbc1`, which an older release prints, has both files as they are in JSON:
- * two dozen rows.
+ * `lbc2:BODY:SUM` has the keys as bytes, each after its length, then the compressed `cluster.yaml`;
+ * it fills two rows of a terminal. `lbc1`, which older releases print, has both files unchanged in
+ * JSON, and fills two dozen rows.
  */
+
 import { createHash } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { Problem } from "../../core/model/index.ts";
+import { asList, parseJson } from "../unknown-values.ts";
 import { encodeAuthkeys, parseAuthkeys } from "./authkey-file.ts";
 import { JOIN_TOKEN_DICTIONARY } from "./join-token-dictionary.ts";
 
@@ -16,7 +18,7 @@ const TOKEN_MAX = 65_536;
 const CONFIG_MAX_BYTES = 65_536;
 const DICTIONARY = Buffer.from(JOIN_TOKEN_DICTIONARY);
 
-/** The texts of `cluster.yaml` and `authkey`, as they stand in the files. */
+/** The exact texts of `cluster.yaml` and `authkey`. */
 export interface ClusterTexts {
   readonly config: string;
   readonly authkey: string;
@@ -25,7 +27,7 @@ export interface ClusterTexts {
 /** One line without blanks, `lbc2:…`. It holds the shared secret: as secret as the authkey. */
 export function encodeJoinToken({ config, authkey }: ClusterTexts): string {
   const keys = parseAuthkeys(authkey);
-  // A file that somebody wrote by hand goes as it is, to the byte.
+  // An authkey file that was written by hand is carried unchanged, byte for byte.
   if (keys === null || encodeAuthkeys(keys) !== authkey) {
     return seal("lbc1", Buffer.from(JSON.stringify([config, authkey])));
   }
@@ -36,9 +38,7 @@ export function encodeJoinToken({ config, authkey }: ClusterTexts): string {
   return seal("lbc2", Buffer.concat([...packed, rest]));
 }
 
-/**
- * The texts of a token, or what is wrong with it. The text itself is never repeated: it is secret.
- */
+/** The texts of a token, or its problem. A problem never quotes the token, which is secret. */
 export function parseJoinToken(line: string): ClusterTexts | Problem {
   const text = line.trim();
   const [prefix, body = "", sum] = text.split(":");
@@ -61,18 +61,8 @@ function seal(prefix: string, bytes: Buffer): string {
 }
 
 function openTexts(bytes: Buffer): ClusterTexts | null {
-  const [config, authkey]: readonly unknown[] = parseArray(bytes.toString());
+  const [config, authkey] = asList(parseJson(bytes.toString()));
   return typeof config === "string" && typeof authkey === "string" ? { config, authkey } : null;
-}
-
-function parseArray(text: string): readonly unknown[] {
-  try {
-    const found: unknown = JSON.parse(text);
-    return Array.isArray(found) ? found : [];
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
-  }
 }
 
 function openPacked(bytes: Buffer): ClusterTexts | null {
@@ -86,7 +76,7 @@ function openPacked(bytes: Buffer): ClusterTexts | null {
     : { config, authkey: encodeAuthkeys({ authkeyHex, otherAuthkeyHex }) };
 }
 
-/** The key behind the length that stands there, in hexadecimal. */
+/** The key whose length byte is at offset `at`, in hexadecimal. */
 function keyAt(bytes: Buffer, at: number): string {
   return bytes.toString("hex", at + 1, at + 1 + (bytes[at] ?? 0));
 }
@@ -96,7 +86,7 @@ function inflate(bytes: Buffer): string | null {
     const options = { dictionary: DICTIONARY, maxOutputLength: CONFIG_MAX_BYTES };
     return inflateRawSync(bytes, options).toString();
   } catch (error) {
-    // Only a token made by hand has a right sum and a damaged body.
+    // Only a handmade token has a correct checksum and a damaged body.
     if (error instanceof Error && "code" in error) return null;
     throw error;
   }

@@ -9,9 +9,8 @@ export interface HostIdentity {
 }
 
 /**
- * Finds the node of the configuration that this host is: by its addresses, or by its host name
- * (with or without the domain) where addresses leave it open. Returns a problem when it is none, or
- * when name and addresses say different things.
+ * Finds this host among the configured nodes: by its addresses, or else by its host name, with or
+ * without the domain. Returns a problem when no node matches, or when name and addresses disagree.
  */
 export function findLocalNode(config: ClusterConfig, host: HostIdentity): ClusterNode | Problem {
   const local = new Set(host.addresses.map(canonicalAddress));

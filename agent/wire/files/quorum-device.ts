@@ -4,7 +4,7 @@ import type { ClusterConfig, Problem, WitnessConfig } from "../../core/model/ind
 import { FileCheck } from "./file-check.ts";
 import { addressFamily } from "./ip-address.ts";
 
-/** The names that may stand there. */
+/** The allowed fields of `quorum.device`. */
 export const DEVICE_FIELDS = [
   "model",
   "host",
@@ -20,13 +20,13 @@ const ETCD_PORT = "2379";
 const HOSTS_MAX = 9;
 const PAIR_DIGITS = 8;
 
-/** Tells a pair from others of the same name that use the same store. */
+/** An id that distinguishes a pair from others of the same name in the same store. */
 export function witnessPair({ clusterName, nodes }: ClusterConfig): string {
   const digest = digestText(canonicalJson([clusterName, nodes]));
   return `${clusterName}-${digest.slice(0, PAIR_DIGITS)}`;
 }
 
-/** The same fields as given on a command line. */
+/** Checks the fields of a witness that were given on a command line. */
 export function checkDevice(
   fields: Readonly<Record<string, unknown>>,
 ): WitnessConfig | readonly Problem[] {
@@ -35,7 +35,7 @@ export function checkDevice(
   return witness === null || check.problems.length > 0 ? check.problems : witness;
 }
 
-/** Null: none is configured, or what there is was refused. */
+/** Reads `quorum.device`; null when it is absent. Problems are recorded in `check`. */
 export function parseDevice(check: FileCheck, value: unknown): WitnessConfig | null {
   if (value === undefined) return null;
   const path = "quorum.device";

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-
 import { canonicalJson } from "../../core/base/index.ts";
+import { asObject, parseJson } from "../unknown-values.ts";
 
-/** Version of the envelope; a file of another one is not read. */
+/** Version of the envelope; a file with another version is not read. */
 const FORMAT_VERSION = 1;
 
 /** The content of a file, or the reason why it cannot be trusted. */
@@ -10,7 +10,7 @@ export type OpenedRecord =
   | { readonly kind: "good"; readonly content: unknown }
   | { readonly kind: "bad"; readonly problem: string };
 
-/** A record within a record, by the name of its member. An older release passes over it. */
+/** A record inside another one, under the member `name`. An older release skips it. */
 export interface Enclosed {
   readonly name: string;
   readonly kind: string;
@@ -36,13 +36,9 @@ function envelopeOf(kind: string, content: unknown) {
 /** Reads what `sealRecord` wrote. Every text that differs in one meaningful byte is bad. */
 export function openRecord(kind: string, text: string): OpenedRecord {
   if (text.trim() === "") return { kind: "bad", problem: "empty" };
-  let envelope: unknown;
-  try {
-    envelope = JSON.parse(text);
-  } catch {
-    return { kind: "bad", problem: `not JSON, or cut off after ${text.length} characters` };
-  }
-  return openEnvelope(kind, envelope);
+  const envelope = parseJson(text);
+  if (envelope !== undefined) return openEnvelope(kind, envelope);
+  return { kind: "bad", problem: `not JSON, or cut off after ${text.length} characters` };
 }
 
 /** Reads a record that another one encloses. */
@@ -50,12 +46,9 @@ export function openEnclosed(
   { name, kind }: Omit<Enclosed, "content">,
   text: string,
 ): OpenedRecord {
-  try {
-    const outer: Readonly<Record<string, unknown>> = { ...JSON.parse(text) };
-    return openEnvelope(kind, outer[name]);
-  } catch {
-    return { kind: "bad", problem: "not JSON" };
-  }
+  const outer = parseJson(text);
+  if (outer === undefined) return { kind: "bad", problem: "not JSON" };
+  return openEnvelope(kind, asObject(outer)[name]);
 }
 
 function openEnvelope(kind: string, envelope: unknown): OpenedRecord {

@@ -1,4 +1,4 @@
-/** The configuration that lost against another one after a split, as it lies on the disk. */
+/** The file of a configuration that lost against the peer's after a split. */
 import type { Cib, UnsharedChange } from "../../core/model/index.ts";
 import { decodeUnshared } from "./decode-unshared.ts";
 import { openEnclosed, openRecord, sealRecord } from "./sealed-record.ts";
@@ -17,9 +17,7 @@ export function sealCopy(cib: Cib, lost: readonly UnsharedChange[]): string {
   return sealRecord(CIB_KIND, cib, ...(lost.length === 0 ? [] : [{ ...LOST, content: lost }]));
 }
 
-/**
- * The changes that were lost with a copy; none if unreadable, because they are for people alone.
- */
+/** The changes that were lost with a copy. None if they are unreadable: they only inform people. */
 export function readLost(text: string): readonly UnsharedChange[] {
   const opened = openEnclosed(LOST, text);
   return opened.kind === "good" ? decodeUnshared(opened.content) : [];

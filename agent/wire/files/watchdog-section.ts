@@ -2,13 +2,13 @@
 import type { Problem, WatchdogConfig } from "../../core/model/index.ts";
 import { FileCheck } from "./file-check.ts";
 
-/** The names that may stand there. */
+/** The allowed fields of `watchdog`. */
 export const WATCHDOG_FIELDS = ["device", "timeout_s"] as const;
 
 /** Bounds of the timeout, in seconds: an agent that is restarted has to be back before it ends. */
 const TIMEOUT_BOUNDS_S = [5, 600] as const;
 
-/** The same fields as given on a command line. */
+/** Checks the fields of a watchdog that were given on a command line. */
 export function checkWatchdog(
   fields: Readonly<Record<string, unknown>>,
 ): WatchdogConfig | readonly Problem[] {
@@ -17,7 +17,7 @@ export function checkWatchdog(
   return watchdog === null || check.problems.length > 0 ? check.problems : watchdog;
 }
 
-/** Null: there is none, or what there is was refused. */
+/** Reads `watchdog`; null when it is absent. Problems are recorded in `check`. */
 export function parseWatchdog(check: FileCheck, value: unknown): WatchdogConfig | null {
   if (value === undefined) return null;
   const fields = check.fields("watchdog", value, WATCHDOG_FIELDS);

@@ -20,7 +20,7 @@ export interface FieldWriter {
   finish(): Uint8Array;
 }
 
-/** Room that is made for the fields at first; most packets need no more. */
+/** Initial size of the buffer; most packets need no more. */
 const FIRST_BYTES = 256;
 
 /** Starts an empty packet. Values out of range throw `RangeError`: a mistake of the program. */
@@ -37,7 +37,7 @@ export function createFieldWriter(): FieldWriter {
     used += count;
     return used - count;
   };
-  // The room is made first: it may be in another buffer afterwards.
+  // `take` comes first, because it may replace the buffer `all`.
   const number = (value: number, width: number): void => {
     const at = take(width);
     all.writeUIntBE(value, at, width);
@@ -81,7 +81,7 @@ export interface FieldReader {
 export function createFieldReader(packet: Uint8Array): FieldReader {
   const all = asBuffer(packet);
   let offset = 0;
-  /** Passes over the next bytes and returns where they begin. */
+  /** Skips the next bytes and returns where they begin. */
   const take = (count: number): number => {
     if (offset + count > all.length) throw new MalformedError(`ends at ${all.length}`);
     offset += count;

@@ -1,4 +1,5 @@
 import type { HeartbeatCommand, HeartbeatReport } from "../../core/model/index.ts";
+import { asObject, parseJson } from "../unknown-values.ts";
 
 /** Longest line between the agent and its heartbeat process, in characters. */
 export const HEARTBEAT_LINE_MAX = 65_536;
@@ -38,35 +39,26 @@ const REPORTS: readonly HeartbeatReport["kind"][] = [
   "fatal",
 ];
 
-/** One line, with its end, for a command or a report. */
+/** A command or a report as one line, with its line feed. */
 export function encodeHeartbeatLine(line: HeartbeatCommand | HeartbeatReport): string {
   return `${JSON.stringify(line)}\n`;
 }
 
 /**
- * The command on one line, or null when it is none. Both ends are of one release and of one
- * process tree, so that beyond the kind nothing is checked.
+ * The command on a line, or null when it has none. Only the kind is checked, because both ends
+ * belong to the same release and the same process tree.
  */
 export function parseHeartbeatCommand(line: string): HeartbeatCommand | null {
   const value = parseJson(line);
   return hasKind(value, COMMANDS) ? (value as HeartbeatCommand) : null;
 }
 
-/** The report on one line, or null when it is none; checked as little as a command is. */
+/** The report on a line, or null when it has none. As for a command, only the kind is checked. */
 export function parseHeartbeatReport(line: string): HeartbeatReport | null {
   const value = parseJson(line);
   return hasKind(value, REPORTS) ? (value as HeartbeatReport) : null;
 }
 
-function parseJson(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return null; // Only a syntax error is possible.
-  }
-}
-
-function hasKind(value: unknown, kinds: readonly string[]): boolean {
-  if (value === null || typeof value !== "object" || !("kind" in value)) return false;
-  return kinds.some((kind) => kind === value.kind);
+function hasKind(value: unknown, kinds: readonly unknown[]): boolean {
+  return kinds.includes(asObject(value)["kind"]);
 }

@@ -28,7 +28,7 @@ export interface OpenedMessage {
   readonly packet: MessagePacket;
 }
 
-/** Makes the codec of one process life; see `createSealer` about its incarnation. */
+/** Makes the codec for the lifetime of one process; see `createSealer` about its incarnation. */
 export function createMessageCodec(
   settings: Omit<SealSettings, "packetKind">,
   sender: SealSender,

@@ -1,6 +1,6 @@
 const WINDOW_BITS = 1024;
 
-/** Counters of one sender on one link that were accepted lately. Changed in place. */
+/** The recently accepted counters of one sender on one link. Changed in place. */
 export interface ReplayWindow {
   highest: number;
   readonly bits: Uint32Array;

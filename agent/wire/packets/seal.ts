@@ -11,9 +11,9 @@ import { createReplayWindow, markCounter, type ReplayWindow } from "./replay-win
 //   8 cluster (8 bytes)   16 incarnation (8 bytes)   24 zero (2 bytes)   26 counter (6 bytes)
 
 /**
- * Versions that this release writes and reads, of packets and of the messages in them. A release
- * that only adds what others may leave unread raises `newest` and goes on writing what the former
- * one reads; one that the former cannot follow raises `oldest` (docs/decisions/0018).
+ * Versions of packets and messages that this release writes and reads. A release that only adds
+ * what older ones can ignore raises `newest`, and keeps writing what they read. A release that
+ * older ones cannot understand raises `oldest` (docs/decisions/0018).
  */
 export const PROTOCOL_VERSIONS: ProtocolVersions = { oldest: 1, newest: 1 };
 
@@ -44,7 +44,7 @@ export interface SealSettings extends Authkeys {
   readonly clusterName: string;
 }
 
-/** The process that seals: one sealer a process life, because its counter starts at 1. */
+/** The sending process. It must keep one sealer for its lifetime, because a counter starts at 1. */
 export interface SealSender {
   readonly incarnation: string;
   readonly nodeId: number;
@@ -83,8 +83,9 @@ export type Sealer = (link: number, body: Uint8Array) => Uint8Array;
 export type Opener = (packet: Uint8Array) => OpenedPacket | RefusedPacket;
 
 /**
- * Makes the sealer of one process life. The key is derived for its incarnation alone and the nonce
- * is its counter, so no nonce ever repeats: two sealers of one kind must not share an incarnation.
+ * Makes the sealer for the lifetime of one process. The key is derived for its incarnation alone
+ * and the nonce is its counter, so no nonce ever repeats. Two sealers of one kind must therefore
+ * not share an incarnation.
  */
 export function createSealer(settings: SealSettings, sender: SealSender): Sealer {
   const key = deriveKey(settings.authkeyHex, settings.packetKind, sender.incarnation);
@@ -111,7 +112,7 @@ export function createSealer(settings: SealSettings, sender: SealSender): Sealer
   };
 }
 
-/** The header but for link and counter, which are filled in for each packet. */
+/** The header without link and counter, which are filled in for each packet. */
 function headerOf(settings: SealSettings, { nodeId, incarnation }: SealSender): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt16BE(MAGIC, 0);
@@ -124,7 +125,7 @@ function headerOf(settings: SealSettings, { nodeId, incarnation }: SealSender): 
   return header;
 }
 
-/** A sender that knows the secret; its incarnation in words of four bytes, to be compared fast. */
+/** A sender that knows the secret. `high` and `low` are its incarnation, for fast comparison. */
 interface Sender {
   readonly incarnation: string;
   readonly high: number;
@@ -170,7 +171,7 @@ function isFrom(packet: Buffer, sender: Sender | null): sender is Sender {
   return packet.readUInt32BE(16) === sender.high && packet.readUInt32BE(20) === sender.low;
 }
 
-/** The sender that is known by its incarnation, or a stranger under each of the secrets. */
+/** The known sender with this incarnation, or else one candidate for each secret. */
 function findSenders(
   packet: Buffer,
   known: { readonly senders: ReadonlyMap<string, Sender>; readonly settings: SealSettings },
@@ -228,7 +229,7 @@ function openBody(packet: Buffer, key: Buffer, nonce: Buffer): Uint8Array | null
   }
 }
 
-/** The same buffer each time: the cipher copies what it needs of it. */
+/** Reuses the buffer, which is safe because the cipher copies the nonce. */
 function fillNonce(nonce: Buffer, header: Buffer): Buffer {
   header.copy(nonce, 6, 26, 32);
   return nonce;
@@ -245,7 +246,7 @@ function clusterDigest(name: string): Buffer {
   return createHash("sha256").update(name).digest().subarray(0, 8);
 }
 
-/** Keeps the latest senders; only those get here who know the secret. */
+/** Keeps the latest senders. Only senders that know the secret get here. */
 function remember<T>(senders: Map<string, T>, name: string, value: T): void {
   senders.delete(name);
   senders.set(name, value);

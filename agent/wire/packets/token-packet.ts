@@ -20,7 +20,7 @@ import {
 const STATES = ["joining", "member", "leaving", "unwell"] as const;
 const HAS_WITHDRAWN = 1;
 const HAS_PROPOSAL = 2;
-/** Set by every release that says whether it claims; older ones leave these bits unread. */
+/** Set by every release that reports whether it claims; older releases ignore these bits. */
 const SAYS_CLAIM = 4;
 const CLAIMS = 8;
 const HOLDS_MAX = 16;
@@ -38,14 +38,14 @@ export interface OpenedToken {
   readonly token: Token;
 }
 
-/** Makes the codec of one process life; see `createSealer` about its incarnation. */
+/** Makes the codec for the lifetime of one process; see `createSealer` about its incarnation. */
 export function createTokenCodec(
   settings: Omit<SealSettings, "packetKind">,
   sender: SealSender,
 ): TokenCodec {
   const seal = createSealer({ ...settings, packetKind: "token" }, sender);
   const open = createOpener({ ...settings, packetKind: "token" });
-  // The facts of tokens hardly ever change: the same ones are neither written nor read again.
+  // The facts in tokens rarely change, so the last ones are cached in both directions.
   let sent: { readonly facts: TokenFacts; readonly bytes: Uint8Array } | null = null;
   let heard: HeardFacts | null = null;
   return {
@@ -107,8 +107,8 @@ function encodeBody(token: TokenBody, facts: Uint8Array): Uint8Array {
 }
 
 /**
- * The token of a body, or null when it is malformed. With a memory, facts that came as the same
- * bytes before are the same object.
+ * The token of a body, or null when it is malformed. With `memory`, facts that have the same bytes
+ * as the previous ones are returned as the same object.
  */
 export function decodeToken(body: Uint8Array, memory?: FactsMemory): TokenBody | null {
   return readOrNull(body, (reader) => {

@@ -1,8 +1,8 @@
-/** The completion of lbctl for bash; the table is the tree of commands, the rest looks it up. */
+/** The completion of lbctl for bash: a table of the commands, and a function that searches it. */
 import { type CompletedCommand, type CompletedValue, listValues } from "./completed-words.ts";
 import { shellQuoted } from "./shell-quoted.ts";
 
-/** The script. It needs no package of completions, and calls lbctl only for ids. */
+/** The script. It does not need bash-completion, and calls lbctl only for ids. */
 export function renderBashCompletion(commands: readonly CompletedCommand[]): string {
   return [
     "# Completion of lbctl for bash; made from its commands.",
@@ -50,9 +50,7 @@ function assignments(fields: Readonly<Record<string, readonly string[]>>): strin
     .join(" ");
 }
 
-/**
- * Words are split here, because readline also splits at `=` and `:`, which names of agents have.
- */
+/** Splits the line itself, because readline also splits at `=` and `:`, which agent names have. */
 const ENGINE = `_lbctl() {
   local commands options words ids files
   local line=\${COMP_LINE:0:COMP_POINT} typed path='' word i takes='' prefix='' found

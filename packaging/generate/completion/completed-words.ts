@@ -34,7 +34,7 @@ const ID_KIND_OF: ReadonlyMap<string, string> = new Map([
   ["CONSTRAINT-ID", "constraints"],
   ["TAG", "tags"],
 ]);
-/** Commands whose ID is not that of a resource that is there. */
+/** Commands whose ID does not name an existing resource. */
 const ID_KINDS_ELSEWHERE: ReadonlyMap<string, readonly string[]> = new Map([
   ["constraint delete", ["constraints"]],
   ["cluster setup", []],
@@ -43,7 +43,7 @@ const ID_KINDS_ELSEWHERE: ReadonlyMap<string, readonly string[]> = new Map([
   ["resource op defaults", []],
 ]);
 
-/** The table, in the order of the tree; a command with another name stands there by each. */
+/** The table, in the order of the tree. A command has an entry for each of its aliases too. */
 export function listCompleted(tree: TreeCommand): readonly CompletedCommand[] {
   return flatten(tree).flatMap((command) =>
     pathsOf(tree, command.path).map((path) => describe(command, path)),
@@ -88,7 +88,7 @@ function wordsOfUsage(usage: string): readonly string[] {
   return [...new Set(words)];
 }
 
-/** A path with each of the names that its parts have. */
+/** All spellings of a path, with every alias of its parts. */
 function pathsOf(tree: TreeCommand, path: readonly string[]): readonly string[] {
   let found = [""];
   let command: TreeCommand | undefined = tree;
@@ -100,17 +100,17 @@ function pathsOf(tree: TreeCommand, path: readonly string[]): readonly string[] 
   return found;
 }
 
-/** The completion for the value of an option, with the commands that have it so. */
+/** The completion for the value of an option, and the commands to which it applies. */
 export interface CompletedValue {
   readonly option: string;
-  /** Paths of commands; empty: all that are not named by another entry of this option. */
+  /** Paths of commands; empty for the default, which applies to all other commands. */
   readonly paths: readonly string[];
   readonly idKinds: readonly string[];
   readonly words: readonly string[];
   readonly takesFiles: boolean;
 }
 
-/** The values of options that take the next word, exceptions before the rule. */
+/** The completions of options that take the next word; for each option the default comes last. */
 export function listValues(commands: readonly CompletedCommand[]): readonly CompletedValue[] {
   const uses = new Map<string, Map<string, { value: CompletedValue; paths: string[] }>>();
   for (const { path, options } of commands) {

@@ -1,7 +1,7 @@
 /** The completion of lbctl for fish, with a line about each command and option. */
 import { type CompletedCommand, type CompletedValue, listValues } from "./completed-words.ts";
 
-/** The script: one function answers, so that a key press costs one look at the table. */
+/** The script. One function does all the work, so that a key press searches the table only once. */
 export function renderFishCompletion(commands: readonly CompletedCommand[]): string {
   return [
     "# Completion of lbctl for fish; made from its commands.",
