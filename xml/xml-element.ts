@@ -8,9 +8,9 @@ export interface XmlElement {
   readonly text: string;
 }
 
-/** The value of an attribute; null when the element does not have it. */
-export function attributeOf(element: XmlElement, name: string): string | null {
-  return element.attributes[name] ?? null;
+/** The value of an attribute; null when the attribute or the element is missing. */
+export function attributeOf(element: XmlElement | null, name: string): string | null {
+  return element?.attributes[name] ?? null;
 }
 
 /** The child elements of that name, in order. */

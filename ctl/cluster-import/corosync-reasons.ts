@@ -1,13 +1,13 @@
 /**
  * Reasons why settings of corosync.conf are left out, by section and name (corosync.conf(5)), and
- * texts for those that cluster.conf of cman has too.
+ * the texts that are shared with the reader of cman's cluster.conf.
  */
 import { NO_EQUIVALENT, UNKNOWN } from "./old-cluster.ts";
 
 /** Text for settings that say whether and how messages are encrypted. */
 export const ALWAYS_SEALED =
   "always sealed here: encrypted and authenticated, with a key of its own (authkey)";
-/** Text for a cluster in which no node goes on alone. */
+/** Text for a cluster in which a node cannot continue alone. */
 export const NO_TWO_NODE =
   "without two_node a node alone has no quorum: it takes nothing over unless no-quorum-policy is " +
   "ignore";

@@ -1,26 +1,26 @@
 /** Nodes, links, timings and votes from the files of another cluster manager. */
-import type { Transport } from "../../agent/core/model/index.ts";
+import type { Problem, Transport } from "../../agent/core/model/index.ts";
 import type { ImportLine } from "../cib-xml/index.ts";
 
-/** A node as those files have it. */
+/** A node as the old files describe it. */
 export interface OldNode {
-  /** The number that it has there; null: none is written. */
+  /** Its node id in the old cluster; null: the file gives none. */
   readonly id: number | null;
   /** Null: the file does not name it, as corosync.conf may. */
   readonly name: string | null;
-  /** One for each link, in link order: addresses, or names that stand for one. */
+  /** An address or host name for each link, in link order. */
   readonly addresses: readonly string[];
 }
 
 /** The votes as the old cluster counted them. */
 export interface OldQuorum {
   readonly isTwoNode: boolean;
-  /** Null: not written there. */
+  /** Null: the file does not set it. */
   readonly votesExpected: number | null;
   readonly waitsForAll: boolean;
 }
 
-/** Null: the file does not say it, and the default of this cluster manager holds. */
+/** The settings of the old cluster. Null: the file does not set it, so our default applies. */
 export interface OldCluster {
   readonly clusterName: string | null;
   readonly nodes: readonly OldNode[];
@@ -31,43 +31,51 @@ export interface OldCluster {
   readonly quorum: OldQuorum;
 }
 
-/** Text for a name that none of the tables of settings has. */
+/** Text for a setting that is in none of the tables. */
 export const UNKNOWN = "is unknown to lb-cluster";
-/** Text for a known thing without a counterpart here. */
+/** Text for a known setting without a counterpart in lb-cluster. */
 export const NO_EQUIVALENT = "has no equivalent in lb-cluster";
 
-/** Collects a line for each thing of one file. */
+/** A problem with one of the old cluster's files. */
+export function badOldConfig(path: string, found: string, expected: string): Problem {
+  return { code: "bad-old-config", path, found, expected };
+}
+
+/** Where the reader of one file puts its results. */
+export interface FileReading {
+  readonly lines: ImportLines;
+  /** Invalid values, which refuse the import. */
+  readonly problems: Problem[];
+}
+
+/** Collects the report lines of one file, one for each item in it. */
 export class ImportLines {
   readonly #placed: { readonly line: number | null; readonly shown: ImportLine }[] = [];
 
-  /** In the order of the file; lines about things that have no place in it come last. */
+  /** The lines in file order; those without a line number come last. */
   get lines(): readonly ImportLine[] {
     const place = (line: number | null): number => line ?? Number.MAX_SAFE_INTEGER;
     return this.#placed.toSorted((a, b) => place(a.line) - place(b.line)).map(({ shown }) => shown);
   }
 
-  /** Imported with its meaning. `text` says what it is here; empty: the same. */
+  /** Imported with the same meaning; `text` says what it is called in lb-cluster. */
   carry(subject: string, text: string, line: number | null): void {
-    this.#add("carried", { subject, text, line });
+    this.#add({ kind: "carried", subject, text }, line);
   }
 
-  /** Imported with another form or meaning, which `text` says. */
+  /** Imported with a different form or meaning, which `text` describes. */
   change(subject: string, text: string, line: number | null): void {
-    this.#add("changed", { subject, text, line });
+    this.#add({ kind: "changed", subject, text }, line);
   }
 
   /** Left out; `text` says why. */
   drop(subject: string, text: string, line: number | null): void {
-    this.#add("dropped", { subject, text, line });
+    this.#add({ kind: "dropped", subject, text }, line);
   }
 
-  #add(
-    kind: ImportLine["kind"],
-    what: { readonly subject: string; readonly text: string; readonly line: number | null },
-  ): void {
-    const place = what.line === null ? "" : ` (line ${what.line})`;
-    const shown = { kind, subject: what.subject, text: `${what.text}${place}` };
-    this.#placed.push({ line: what.line, shown });
+  #add(shown: ImportLine, line: number | null): void {
+    const place = line === null ? "" : ` (line ${line})`;
+    this.#placed.push({ line, shown: { ...shown, text: `${shown.text}${place}` } });
   }
 }
 
@@ -77,7 +85,7 @@ const SECRET = /pass(?:w(?:or)?d)?|secret|^key$|community/i;
 /** Longest value that a line shows whole. */
 const SHOWN_MAX = 200;
 
-/** A name and its value as lines show them. */
+/** A setting as the report shows it: secrets hidden, long values cut. */
 export function showPair(name: string, value: string): string {
   if (SECRET.test(name)) return `${name}=(not shown)`;
   const shown = value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}...` : value;

@@ -1,5 +1,6 @@
 /** Parses the text of corosync.conf into sections with their lines (corosync.conf(5)). */
 import type { Problem } from "../../agent/core/model/index.ts";
+import { badOldConfig } from "./old-cluster.ts";
 
 /** Longest text that is read, in UTF-16 units, and longest line of it. */
 export const COROSYNC_LENGTH_MAX = 1024 * 1024;
@@ -25,7 +26,7 @@ export interface CorosyncSection {
   readonly sections: readonly CorosyncSection[];
 }
 
-/** The file, or the first thing that is wrong with it. */
+/** The parsed file, or its first mistake. */
 export type ParsedCorosync =
   | { readonly kind: "sections"; readonly root: CorosyncSection }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -36,8 +37,8 @@ interface OpenSection extends CorosyncSection {
 }
 
 /**
- * Reads the whole text. As with corosync itself a brace is the last character of its line and a
- * comment has a line of its own. Release 1 has a setting outside of sections, `compatibility`.
+ * Parses the whole text. As in corosync itself, a brace must end its line and a comment needs a
+ * line of its own. Corosync 1 has a setting outside any section, `compatibility`.
  */
 export function parseCorosync(text: string): ParsedCorosync {
   if (text.length > COROSYNC_LENGTH_MAX) {
@@ -61,10 +62,10 @@ export function parseCorosync(text: string): ParsedCorosync {
   return { kind: "sections", root };
 }
 
-/** Adds what a line says to the innermost open section; returns what is wrong with it. */
+/** Adds a line to the innermost open section; returns its problem, or null. */
 function readLine(open: OpenSection[], text: string, line: number): Problem | null {
   if (text === "" || text.startsWith("#")) return null;
-  const wrong = (expected: string): Problem => bad(`line ${line}`, cut(text), expected);
+  const wrong = (expected: string): Problem => badOldConfig(`line ${line}`, cut(text), expected);
   if (text.length > LINE_LENGTH_MAX) return wrong(`is longer than ${LINE_LENGTH_MAX} characters`);
   const inside = open.at(-1);
   if (inside === undefined) return wrong("closes nothing");
@@ -93,14 +94,10 @@ function section(name: string, line: number): OpenSection {
 }
 
 function refuse(path: string, found: string, expected: string): ParsedCorosync {
-  return { kind: "refused", problems: [bad(path, found, expected)] };
+  return { kind: "refused", problems: [badOldConfig(path, found, expected)] };
 }
 
-function bad(path: string, found: string, expected: string): Problem {
-  return { code: "bad-old-config", path, found, expected };
-}
-
-/** Enough of a line to find it again; a key may be in it, so its value is not shown. */
+/** Enough of a line to find it in the file. The value is cut off, because it may be a key. */
 function cut(text: string): string {
   const shown = text.replace(/:.*/, ":").slice(0, 40);
   return `"${shown}"`;

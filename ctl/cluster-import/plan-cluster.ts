@@ -12,9 +12,9 @@ import {
   parseClusterFile,
   quorumTimeoutDefaultMs,
 } from "../../agent/wire/index.ts";
-import type { ImportLines, OldCluster, OldNode } from "./old-cluster.ts";
+import { badOldConfig, type ImportLines, type OldCluster, type OldNode } from "./old-cluster.ts";
 
-/** A node with its name here, and addresses, or names that stand for some. */
+/** A node with its new name, and an address or host name for each link. */
 export interface PlannedNode {
   readonly id: number;
   readonly name: string;
@@ -22,60 +22,60 @@ export interface PlannedNode {
 }
 
 /** Facts about the nodes from outside the file. */
-export interface NodeWords {
-  /** The nodes of the CIB; their ids tell those that the file does not name. */
+export interface NodeHints {
+  /** The nodes of the CIB; their ids identify the nodes that the file does not name. */
   readonly cibNodes: readonly { readonly name: string; readonly id?: string }[];
-  /** New names by the old ones. */
+  /** New node names, keyed by the old ones. */
   readonly map: ReadonlyMap<string, string>;
   /** Addresses by the old or new name, which take precedence over those of the file. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Number of nodes in a cluster here. */
+/** Number of nodes that a cluster has. */
 const NODES = 2;
 const NAMES_SHOWN = 8;
 /** A node without a number comes after those that have one. */
 const ID_LAST = 2 ** 32;
 
-/** The two nodes with names, by their old numbers; or why there are none. */
+/** Names the two nodes and orders them by their old ids, or returns the problems. */
 export function nameNodes(
   old: readonly OldNode[],
-  words: NodeWords,
+  hints: NodeHints,
   lines: ImportLines,
 ): { readonly nodes: readonly PlannedNode[]; readonly problems: readonly Problem[] } {
-  const known = old.length > 0 ? old : nodesOfWords(words);
-  const named = known.map((node) => ({ ...node, name: nameOf(node, words) }));
+  const known = old.length > 0 ? old : nodesOfHints(hints);
+  const named = known.map((node) => ({ ...node, name: nameOf(node, hints) }));
   const names = named.map(({ name, id }) => name ?? `node ${id ?? "?"}`);
   if (named.length !== NODES) {
     const hint = named.length === 0 ? "; give the CIB too, or --addr NODE=ADDRESS for both" : "";
     const expected = `a cluster here has exactly two nodes${hint}`;
-    return { nodes: [], problems: [problem("nodes", showNames(names), expected)] };
+    return { nodes: [], problems: [badOldConfig("nodes", showNames(names), expected)] };
   }
-  const problems = [...unnamed(named), ...unknownWords(names, words)];
+  const problems = [...unnamed(named), ...checkOptions(names, hints)];
   if (problems.length > 0) return { nodes: [], problems };
   const sorted = named.toSorted((a, b) => (a.id ?? ID_LAST) - (b.id ?? ID_LAST));
   const nodes = sorted.map((node, index) => {
     const id = index + 1;
     const oldName = node.name ?? "";
-    const name = words.map.get(oldName) ?? oldName;
+    const name = hints.map.get(oldName) ?? oldName;
     if (name !== oldName) lines.change(`node ${oldName}`, `is node ${name} here`, null);
     const number = `node ${name} nodeid="${node.id}"`;
     if (node.id === id) lines.carry(number, "id", null);
     else if (node.id !== null) lines.change(number, `is ${id} here`, null);
-    const given = words.addresses.get(name) ?? words.addresses.get(oldName);
-    // A node whose address is its name is found by the name that it has here.
+    const given = hints.addresses.get(name) ?? hints.addresses.get(oldName);
+    // An address that is the node's own name is renamed with the node.
     const own = node.addresses.map((each) => (each === oldName ? name : each));
     return { id, name, addresses: given ?? own };
   });
   return { nodes, problems: [] };
 }
 
-/** The checked configuration; a line for each setting that the old files leave open. */
+/** The checked cluster.yaml. Each setting that gets a default or is adjusted gets a line. */
 export function planCluster(
   old: OldCluster,
   about: {
     readonly nodes: readonly PlannedNode[];
-    /** Name of the cluster by its CIB. */
+    /** The cluster name in the CIB. */
     readonly cibName: string | null;
     /** Null: the default. */
     readonly aloneAfterMs: number | null;
@@ -99,7 +99,7 @@ export function planCluster(
   });
 }
 
-/** The cluster when no file says anything about it: the defaults of `cluster setup`. */
+/** The defaults of `cluster setup`, for an import in which no file describes the cluster. */
 export const NOTHING_KNOWN: OldCluster = {
   clusterName: null,
   nodes: [],
@@ -116,13 +116,13 @@ function showNames(names: readonly string[]): string {
   return `${names.length}, ${names.slice(0, NAMES_SHOWN).join(", ")}${more}`;
 }
 
-function nodesOfWords({ cibNodes, addresses }: NodeWords): readonly OldNode[] {
+function nodesOfHints({ cibNodes, addresses }: NodeHints): readonly OldNode[] {
   if (cibNodes.length > 0) return cibNodes.map(({ name }) => ({ id: null, name, addresses: [] }));
   return [...addresses.keys()].map((name) => ({ id: null, name, addresses: [] }));
 }
 
-/** The name by Pacemaker's rules: its own, else that of the CIB, else an address that is a name. */
-function nameOf(node: OldNode, { cibNodes }: NodeWords): string | null {
+/** A node's name by Pacemaker's rules: its `name`, else the CIB's, else a host name as address. */
+function nameOf(node: OldNode, { cibNodes }: NodeHints): string | null {
   if (node.name !== null) return node.name;
   const [address = ""] = node.addresses;
   const known = cibNodes.find(({ id }) => node.id !== null && id === String(node.id));
@@ -134,7 +134,7 @@ function unnamed(nodes: readonly OldNode[]): readonly Problem[] {
   return nodes
     .filter(({ name }) => name === null)
     .map(({ id, addresses }) =>
-      problem(
+      badOldConfig(
         `node ${addresses[0] ?? id ?? "without a number"}`,
         "has no name",
         "write name: into its node section, or give the CIB too, which knows it by its nodeid",
@@ -142,8 +142,8 @@ function unnamed(nodes: readonly OldNode[]): readonly Problem[] {
     );
 }
 
-/** Problems with options about nodes that do not exist. */
-function unknownWords(names: readonly string[], { addresses, map }: NodeWords): readonly Problem[] {
+/** Problems with `--map` and `--addr` options that name unknown nodes. */
+function checkOptions(names: readonly string[], { addresses, map }: NodeHints): readonly Problem[] {
   const expected = `is not one of the nodes ${names.join(", ")}`;
   const known = new Set([...names, ...names.map((name) => map.get(name) ?? name)]);
   const strange = [...addresses.keys()].filter((name) => !known.has(name));
@@ -153,7 +153,7 @@ function unknownWords(names: readonly string[], { addresses, map }: NodeWords): 
       const path = `--map ${from}=${to}`;
       return { code: "bad-node-map", path, found: from, expected };
     }),
-    ...strange.map((name) => problem(`--addr ${name}`, "", expected)),
+    ...strange.map((name) => badOldConfig(`--addr ${name}`, "", expected)),
   ];
 }
 
@@ -183,7 +183,7 @@ function planToken(given: number | null, lines: ImportLines): number {
   return within;
 }
 
-/** The profile whose token timeout comes closest from below. */
+/** The slowest profile whose token timeout is at most this one; `fast` if there is none. */
 function profileOf(tokenTimeoutMs: number): ClusterConfig["profile"] {
   if (tokenTimeoutMs >= PROFILE_TOKEN_MS.vm) return "vm";
   return tokenTimeoutMs >= PROFILE_TOKEN_MS.lan ? "lan" : "fast";
@@ -209,8 +209,4 @@ function planQuorum(
     lines.change("quorum_timeout_ms", text, null);
   }
   return { ...common, wait_for_all: 0, quorum_timeout_ms: timeoutMs };
-}
-
-function problem(path: string, found: string, expected: string): Problem {
-  return { code: "bad-old-config", path, found, expected };
 }

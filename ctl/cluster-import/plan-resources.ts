@@ -1,15 +1,10 @@
 /** Plans the configuration from the old files: from a CIB, or from the services of rgmanager. */
 import { checkCib } from "../../agent/core/configuration/index.ts";
 import type { Cib, NodeName, Problem } from "../../agent/core/model/index.ts";
-import { planImport } from "../cib-xml/index.ts";
-import { ImportLines } from "./old-cluster.ts";
+import { childOf, planImport } from "../cib-xml/index.ts";
+import { badOldConfig, ImportLines } from "./old-cluster.ts";
 import { type FilePart, inFile, type OldFiles } from "./read-old-files.ts";
-import {
-  countElements,
-  hasServices,
-  readServices,
-  SERVICE_ELEMENTS_MAX,
-} from "./read-rgmanager.ts";
+import { countElements, readServices, SERVICE_ELEMENTS_MAX } from "./read-rgmanager.ts";
 import { KIND_NAMES } from "./recognize-file.ts";
 
 /** The configuration with its lines; `cib` is null when the files hold no resources. */
@@ -20,8 +15,8 @@ export interface ResourcePlan {
 }
 
 /**
- * Plans for a cluster of these nodes; null: not known. Beside a CIB the services of rgmanager do
- * not count: it did not run where Pacemaker did.
+ * Plans the resources for a cluster with these nodes (null: unknown). If there is a CIB, the
+ * services of rgmanager are ignored, because rgmanager did not run alongside Pacemaker.
  */
 export function planResources(
   { cib, services, cluster }: Pick<OldFiles, "cib" | "services" | "cluster">,
@@ -31,12 +26,11 @@ export function planResources(
   },
 ): ResourcePlan {
   if (cib !== null) {
-    // A renaming that the CIB does not know is for the file that names the nodes, where there is
-    // one.
+    // If another file lists the nodes, `--map` may name nodes that only that file has.
     const map = cluster.nodes.length === 0 ? target.map : mapOf(cib.document, target.map);
     const plan = planImport(cib.document, { ...target, map });
     const own = new ImportLines();
-    if (services !== null && hasServices(services.rm)) {
+    if (services !== null && childOf(services.rm, "service") !== null) {
       const text = `the resources come from ${cib.file}`;
       own.drop(`rm of ${services.file}`, text, services.rm.line);
     }
@@ -48,7 +42,7 @@ export function planResources(
   if (count > SERVICE_ELEMENTS_MAX) {
     const path = `${services.file}: line ${services.rm.line}: rm`;
     const expected = `at most ${SERVICE_ELEMENTS_MAX} elements`;
-    const problem = { code: "bad-old-config", path, found: `${count}`, expected };
+    const problem = badOldConfig(path, `${count}`, expected);
     return { cib: null, part: null, problems: [problem] };
   }
   const lines = new ImportLines();
@@ -65,7 +59,7 @@ export function planResources(
   return { cib: made, part, problems: inFile(services.file, checkCib(made, nodes)) };
 }
 
-/** The renamings of nodes that the document knows. */
+/** The entries of the map for nodes that the document has. */
 function mapOf(
   { input }: NonNullable<OldFiles["cib"]>["document"],
   map: ReadonlyMap<NodeName, NodeName>,

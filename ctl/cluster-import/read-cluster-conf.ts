@@ -1,4 +1,4 @@
-/** Reads cluster.conf of cman, RHEL 6 (cluster.conf(5), cman(5)): all but its resources. */
+/** Reads cman's cluster.conf (RHEL 6; cluster.conf(5), cman(5)), except for its resources. */
 import type { Transport } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../cib-xml/index.ts";
 import {
@@ -12,14 +12,14 @@ import {
   UNKNOWN_TRANSPORT,
 } from "./corosync-reasons.ts";
 import {
-  type ImportLines,
+  type FileReading,
   NO_EQUIVALENT,
   type OldCluster,
   type OldNode,
   showPair,
   UNKNOWN,
 } from "./old-cluster.ts";
-import { LINKS_MAX, readCount, readPort, type Wrong } from "./read-numbers.ts";
+import { LINKS_MAX, readCount, readPort } from "./read-numbers.ts";
 
 /** The agent that hands fencing to Pacemaker. */
 const REDIRECTION = "fence_pcmk";
@@ -42,17 +42,12 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["clvmd", "lb-cluster has no cluster file systems"],
 ]);
 
-interface Reading {
-  readonly lines: ImportLines;
-  readonly wrong: Wrong;
-}
-
-/** Reads nodes, links, timings and votes from the file, with a line for each thing. */
-export function readClusterConf(root: XmlElement, lines: ImportLines, wrong: Wrong): OldCluster {
-  const reading = { lines, wrong };
+/** Reads nodes, links, timings and votes, with a report line for each item. */
+export function readClusterConf(reading: FileReading, root: XmlElement): OldCluster {
   const clusterName = attributeOf(root, "name");
-  if (clusterName !== null)
-    lines.carry(`cluster ${showPair("name", clusterName)}`, "name", root.line);
+  if (clusterName !== null) {
+    reading.lines.carry(`cluster ${showPair("name", clusterName)}`, "name", root.line);
+  }
   dropOthers(reading, root, { known: ["name"], reason: "only concerns the file itself" });
   const nodes = childrenOf(childOf(root, "clusternodes"), "clusternode").map((element) =>
     readNode(reading, element),
@@ -64,9 +59,9 @@ export function readClusterConf(root: XmlElement, lines: ImportLines, wrong: Wro
   return { clusterName, nodes, tokenTimeoutMs, ...cman };
 }
 
-/** A line for each attribute of an element that is not read. */
+/** Reports every attribute of the element as dropped, except the `known` ones. */
 function dropOthers(
-  { lines }: Reading,
+  { lines }: FileReading,
   element: XmlElement,
   what: { readonly known: readonly string[]; readonly reason: string },
 ): void {
@@ -76,8 +71,8 @@ function dropOthers(
   }
 }
 
-function readNode(reading: Reading, element: XmlElement): OldNode {
-  const { lines, wrong } = reading;
+function readNode(reading: FileReading, element: XmlElement): OldNode {
+  const { lines } = reading;
   const name = attributeOf(element, "name");
   const id = attributeOf(element, "nodeid");
   const subject = `clusternode ${name ?? ""}`;
@@ -87,10 +82,7 @@ function readNode(reading: Reading, element: XmlElement): OldNode {
   else if (votes !== null) {
     lines.change(`${subject} votes="${votes}"`, ONE_VOTE, element.line);
   }
-  dropOthers(reading, element, {
-    known: ["name", "nodeid", "votes"],
-    reason: NO_EQUIVALENT,
-  });
+  dropOthers(reading, element, { known: ["name", "nodeid", "votes"], reason: NO_EQUIVALENT });
   const addresses = name === null ? [] : [name];
   for (const child of element.children) {
     const altname = child.name === "altname" ? attributeOf(child, "name") : null;
@@ -105,14 +97,14 @@ function readNode(reading: Reading, element: XmlElement): OldNode {
     else lines.drop(`${subject} ${child.name}`, NO_EQUIVALENT, child.line);
   }
   return {
-    id: id === null ? null : readCount({ value: id, line: element.line }, "nodeid", wrong),
+    id: id === null ? null : readCount(reading, { value: id, line: element.line }, "nodeid"),
     name,
     addresses,
   };
 }
 
-/** One line for each device by which a node is fenced. */
-function dropFencing({ lines }: Reading, fence: XmlElement, subject: string): void {
+/** Reports each fence device of a node as dropped. */
+function dropFencing({ lines }: FileReading, fence: XmlElement, subject: string): void {
   for (const method of childrenOf(fence, "method")) {
     const methodName = attributeOf(method, "name") ?? "";
     for (const device of childrenOf(method, "device")) {
@@ -124,7 +116,7 @@ function dropFencing({ lines }: Reading, fence: XmlElement, subject: string): vo
 }
 
 /** Devices hold passwords and addresses of management boards: only their names are shown. */
-function dropFenceDevices({ lines }: Reading, section: XmlElement | null): void {
+function dropFenceDevices({ lines }: FileReading, section: XmlElement | null): void {
   for (const device of childrenOf(section, "fencedevice")) {
     const agent = attributeOf(device, "agent") ?? "";
     const subject = `fencedevice ${attributeOf(device, "name") ?? ""} agent="${agent}"`;
@@ -133,15 +125,15 @@ function dropFenceDevices({ lines }: Reading, section: XmlElement | null): void 
 }
 
 function readCman(
-  reading: Reading,
+  reading: FileReading,
   cman: XmlElement | null,
 ): Pick<OldCluster, "transport" | "multicastGroup" | "port" | "quorum"> {
-  const { lines, wrong } = reading;
-  const value = (name: string): string | null => (cman === null ? null : attributeOf(cman, name));
+  const { lines } = reading;
   const line = cman?.line ?? null;
-  const isTwoNode = value("two_node") === "1";
-  const votes = value("expected_votes");
-  const [twoNode, port] = [value("two_node"), value("port")];
+  const twoNode = attributeOf(cman, "two_node");
+  const votes = attributeOf(cman, "expected_votes");
+  const port = attributeOf(cman, "port");
+  const isTwoNode = twoNode === "1";
   if (twoNode !== null) lines.carry(`cman two_node="${twoNode}"`, "quorum.two_node", line);
   if (!isTwoNode) lines.carry("cman", NO_TWO_NODE, line);
   if (votes !== null) lines.carry(`cman expected_votes="${votes}"`, "quorum.expected_votes", line);
@@ -155,18 +147,18 @@ function readCman(
   return {
     transport,
     multicastGroup: readGroup(reading, cman, transport),
-    port: port === null ? null : readPort(place(port), "cman port", wrong),
+    port: port === null ? null : readPort(reading, place(port), "cman port"),
     quorum: {
       isTwoNode,
-      votesExpected: votes === null ? null : readCount(place(votes), "expected_votes", wrong),
+      votesExpected: votes === null ? null : readCount(reading, place(votes), "expected_votes"),
       waitsForAll: false,
     },
   };
 }
 
-function readTransport({ lines }: Reading, cman: XmlElement | null): Transport {
-  const given = cman === null ? null : attributeOf(cman, "transport");
-  const isBroadcast = cman !== null && attributeOf(cman, "broadcast") === "yes";
+function readTransport({ lines }: FileReading, cman: XmlElement | null): Transport {
+  const given = attributeOf(cman, "transport");
+  const isBroadcast = attributeOf(cman, "broadcast") === "yes";
   const line = cman?.line ?? null;
   if (isBroadcast || given === "udpb") {
     const subject = isBroadcast ? 'cman broadcast="yes"' : 'cman transport="udpb"';
@@ -187,7 +179,7 @@ function readTransport({ lines }: Reading, cman: XmlElement | null): Transport {
 }
 
 function readGroup(
-  { lines }: Reading,
+  { lines }: FileReading,
   cman: XmlElement | null,
   transport: Transport,
 ): string | null {
@@ -196,7 +188,7 @@ function readGroup(
     if (child === multicast) continue;
     lines.drop(`cman ${child.name}`, NO_EQUIVALENT, child.line);
   }
-  const group = multicast === null ? null : attributeOf(multicast, "addr");
+  const group = attributeOf(multicast, "addr");
   if (multicast === null || group === null) return null;
   const subject = `multicast addr="${group}"`;
   if (transport === "udp") lines.carry(subject, "multicast_group", multicast.line);
@@ -208,7 +200,8 @@ function readGroup(
   return transport === "udp" ? group : null;
 }
 
-function readTotem({ lines, wrong }: Reading, totem: XmlElement | null): number | null {
+function readTotem(reading: FileReading, totem: XmlElement | null): number | null {
+  const { lines } = reading;
   if (totem === null) return null;
   for (const [name, value] of Object.entries(totem.attributes)) {
     const subject = `totem ${showPair(name, value)}`;
@@ -222,10 +215,10 @@ function readTotem({ lines, wrong }: Reading, totem: XmlElement | null): number 
   const token = attributeOf(totem, "token");
   return token === null
     ? null
-    : readCount({ value: token, line: totem.line }, "totem token", wrong);
+    : readCount(reading, { value: token, line: totem.line }, "totem token");
 }
 
-function dropSections({ lines }: Reading, root: XmlElement): void {
+function dropSections({ lines }: FileReading, root: XmlElement): void {
   const read = new Set(["cman", "totem", "clusternodes", "fencedevices", "rm"]);
   const seen = new Set<string>();
   for (const { name, line } of root.children) {

@@ -8,8 +8,8 @@ const QUORUM_TIMEOUT = "CMAN_QUORUM_TIMEOUT";
 const LINES_MAX = 2000;
 
 /**
- * Time for which a node that starts alone waits for its peer, in milliseconds; null: nothing is
- * said. With two_node cman has quorum at once, so only the value 0, not to wait, keeps its meaning.
+ * Returns how long a node that starts alone waits for its peer, in milliseconds; null: use the
+ * default. With two_node cman has quorum at once, so only 0 (do not wait) keeps its meaning.
  */
 export function readCmanSettings(text: string, lines: ImportLines): number | null {
   let aloneAfterMs: number | null = null;

@@ -14,27 +14,21 @@ import {
   UNKNOWN_TRANSPORT,
 } from "./corosync-reasons.ts";
 import {
-  type ImportLines,
+  badOldConfig,
+  type FileReading,
   type OldCluster,
   type OldNode,
   showPair,
   UNKNOWN,
 } from "./old-cluster.ts";
 import type { CorosyncEntry, CorosyncSection } from "./parse-corosync.ts";
-import { LINKS_MAX, readCount, readPort, type Wrong } from "./read-numbers.ts";
+import { LINKS_MAX, readCount, readPort } from "./read-numbers.ts";
 
 /** Names of a node's address on each link. */
 const RING_ADDRESS = /^ring(\d)_addr$/;
 
-/** State that the parts of the reading share. */
-interface Reading {
-  readonly lines: ImportLines;
-  readonly wrong: Wrong;
-}
-
-/** Reads the file. Each setting gets a line, and each invalid value is reported to `wrong`. */
-export function readCorosync(root: CorosyncSection, lines: ImportLines, wrong: Wrong): OldCluster {
-  const reading = { lines, wrong };
+/** Reads the file. Each setting gets a report line, and each invalid value a problem. */
+export function readCorosync(reading: FileReading, root: CorosyncSection): OldCluster {
   const totem = merge(root, "totem");
   const transport = readTransport(reading, totem);
   const links = readInterfaces(reading, totem, transport);
@@ -47,7 +41,7 @@ export function readCorosync(root: CorosyncSection, lines: ImportLines, wrong: W
   return { ...settings, ...links, transport, nodes, quorum };
 }
 
-/** All sections of that name as one: a later setting counts, as with corosync. */
+/** Merges all sections of that name. As in corosync, a later setting overrides an earlier one. */
 function merge(parent: CorosyncSection, name: string): CorosyncSection {
   const found = parent.sections.filter((each) => each.name === name);
   return {
@@ -58,8 +52,8 @@ function merge(parent: CorosyncSection, name: string): CorosyncSection {
   };
 }
 
-/** The entry that counts, the last one; each one before it gets a line. Null: there is none. */
-function last(reading: Reading, section: CorosyncSection, name: string): CorosyncEntry | null {
+/** The last entry of that name, or null. Earlier ones are reported as overridden. */
+function last(reading: FileReading, section: CorosyncSection, name: string): CorosyncEntry | null {
   const found = section.entries.filter((each) => each.name === name);
   for (const { value, line } of found.slice(0, -1)) {
     const subject = `${section.name}.${showPair(name, value)}`;
@@ -68,19 +62,24 @@ function last(reading: Reading, section: CorosyncSection, name: string): Corosyn
   return found.at(-1) ?? null;
 }
 
+/** Returns a function that reports a setting of the section as carried over, if it is set. */
+function carrier({ lines }: FileReading, section: CorosyncSection) {
+  return (entry: CorosyncEntry | null, text: string): void => {
+    if (entry === null) return;
+    lines.carry(`${section.name}.${showPair(entry.name, entry.value)}`, text, entry.line);
+  };
+}
+
 function readTotem(
-  reading: Reading,
+  reading: FileReading,
   totem: CorosyncSection,
 ): Pick<OldCluster, "clusterName" | "tokenTimeoutMs"> {
   const { lines } = reading;
   const clusterName = last(reading, totem, "cluster_name");
   const token = last(reading, totem, "token");
-  if (clusterName !== null) {
-    lines.carry(`totem.${showPair("cluster_name", clusterName.value)}`, "name", clusterName.line);
-  }
-  if (token !== null) {
-    lines.carry(`totem.${showPair("token", token.value)}`, "token_timeout_ms", token.line);
-  }
+  const carry = carrier(reading, totem);
+  carry(clusterName, "name");
+  carry(token, "token_timeout_ms");
   const crypto = new Set(["crypto_cipher", "crypto_hash", "secauth"]);
   for (const { name, value, line } of totem.entries) {
     if (["cluster_name", "token", "transport"].includes(name)) continue;
@@ -90,21 +89,22 @@ function readTotem(
   }
   return {
     clusterName: clusterName === null || clusterName.value === "" ? null : clusterName.value,
-    tokenTimeoutMs: token === null ? null : readCount(token, "totem.token", reading.wrong),
+    tokenTimeoutMs: token === null ? null : readCount(reading, token, "totem.token"),
   };
 }
 
 /** The transport. If none is written, corosync 3 uses knet, and earlier releases use multicast. */
-function readTransport(reading: Reading, totem: CorosyncSection): Transport {
+function readTransport(reading: FileReading, totem: CorosyncSection): Transport {
   const { lines } = reading;
   const given = last(reading, totem, "transport");
   const subject = `totem.transport${given === null ? "" : `="${given.value}"`}`;
   const line = given?.line ?? null;
-  switch (given?.value.toLowerCase()) {
+  const transport = given?.value.toLowerCase();
+  switch (transport) {
     case "udp":
     case "udpu":
       lines.carry(subject, "transport", line);
-      return given?.value.toLowerCase() === "udp" ? "udp" : "udpu";
+      return transport;
     case "knet":
       lines.change(subject, "transport udpu: unicast on each link at the same time", line);
       return "udpu";
@@ -123,7 +123,7 @@ function readTransport(reading: Reading, totem: CorosyncSection): Transport {
 }
 
 function readInterfaces(
-  reading: Reading,
+  reading: FileReading,
   totem: CorosyncSection,
   transport: Transport,
 ): Pick<OldCluster, "multicastGroup" | "port"> {
@@ -151,10 +151,10 @@ interface Interface {
   readonly port: number | null;
 }
 
-function readInterface(reading: Reading, section: CorosyncSection, index: number): Interface {
-  const { lines, wrong } = reading;
+function readInterface(reading: FileReading, section: CorosyncSection, index: number): Interface {
+  const { lines } = reading;
   const numbered = section.entries.find(({ name }) => /^(?:ring|link)number$/.test(name));
-  const link = numbered === undefined ? index : (readCount(numbered, "number", wrong) ?? index);
+  const link = numbered === undefined ? index : (readCount(reading, numbered, "number") ?? index);
   let multicastGroup: CorosyncEntry | null = null;
   let port: number | null = null;
   for (const entry of [...section.entries, ...section.sections.flatMap(({ entries }) => entries)]) {
@@ -165,7 +165,7 @@ function readInterface(reading: Reading, section: CorosyncSection, index: number
     } else if (name === "mcastaddr" && link === 0) {
       multicastGroup = entry;
     } else if (name === "mcastport" && link === 0) {
-      port = readPort(entry, "mcastport", wrong);
+      port = readPort(reading, entry, "mcastport");
       lines.change(subject, renderPort(value), line);
     } else if (name === "mcastaddr" || name === "mcastport") {
       lines.drop(subject, "is the same on all links, as for link 0", line);
@@ -176,8 +176,8 @@ function readInterface(reading: Reading, section: CorosyncSection, index: number
   return { link, multicastGroup, port };
 }
 
-function readNode(reading: Reading, section: CorosyncSection): OldNode {
-  const { lines, wrong } = reading;
+function readNode(reading: FileReading, section: CorosyncSection): OldNode {
+  const { lines } = reading;
   const addresses: string[] = [];
   const name = last(reading, section, "name");
   const number = last(reading, section, "nodeid");
@@ -197,18 +197,18 @@ function readNode(reading: Reading, section: CorosyncSection): OldNode {
   }
   if (addresses.length > 0 && addresses[0] === undefined) {
     const path = `line ${section.line}: node ${name?.value ?? ""}`.trim();
-    wrong({ path, found: "ring1_addr alone", expected: "needs ring0_addr too" });
+    reading.problems.push(badOldConfig(path, "ring1_addr alone", "needs ring0_addr too"));
   }
   return {
-    id: number === null ? null : readCount(number, "nodeid", wrong),
+    id: number === null ? null : readCount(reading, number, "nodeid"),
     name: name === null || name.value === "" ? null : name.value,
     addresses: addresses.filter((address) => address !== undefined && address !== ""),
   };
 }
 
 /** `two_node` also switches `wait_for_all` on unless that is set to off (votequorum(5)). */
-function readQuorum(reading: Reading, quorum: CorosyncSection): OldCluster["quorum"] {
-  const { lines, wrong } = reading;
+function readQuorum(reading: FileReading, quorum: CorosyncSection): OldCluster["quorum"] {
+  const { lines } = reading;
   const read = (name: string): CorosyncEntry | null => last(reading, quorum, name);
   const provider = read("provider");
   const [twoNode, votes, wait] = [read("two_node"), read("expected_votes"), read("wait_for_all")];
@@ -225,42 +225,34 @@ function readQuorum(reading: Reading, quorum: CorosyncSection): OldCluster["quor
     lines.change("quorum", "no provider: two_node 1, a node continues alone", null);
     return { isTwoNode: true, votesExpected: null, waitsForAll: false };
   }
-  lines.carry(`quorum.${showPair("provider", provider.value)}`, "votes are counted", provider.line);
+  const carry = carrier(reading, quorum);
+  carry(provider, "votes are counted");
   const isTwoNode = readFlag(reading, twoNode) ?? false;
   const waitsForAll = readFlag(reading, wait) ?? isTwoNode;
-  if (twoNode !== null)
-    lines.carry(`quorum.${showPair("two_node", twoNode.value)}`, "quorum.two_node", twoNode.line);
+  carry(twoNode, "quorum.two_node");
   if (!isTwoNode) lines.carry("quorum", NO_TWO_NODE, null);
-  if (wait !== null)
-    lines.carry(`quorum.${showPair("wait_for_all", wait.value)}`, "quorum.wait_for_all", wait.line);
-  else if (isTwoNode) lines.carry("quorum.wait_for_all", "1, which comes with two_node", null);
-  if (votes !== null)
-    lines.carry(
-      `quorum.${showPair("expected_votes", votes.value)}`,
-      "quorum.expected_votes",
-      votes.line,
-    );
+  carry(wait, "quorum.wait_for_all");
+  if (wait === null && isTwoNode) {
+    lines.carry("quorum.wait_for_all", "1, which comes with two_node", null);
+  }
+  carry(votes, "quorum.expected_votes");
   return {
     isTwoNode,
-    votesExpected: votes === null ? null : readCount(votes, "quorum.expected_votes", wrong),
+    votesExpected: votes === null ? null : readCount(reading, votes, "quorum.expected_votes"),
     waitsForAll,
   };
 }
 
-function readFlag({ wrong }: Reading, entry: CorosyncEntry | null): boolean | null {
+function readFlag({ problems }: FileReading, entry: CorosyncEntry | null): boolean | null {
   if (entry === null) return null;
   if (["1", "yes", "on"].includes(entry.value)) return true;
   if (["0", "no", "off"].includes(entry.value)) return false;
-  wrong({
-    path: `line ${entry.line}: ${entry.name}`,
-    found: entry.value,
-    expected: "must be 0 or 1",
-  });
+  problems.push(badOldConfig(`line ${entry.line}: ${entry.name}`, entry.value, "must be 0 or 1"));
   return null;
 }
 
 /** One line for each setting in sections that are left out as a whole. */
-function dropSections({ lines }: Reading, root: CorosyncSection): void {
+function dropSections({ lines }: FileReading, root: CorosyncSection): void {
   const read = new Set(["totem", "nodelist", "quorum"]);
   const drop = (section: CorosyncSection, path: string, reason: string): void => {
     for (const { name, value, line } of section.entries) {

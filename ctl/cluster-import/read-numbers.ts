@@ -1,15 +1,9 @@
-/** Reads whole numbers in the old files and reports values that are something else. */
+/** Reads whole numbers from the old files, and reports invalid ones. */
 import { CLUSTER_LIMITS } from "../../agent/wire/index.ts";
+import { badOldConfig, type FileReading } from "./old-cluster.ts";
 
-/** Called for each invalid value. */
-export type Wrong = (mistake: {
-  readonly path: string;
-  readonly found: string;
-  readonly expected: string;
-}) => void;
-
-/** A value with its place. */
-export interface PlacedValue {
+/** A value with its line number. */
+interface PlacedValue {
   readonly value: string;
   readonly line: number;
 }
@@ -20,21 +14,21 @@ export const LINKS_MAX = CLUSTER_LIMITS.linksMax;
 /** Largest number that the old cluster managers read: 32 bits. */
 const COUNT_MAX = 2 ** 32 - 1;
 
-/** A whole number up to `COUNT_MAX`; null for any other value, which is reported to `wrong`. */
-export function readCount(entry: PlacedValue, name: string, wrong: Wrong): number | null {
+/** A whole number up to `COUNT_MAX`; any other value is a problem, and gives null. */
+export function readCount(reading: FileReading, entry: PlacedValue, name: string): number | null {
   if (/^\d+$/.test(entry.value) && Number(entry.value) <= COUNT_MAX) return Number(entry.value);
   const path = `line ${entry.line}: ${name}`;
   const expected = `must be a whole number from 0 to ${COUNT_MAX}`;
-  wrong({ path, found: `"${entry.value.slice(0, 40)}"`, expected });
+  reading.problems.push(badOldConfig(path, `"${entry.value.slice(0, 40)}"`, expected));
   return null;
 }
 
 /** A port number that leaves room for the next port too. */
-export function readPort(entry: PlacedValue, name: string, wrong: Wrong): number | null {
-  const port = readCount(entry, name, wrong);
+export function readPort(reading: FileReading, entry: PlacedValue, name: string): number | null {
+  const port = readCount(reading, entry, name);
   const { portMax } = CLUSTER_LIMITS;
   if (port === null || (port >= 1 && port <= portMax)) return port;
   const expected = `must be a port from 1 to ${portMax}`;
-  wrong({ path: `line ${entry.line}: ${name}`, found: `${port}`, expected });
+  reading.problems.push(badOldConfig(`line ${entry.line}: ${name}`, `${port}`, expected));
   return null;
 }

@@ -1,4 +1,4 @@
-/** Sorts the files of one import by what they are: at most one of each kind. */
+/** Reads the files of one import, at most one of each kind. */
 import type { Problem } from "../../agent/core/model/index.ts";
 import {
   childOf,
@@ -7,21 +7,20 @@ import {
   readCibDocument,
   type XmlElement,
 } from "../cib-xml/index.ts";
-import { ImportLines, type OldCluster } from "./old-cluster.ts";
+import { badOldConfig, type FileReading, ImportLines, type OldCluster } from "./old-cluster.ts";
 import { NOTHING_KNOWN } from "./plan-cluster.ts";
 import { readClusterConf } from "./read-cluster-conf.ts";
 import { readCmanSettings } from "./read-cman-settings.ts";
 import { readCorosync } from "./read-corosync.ts";
-import type { Wrong } from "./read-numbers.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";
 
-/** A file as it was named, with its text. */
+/** A file's name as it was typed, and its text. */
 export interface GivenFile {
   readonly file: string;
   readonly text: string;
 }
 
-/** The results of one file, a line for each thing in it. */
+/** The part of the report about one file. */
 export interface FilePart {
   readonly file: string;
   /** Name of this kind of file, for people. */
@@ -29,18 +28,18 @@ export interface FilePart {
   readonly lines: readonly ImportLine[];
 }
 
-/** All files together. */
+/** The contents of all files together. */
 export interface OldFiles {
   readonly cluster: OldCluster;
   readonly parts: readonly FilePart[];
   readonly cib: { readonly file: string; readonly document: ReadDocument } | null;
   /** The services of rgmanager; null: there are none. */
   readonly services: { readonly file: string; readonly rm: XmlElement } | null;
-  /** Time for which a node that starts alone waits for its peer; null: the files do not say it. */
+  /** How long a node that starts alone waits for its peer; null: the files do not set it. */
   readonly aloneAfterMs: number | null;
 }
 
-/** The files, or everything that is wrong with them, with the file in front. */
+/** The contents of the files, or all their problems. */
 export type ReadOldFiles =
   | { readonly kind: "files"; readonly files: OldFiles }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -66,35 +65,35 @@ export function readOldFiles(given: readonly GivenFile[], clockMs: number): Read
     aloneAfterMs: null,
   };
   for (const { file, content } of known) {
-    const lines = new ImportLines();
-    const wrong: Wrong = (mistake) =>
-      problems.push(...inFile(file, [{ code: "bad-old-config", ...mistake }]));
     if (content.kind === "cib") {
       const document = readCibDocument(content.text, { clockMs });
       if (document.kind === "refused") problems.push(...inFile(file, document.problems));
       else files = { ...files, cib: { file, document } };
       continue;
     }
-    files = { ...files, ...readFile({ file, content }, lines, wrong) };
-    const part = { file, what: KIND_NAMES[content.kind], lines: lines.lines };
-    files = { ...files, parts: [...files.parts, part] };
+    const reading: FileReading = { lines: new ImportLines(), problems: [] };
+    const read = readFile(reading, file, content);
+    const part = { file, what: KIND_NAMES[content.kind], lines: reading.lines.lines };
+    files = { ...files, ...read, parts: [...files.parts, part] };
+    problems.push(...inFile(file, reading.problems));
   }
   return problems.length > 0 ? { kind: "refused", problems } : { kind: "files", files };
 }
 
 function readFile(
-  { file, content }: { readonly file: string; readonly content: Exclude<Known, { kind: "cib" }> },
-  lines: ImportLines,
-  wrong: Wrong,
+  reading: FileReading,
+  file: string,
+  content: Exclude<Known, { kind: "cib" }>,
 ): Partial<OldFiles> {
+  const { lines } = reading;
   switch (content.kind) {
     case "corosync":
-      return { cluster: readCorosync(content.root, lines, wrong) };
+      return { cluster: readCorosync(reading, content.root) };
     case "cmanSettings":
       return { aloneAfterMs: readCmanSettings(content.text, lines) };
     case "clusterConf": {
       const { root, comments } = content;
-      const cluster = readClusterConf(root, lines, wrong);
+      const cluster = readClusterConf(reading, root);
       if (comments > 0) lines.drop("comments", `${comments} XML comments are not kept`, null);
       const rm = childOf(root, "rm");
       return { cluster, services: rm === null ? null : { file, rm } };
@@ -114,20 +113,16 @@ function checkKinds(
     [of("cmanSettings"), "are both settings of cman: give only one"],
   ] as const;
   const problems = twice.flatMap(([files, expected]) =>
-    files.length < 2 ? [] : [problem(files.join(" and "), expected)],
+    files.length < 2 ? [] : [badOldConfig(files.join(" and "), "", expected)],
   );
   const [settings] = of("cmanSettings");
   if (settings !== undefined && of("clusterConf").length === 0) {
-    problems.push(problem(settings, "belongs to a cluster.conf of cman: give that too"));
+    problems.push(badOldConfig(settings, "", "belongs to a cluster.conf of cman: give that too"));
   }
   return problems;
 }
 
-function problem(path: string, expected: string): Problem {
-  return { code: "bad-old-config", path, found: "", expected };
-}
-
-/** Problems with the file in front, because several are read at once. */
+/** Prefixes each problem with the file name, because several files are read at once. */
 export function inFile(file: string, problems: readonly Problem[]): readonly Problem[] {
   return problems.map((each) => ({ ...each, path: `${file}: ${each.path}` }));
 }

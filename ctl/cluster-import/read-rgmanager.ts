@@ -1,4 +1,4 @@
-/** Reads the section rm of cluster.conf: services of rgmanager as groups (RHEL 6). */
+/** Reads the `rm` section of cluster.conf (RHEL 6): rgmanager's services become groups. */
 import {
   type Cib,
   emptyCib,
@@ -6,15 +6,13 @@ import {
   type LocationConstraint,
   type OperationDefinition,
   type Primitive,
+  renderResourceAgentName,
 } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, idPool, type XmlElement } from "../cib-xml/index.ts";
 import { NO_EQUIVALENT, showPair } from "./old-cluster.ts";
 import { readDomain, readPolicy, readSeconds } from "./rgmanager-policy.ts";
 import { type OldResource, translateResource } from "./rgmanager-resources.ts";
-import type { ServiceReading } from "./service-reading.ts";
-
-/** Names of resources by their type; all others are named by `name`. */
-const PRIMARY: ReadonlyMap<string, string> = new Map([["ip", "address"]]);
+import { nameAttributeOf, nameOf, type ServiceReading } from "./service-reading.ts";
 
 /** Order in which rgmanager starts the children of a service; the other types follow as written. */
 const START_LEVELS = [
@@ -32,17 +30,12 @@ const START_LEVELS = [
 /** Most elements of the section that are read; a configuration has room for fewer resources. */
 export const SERVICE_ELEMENTS_MAX = 5000;
 
-/** True when there is something to import. */
-export function hasServices(rm: XmlElement | null): boolean {
-  return childrenOf(rm, "service").length > 0;
-}
-
 /** Number of elements below this one, at any depth. */
 export function countElements({ children }: XmlElement): number {
   return children.reduce((sum, child) => sum + 1 + countElements(child), 0);
 }
 
-/** The configuration that the services become, with a line for each thing. */
+/** Converts the services to a configuration, with a report line for each item. */
 export function readServices(given: Omit<ServiceReading, "takeId" | "shared">): Cib {
   const empty = emptyCib(given.nodes);
   const pool = idPool(empty);
@@ -109,7 +102,7 @@ function readService(
   const { lines, takeId } = reading;
   const name = nameOf(service);
   const subject = `service ${name}`;
-  const found = flatten(reading, service, 0);
+  const found = flatten(reading, service);
   const groupId = takeId(name === "" ? "service" : name);
   const policy = readPolicy(service, lines);
   const members = found.flatMap(({ resource, element }) => {
@@ -140,8 +133,8 @@ interface Found {
   readonly element: XmlElement;
 }
 
-/** The resources of a tree in the order of their starts: a parent before its children. */
-function flatten(reading: ServiceReading, parent: XmlElement, depth: number): readonly Found[] {
+/** The resources of a tree in start order: a parent before its children. */
+function flatten(reading: ServiceReading, parent: XmlElement, depth = 0): readonly Found[] {
   const level = (name: string): number => {
     const at = START_LEVELS.indexOf(name);
     return at === -1 ? START_LEVELS.length : at;
@@ -159,7 +152,7 @@ function flatten(reading: ServiceReading, parent: XmlElement, depth: number): re
 function lookUp({ shared }: ServiceReading, element: XmlElement): OldResource {
   const reference = attributeOf(element, "ref");
   const found = reference === null ? undefined : shared.get(`${element.name} ${reference}`);
-  const primary = PRIMARY.get(element.name) ?? "name";
+  const primary = nameAttributeOf(element);
   const { ref: _, ...own } = element.attributes;
   const attributes = {
     ...(reference === null ? {} : { [primary]: reference }),
@@ -185,8 +178,7 @@ function readMember(
     return null;
   }
   const id = takeId(read.base);
-  const { standard, provider, type } = read.agent;
-  const agent = [standard, provider, type].filter((part) => part !== null).join(":");
+  const agent = renderResourceAgentName(read.agent);
   const values = Object.entries(read.parameters).map((pair) => pair.join("="));
   lines.carry(subject, `${id}: ${[agent, ...values].join(" ")}`, resource.line);
   for (const text of read.changes) lines.change(subject, text, resource.line);
@@ -211,7 +203,7 @@ function readMember(
   };
 }
 
-/** The interval that an `action` of the place sets for the plain status check, in milliseconds. */
+/** The interval of the element's plain status check in milliseconds; null: use the default. */
 function readInterval(element: XmlElement): number | null {
   const action = childrenOf(element, "action").find(
     (each) =>
@@ -220,8 +212,4 @@ function readInterval(element: XmlElement): number | null {
   );
   const seconds = readSeconds(attributeOf(action ?? element, "interval"));
   return seconds !== null && seconds < 86_400 ? seconds * 1000 : null;
-}
-
-function nameOf(element: XmlElement): string {
-  return attributeOf(element, PRIMARY.get(element.name) ?? "name") ?? "";
 }

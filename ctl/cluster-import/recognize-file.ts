@@ -1,9 +1,10 @@
-/** Tells the kinds of files apart by what is in them. */
+/** Recognizes the kind of a file by its content. */
 import type { Problem } from "../../agent/core/model/index.ts";
 import { parseXml, type XmlElement } from "../cib-xml/index.ts";
+import { badOldConfig } from "./old-cluster.ts";
 import { type CorosyncSection, parseCorosync } from "./parse-corosync.ts";
 
-/** A file as what it is, with its content as far as parsed. */
+/** A recognized file, with its content as far as it was parsed. */
 export type OldFile =
   | { readonly kind: "cib"; readonly text: string }
   | { readonly kind: "clusterConf"; readonly root: XmlElement; readonly comments: number }
@@ -26,15 +27,15 @@ const EXPECTED =
 const LENGTH_MAX = 1024 * 1024;
 
 /**
- * The kind of a text, by its first line that says something. A byte order mark is a blank to
- * `trim`, and no part of the document to the parser of XML.
+ * Recognizes a file by its first line that is neither blank nor a comment. A byte order mark needs
+ * no handling: `trim` and the XML parser both skip it.
  */
 export function recognizeFile(text: string): OldFile {
   if (text.includes("\0")) return refuse("file", "holds NUL bytes", EXPECTED);
   const first = firstLine(text);
   if (first === null) return refuse("file", "empty", EXPECTED);
   if (first.text.startsWith("<")) return recognizeXml(text);
-  // A longer file with such a beginning is refused below.
+  // A longer file that begins this way is refused below.
   if (/^[A-Z][A-Z0-9_]*=/.test(first.text) && text.length <= LENGTH_MAX) {
     return { kind: "cmanSettings", text };
   }
@@ -58,13 +59,13 @@ function recognizeXml(text: string): OldFile {
   return refuse(`line ${root.line}`, `element ${root.name}`, EXPECTED);
 }
 
-/** Parts that may stand before the first element, by their beginning and end. */
+/** Opening and closing marks of the parts that may precede the first element. */
 const PROLOGUE = [
   ["<?", "?>"],
   ["<!--", "-->"],
 ] as const;
 
-/** The name of the first element; the parser finds whatever is wrong before it. */
+/** The name of the first element; mistakes before it are left to the parser. */
 function firstElement(text: string): string {
   let at = text.indexOf("<");
   for (;;) {
@@ -91,5 +92,5 @@ function firstLine(text: string): { readonly text: string; readonly line: number
 }
 
 function refuse(path: string, found: string, expected: string): OldFile {
-  return { kind: "refused", problems: [{ code: "bad-old-config", path, found, expected }] };
+  return { kind: "refused", problems: [badOldConfig(path, found, expected)] };
 }

@@ -6,10 +6,11 @@ import {
 } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../cib-xml/index.ts";
 import { type ImportLines, showPair, UNKNOWN } from "./old-cluster.ts";
-import type { ServiceReading } from "./service-reading.ts";
+import { nameOf, type ServiceReading } from "./service-reading.ts";
 
-/** Score of a preferred node; below `STAYS`, so that a service that is to stay ignores it. */
+/** Score of a preferred node. It is below `STAYS`, so a service without failback ignores it. */
 const PREFERENCE = 100;
+/** Stickiness of a service that stays where it is. */
 const STAYS = "1000";
 
 /** Reasons why attributes of a service are left out. */
@@ -23,7 +24,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
 
 const KNOWN = ["name", "domain", "autostart", "recovery", "max_restarts", "restart_expire_time"];
 
-/** Settings that hold for every member of a service. */
+/** Settings that apply to every member of a service. */
 export interface ServicePolicy {
   readonly meta: NameValues;
   /** The `on-fail` of the monitors; null: the default. */
@@ -43,11 +44,8 @@ export function readPolicy(service: XmlElement, lines: ImportLines): ServicePoli
   }
   const starts = !["0", "no"].includes(value("autostart") ?? "1");
   if (value("autostart") !== null) {
-    lines.carry(
-      subject("autostart"),
-      starts ? "starts by itself" : "target-role=Stopped",
-      service.line,
-    );
+    const text = starts ? "starts by itself" : "target-role=Stopped";
+    lines.carry(subject("autostart"), text, service.line);
   }
   const stopped = starts ? {} : { "target-role": "Stopped" };
   const recovery = value("recovery");
@@ -73,7 +71,7 @@ export function readPolicy(service: XmlElement, lines: ImportLines): ServicePoli
   }
 }
 
-/** Restarts that are allowed here before the service moves, and when they are forgotten. */
+/** Meta attributes for the restarts allowed before the service moves, and for their expiry. */
 function readRestarts(service: XmlElement, lines: ImportLines): NameValues {
   const restarts = Number(attributeOf(service, "max_restarts") ?? "0");
   const expiry = attributeOf(service, "restart_expire_time");
@@ -93,7 +91,7 @@ function readRestarts(service: XmlElement, lines: ImportLines): NameValues {
   return meta;
 }
 
-/** Seconds, or a number with s, m, h or d behind it; null: none, or for ever. */
+/** Seconds of a number with an optional unit (s, m, h, d); null if missing, invalid or 0. */
 export function readSeconds(text: string | null): number | null {
   const [, digits, unit = "s"] = /^(\d{1,7})([smhd]?)$/.exec(text ?? "") ?? [];
   const factors: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
@@ -101,7 +99,7 @@ export function readSeconds(text: string | null): number | null {
   return seconds > 0 ? seconds : null;
 }
 
-/** Constraints of the service's failover domain, and whether it goes back to its node. */
+/** Constraints for the service's failover domain, and the stickiness for its failback. */
 export function readDomain(
   reading: ServiceReading,
   service: XmlElement,
@@ -134,7 +132,7 @@ export function readDomain(
   return { constraints, meta: goesBack ? { "resource-stickiness": "0" } : stays };
 }
 
-/** Scores of nodes: above 0 preferred, -INFINITY forbidden; a node without one is not there. */
+/** Scores of nodes: above 0 is preferred, -INFINITY is banned. Neutral nodes are left out. */
 function scoreNodes(
   { nodes, rename, lines }: ServiceReading,
   domain: XmlElement,
@@ -153,7 +151,7 @@ function scoreNodes(
   if (isOn(domain, "restricted") && names.length > 0 && outside.length > 0) {
     return outside.map((node) => ({ node, score: -INFINITY_SCORE }));
   }
-  // Of an open domain the members come before the others; of an ordered one, by priority.
+  // An unrestricted domain prefers its members; if all nodes are members, priority decides.
   if (outside.length > 0) return names.map((node) => ({ node, score: PREFERENCE }));
   if (!isOn(domain, "ordered")) return [];
   const best = Math.min(...members.map(({ priority }) => priority));
@@ -165,8 +163,4 @@ function scoreNodes(
 
 function isOn(element: XmlElement, name: string): boolean {
   return ["1", "yes", "on"].includes(attributeOf(element, name) ?? "");
-}
-
-function nameOf(element: XmlElement): string {
-  return attributeOf(element, "name") ?? "";
 }

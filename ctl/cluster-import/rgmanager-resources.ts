@@ -1,9 +1,9 @@
-/** Resources of rgmanager that have an agent here: ip, script, apache (RHEL 6). */
+/** Translates the rgmanager resources (RHEL 6) that have an agent here: ip, script, apache. */
 import type { NameValues, ResourceAgentName } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../agent/wire/index.ts";
 import { NO_EQUIVALENT, showPair, UNKNOWN } from "./old-cluster.ts";
 
-/** One resource of a service, with the attributes of the place that names it and of its own. */
+/** One resource of a service, with the attributes of both its reference and its definition. */
 export interface OldResource {
   readonly type: string;
   readonly name: string;
@@ -19,11 +19,11 @@ export type Translation =
       readonly base: string;
       readonly agent: ResourceAgentName;
       readonly parameters: NameValues;
-      /** Interval at which rgmanager checks it unless told otherwise. */
+      /** rgmanager's default interval for checking it. */
       readonly monitorMs: number;
-      /** Things that have another meaning now. */
+      /** Report texts about settings whose meaning changes. */
       readonly changes: readonly string[];
-      /** Attributes without a place here, with the reason. */
+      /** Attributes that have no equivalent, each with the reason. */
       readonly leftOut: readonly (readonly [pair: string, reason: string])[];
     }
   | { readonly kind: "none"; readonly reason: string };
@@ -62,7 +62,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["smb", "systemd:smb"],
 ]);
 
-/** Translates a resource into its form here. */
+/** Translates one resource of rgmanager. */
 export function translateResource(resource: OldResource): Translation {
   switch (resource.type) {
     case "ip":
@@ -85,7 +85,7 @@ function translateIp({ attributes }: OldResource): Translation {
   if (addressFamily(ip) === null || !isMask || more !== undefined) {
     return { kind: "none", reason: "must be ADDRESS or ADDRESS/PREFIX" };
   }
-  const nic = attributes["prefer_interface"];
+  const nic = attributes["prefer_interface"] ?? "";
   return {
     kind: "resource",
     base: `ip_${ip}`,
@@ -93,10 +93,10 @@ function translateIp({ attributes }: OldResource): Translation {
     parameters: {
       ip,
       ...(mask === undefined ? {} : { cidr_netmask: mask }),
-      ...(nic === undefined || nic === "" ? {} : { nic }),
+      ...(nic === "" ? {} : { nic }),
     },
     monitorMs: IP_MONITOR_MS,
-    changes: nic === undefined || nic === "" ? [] : [`prefer_interface is nic=${nic}, no other`],
+    changes: nic === "" ? [] : [`prefer_interface is nic=${nic}, no other`],
     leftOut: leftOut(attributes, ["address", "prefer_interface"]),
   };
 }
