@@ -1,4 +1,4 @@
-/** Asks the network who has the addresses that the cluster is to hold. */
+/** Asks the network whether the cluster's virtual addresses are already in use. */
 import { hostname } from "node:os";
 import { addressFamily } from "../../agent/wire/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
@@ -9,7 +9,7 @@ import { asList, parseJson } from "./parse-json.ts";
 const ARPING_MAX_MS = 5000;
 const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
 
-/** Finds addresses that a machine has already, and those that no network of this host has. */
+/** Finds addresses that a machine already has, and those outside this host's networks. */
 export async function askOwners(addresses: readonly string[]): Promise<readonly OwnFinding[]> {
   return (await Promise.all(addresses.map(askOwner))).flat();
 }

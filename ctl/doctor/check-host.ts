@@ -5,9 +5,9 @@ import { canonicalAddress } from "../../agent/wire/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, type FixStep, type OwnFinding, renderStep } from "./doctor-finding.ts";
 
-/** Settings that survive a restart of the host. */
+/** File of kernel settings that survive a reboot. */
 const SYSCTL_FILE = "/etc/sysctl.d/90-lb-cluster.conf";
-/** The kernel answers no ARP question from this value on. */
+/** From this value of arp_ignore on, the kernel answers no ARP request. */
 const ARP_IGNORES_ALL = 8;
 const STATUS_ADVICE =
   '"<Location /server-status> SetHandler server-status Require local </Location>" in httpd.conf, ' +
@@ -15,7 +15,7 @@ const STATUS_ADVICE =
 
 type Check = (facts: DoctorFacts) => readonly OwnFinding[];
 
-/** All of them, the most urgent first. */
+/** All checks, the most urgent first. */
 const CHECKS: readonly Check[] = [
   checkServers,
   checkManagers,
@@ -29,7 +29,7 @@ const CHECKS: readonly Check[] = [
   checkWatchdog,
 ];
 
-/** Finds all that is wrong on one host. */
+/** Finds everything that is wrong on one host. */
 export function checkHost(facts: DoctorFacts): readonly OwnFinding[] {
   return CHECKS.flatMap((check) => check(facts));
 }
@@ -47,7 +47,7 @@ function checkServers({ name: host, enabledServers }: DoctorFacts): readonly Own
     doctorFinding("server-starts-itself", {
       host,
       text: `${unit} is enabled in systemd; only the cluster should start it`,
-      // Without --now: it may serve clients at this moment.
+      // Without --now, because the server may be serving clients right now.
       steps: [{ words: ["systemctl", "disable", unit] }],
     }),
   );
@@ -81,32 +81,19 @@ function checkNetworks({ name: host, nics }: DoctorFacts): readonly OwnFinding[]
     const other = nics.slice(index + 1).find((each) => isInSameNetwork(nic, each));
     if (other === undefined) return [];
     const both = [nic, other];
-    const names = both.map(({ name }) => name);
-    const isMixed = both.some(({ switches }) => switches.arp_ignore === 0);
-    const isStrict = both.some(({ switches }) => switches.rp_filter === 1);
-    const mixed = `${names.join(" and ")} are on the same network, and each answers for both`;
-    const strict = `${names.join(" and ")} are on the same network, and rp_filter is 1 (strict)`;
-    const announce = setSwitch("all", "arp_announce", 2);
-    return [
-      ...(isMixed
-        ? [
-            doctorFinding("two-in-one-network", {
-              host,
-              text: mixed,
-              steps: [...setSwitch("all", "arp_ignore", 1), ...announce],
-            }),
-          ]
-        : []),
-      ...(isStrict
-        ? [
-            doctorFinding("strict-return-path", {
-              host,
-              text: strict,
-              steps: names.flatMap((name) => setSwitch(name, "rp_filter", 2)),
-            }),
-          ]
-        : []),
-    ];
+    const shared = `${nic.name} and ${other.name} are on the same network`;
+    const findings: OwnFinding[] = [];
+    if (both.some(({ switches }) => switches.arp_ignore === 0)) {
+      const text = `${shared}, and each answers for both`;
+      const steps = [...setSwitch("all", "arp_ignore", 1), ...setSwitch("all", "arp_announce", 2)];
+      findings.push(doctorFinding("two-in-one-network", { host, text, steps }));
+    }
+    if (both.some(({ switches }) => switches.rp_filter === 1)) {
+      const text = `${shared}, and rp_filter is 1 (strict)`;
+      const steps = both.flatMap(({ name }) => setSwitch(name, "rp_filter", 2));
+      findings.push(doctorFinding("strict-return-path", { host, text, steps }));
+    }
+    return findings;
   });
 }
 
@@ -134,26 +121,18 @@ function checkSelinux({ name: host, selinux, versions }: DoctorFacts): readonly 
   const refused = selinux.refused.filter((name) =>
     /^(?:httpd|nginx|haproxy|node|lb-|arping|ip$)/.test(name),
   );
-  return [
-    ...(refused.length === 0
-      ? []
-      : [
-          doctorFinding("selinux-denials", {
-            host,
-            text: `SELinux denied access today to ${refused.join(", ")}`,
-            fix: "ausearch -m avc -ts today | audit2why",
-          }),
-        ]),
-    ...(selinux.mayProxy === false && hasProxy
-      ? [
-          doctorFinding("selinux-proxy", {
-            host,
-            text: "SELinux does not let httpd and nginx connect to other servers",
-            fix: "setsebool -P httpd_can_network_connect on",
-          }),
-        ]
-      : []),
-  ];
+  const findings: OwnFinding[] = [];
+  if (refused.length > 0) {
+    const text = `SELinux denied access today to ${refused.join(", ")}`;
+    const fix = "ausearch -m avc -ts today | audit2why";
+    findings.push(doctorFinding("selinux-denials", { host, text, fix }));
+  }
+  if (selinux.mayProxy === false && hasProxy) {
+    const text = "SELinux does not let httpd and nginx connect to other servers";
+    const fix = "setsebool -P httpd_can_network_connect on";
+    findings.push(doctorFinding("selinux-proxy", { host, text, fix }));
+  }
+  return findings;
 }
 
 function checkStatusPage({ name: host, pageStatus }: DoctorFacts): readonly OwnFinding[] {
@@ -165,11 +144,12 @@ function checkStatusPage({ name: host, pageStatus }: DoctorFacts): readonly OwnF
 function checkFirewall({ name: host, nics, port }: DoctorFacts): readonly OwnFinding[] {
   const closed = nics.flatMap(({ zone }) => (zone === null || zone.isOpen ? [] : [zone.name]));
   return [...new Set(closed)].map((zone) => {
-    const what = port === 5405 ? ["--add-service=lb-cluster"] : openPorts(port);
+    const ports = [port, port + 1].map((each) => `--add-port=${each}/udp`);
+    const what = port === 5405 ? ["--add-service=lb-cluster"] : ports;
     return doctorFinding("firewall-closed", {
       host,
       text: `zone ${zone} of firewalld does not let UDP ${port} and ${port + 1} in`,
-      // Both now and after a restart; a reload would drop rules that are only in force now.
+      // Opened both now and permanently, because a reload would drop other runtime-only rules.
       steps: [[], ["--permanent"]].map((when) => ({
         words: ["firewall-cmd", ...when, `--zone=${zone}`, ...what],
       })),
@@ -177,14 +157,9 @@ function checkFirewall({ name: host, nics, port }: DoctorFacts): readonly OwnFin
   });
 }
 
-function openPorts(port: number): readonly string[] {
-  return [port, port + 1].map((each) => `--add-port=${each}/udp`);
-}
-
 /**
- * Checks the interfaces that connect the nodes, which have one of these addresses. Without an
- * address each interface may become one. The addresses that the cluster holds, and other networks,
- * are none of them.
+ * Checks the interfaces that connect the nodes, which are those with one of `linkAddresses`. If
+ * that list is empty, any interface may become a link, so all are checked.
  */
 export function checkLinks(
   facts: DoctorFacts,
@@ -199,7 +174,7 @@ export function checkLinks(
   return [checkFirewall, checkLeases].flatMap((check) => check({ ...facts, nics }));
 }
 
-/** Finds addresses that may change. */
+/** Finds DHCP addresses, which may change. */
 function checkLeases({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
   return nics.flatMap((nic) =>
     nic.addresses
@@ -239,7 +214,7 @@ function checkOwnName({ name: host, hostsLines }: DoctorFacts): readonly OwnFind
   return [doctorFinding("name-unclear", { host, text, fix })];
 }
 
-/** Finds a line of the hosts file that gives the other host's name to another address. */
+/** Finds a line of /etc/hosts that maps the other host's name to a wrong address. */
 export function checkPeerName(
   { name: host, hostsLines }: Pick<DoctorFacts, "name" | "hostsLines">,
   peer: { readonly name: string; readonly addresses: readonly string[] },

@@ -11,12 +11,12 @@ const TRIP_MAX_MS = 100;
 /** Half of the usual token timeout. */
 const STALL_MAX_MS = 500;
 const CLOCKS_MAX_MS = 10_000;
-/** This many drops are no accident: the other host sends 20 packets a second on each way. */
+/** This many drops are no coincidence: the other host sends 20 packets a second on each way. */
 const DROPS_MIN = 60;
 /** Name of the setting that has the digest of cluster.yaml. */
 export const CLUSTER_FILE = "cluster.yaml";
 
-/** One way in numbers, for people and programs. */
+/** The measurements of one way in one direction, for the text and JSON output. */
 export interface MeasuredWay {
   readonly from: string;
   readonly to: string;
@@ -30,23 +30,23 @@ export interface MeasuredWay {
   readonly bytesMax: number;
 }
 
-/** Round trips on one link, in milliseconds: the network's time, and that of busy hosts. */
+/** Round trips on one link in milliseconds, including any delay on busy hosts. */
 export interface RoundTrip {
   readonly local: string;
   readonly peer: string;
   readonly quickestMs: number;
-  /** Half of them took no longer. */
+  /** The median. */
   readonly usualMs: number;
   readonly longestMs: number;
 }
 
-/** Both hosts by name, as findings call them. */
+/** The names of both hosts, as findings show them. */
 interface Names {
   readonly here: string;
   readonly there: string;
 }
 
-/** Each way in both directions. */
+/** The measurements of each way in both directions. */
 export function measureWays({ meeting }: Pick<Met, "meeting">): readonly MeasuredWay[] {
   return meeting.ways.flatMap((way, index) => {
     const { local, peer, port, group } = way;
@@ -87,13 +87,13 @@ export function measureTrips({ meeting }: Pick<Met, "meeting">): readonly RoundT
   });
 }
 
-/** Finds what is wrong between the hosts; one that was never heard is one finding. */
+/** Finds what is wrong between the hosts. A host that was never heard gives a single finding. */
 export function checkMeeting(met: Met, own: HostReport): readonly OwnFinding[] {
   const { meeting, self } = met;
   const there = meeting.report?.name ?? meeting.ways[0]?.peer ?? "";
   const names = { here: own.name, there };
   const { last } = meeting;
-  if (last === null) return [tellSilence(met, names), ...checkStall(names.here, self)];
+  if (last === null) return [explainSilence(met, names), ...checkStall(names.here, self)];
   return [
     ...meeting.ways.flatMap((way, index) => {
       const [here, heardThere] = heardOn(meeting, index);
@@ -125,35 +125,27 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly OwnF
   const { way, from, to } = direction;
   const what = `${way.group === null ? "UDP" : `multicast ${way.group},`} port ${way.port}`;
   const path = `${what} from ${from} to ${to}`;
-  if (heard === undefined) return [tellBlocked(path, direction)];
+  if (heard === undefined) return [explainBlocked(path, direction)];
   const loss = lossPercent(heard);
   const { largest, tried } = heard;
-  return [
-    ...(loss > LOSS_MAX_PERCENT
-      ? [
-          doctorFinding("packets-lost", {
-            host: "",
-            text: `${path}: ${loss} % of packets are lost`,
-          }),
-        ]
-      : []),
-    ...(largest < tried
-      ? [
-          doctorFinding("large-packets-lost", {
-            host: "",
-            // The cluster's own packets are smaller than most links allow.
-            affects: largest < PACKET_BYTES_MAX ? "failover" : "nothing",
-            text:
-              `packets of ${tried} bytes from ${from} to ${to} do not arrive on the link of ` +
-              `${way.local}, but packets of ${largest} bytes do`,
-            fix: "compare the MTU on both hosts and on the switch: ip link",
-          }),
-        ]
-      : []),
-  ];
+  const findings: OwnFinding[] = [];
+  if (loss > LOSS_MAX_PERCENT) {
+    const text = `${path}: ${loss} % of packets are lost`;
+    findings.push(doctorFinding("packets-lost", { host: "", text }));
+  }
+  if (largest < tried) {
+    // The cluster's own packets are smaller than most links allow.
+    const affects = largest < PACKET_BYTES_MAX ? "failover" : "nothing";
+    const text =
+      `packets of ${tried} bytes from ${from} to ${to} do not arrive on the link of ` +
+      `${way.local}, but packets of ${largest} bytes do`;
+    const fix = "compare the MTU on both hosts and on the switch: ip link";
+    findings.push(doctorFinding("large-packets-lost", { host: "", affects, text, fix }));
+  }
+  return findings;
 }
 
-function tellBlocked(path: string, { way, from, to, drops, error }: Direction): OwnFinding {
+function explainBlocked(path: string, { way, from, to, drops, error }: Direction): OwnFinding {
   const open = openPorts(way);
   if (error?.last === "EPERM") {
     const text = `${path}: the firewall of ${from} does not let it out`;
@@ -178,20 +170,20 @@ function tellBlocked(path: string, { way, from, to, drops, error }: Direction): 
 }
 
 function openPorts({ port }: Way): string {
-  const firewalld = port === 5405 || port === 5406 ? "--add-service=lb-cluster" : undefined;
-  const words = firewalld ?? `--add-port=${port}/udp`;
+  const words =
+    port === 5405 || port === 5406 ? "--add-service=lb-cluster" : `--add-port=${port}/udp`;
   return (
     `firewall-cmd --permanent ${words}; firewall-cmd --reload ` +
     `(nftables: nft insert rule inet filter input udp dport ${port} accept)`
   );
 }
 
-/** Nothing came at all: the kernel's own answers tell the reasons apart. */
-function tellSilence(met: Met, { here, there }: Names): OwnFinding {
+/** Explains a host that was never heard, by the errors and counters of the local kernel. */
+function explainSilence(met: Met, { here, there }: Names): OwnFinding {
   const { meeting, errors, self, peerCommand } = met;
   const [way] = meeting.ways;
   const open = way === undefined ? "" : openPorts(way);
-  const said = errors.map(({ last }) => last);
+  const codes = errors.map(({ last }) => last);
   if (meeting.foreignCount > 0) {
     const text = "sends unexpected packets: lb-agent, or another release of lbctl, runs there";
     const fix = 'run "lbctl doctor" there, without --peer, or start lb-agent here';
@@ -201,19 +193,19 @@ function tellSilence(met: Met, { here, there }: Names): OwnFinding {
     const text = `its firewall blocks everything that ${there} sends`;
     return doctorFinding("way-blocked", { host: here, text, fix: open });
   }
-  if (said.includes("EPERM")) {
+  if (codes.includes("EPERM")) {
     const text = `its firewall does not let packets to ${there} out`;
     return doctorFinding("way-blocked", { host: here, text, fix: "nft list ruleset" });
   }
-  if (said.every((code) => LINK_DOWN.includes(code))) {
+  if (codes.every((code) => LINK_DOWN.includes(code))) {
     const text = `its link to ${there} is down, or lacks its address`;
     return doctorFinding("way-blocked", { host: here, text, fix: "ip link; ip address" });
   }
-  if (said.includes("EHOSTUNREACH")) {
+  if (codes.includes("EHOSTUNREACH")) {
     const text = `its firewall rejects packets from ${here}`;
     return doctorFinding("way-blocked", { host: there, text, fix: open });
   }
-  if (said.includes("ECONNREFUSED")) {
+  if (codes.includes("ECONNREFUSED")) {
     const text = "answers, but lbctl doctor is not listening there";
     return doctorFinding("peer-silent", { host: there, text, fix: peerCommand });
   }
@@ -248,30 +240,26 @@ function checkClocks({ meeting }: Met, { here, there }: Names): readonly OwnFind
   return [doctorFinding("clocks-apart", { host: "", text, fix })];
 }
 
-/** One finding for all versions and settings that are not the same. */
+/** One finding for a different cluster.yaml, and one for all other differences. */
 export function compareHosts(one: HostReport, other: HostReport): readonly OwnFinding[] {
-  const [here, there] = [one, other].map(
-    ({ settings, release }): NameValues => ({ ...settings, lbctl: release }),
-  );
+  const here: NameValues = { ...one.settings, lbctl: one.release };
+  const there: NameValues = { ...other.settings, lbctl: other.release };
   const differing = Object.keys({ ...here, ...there }).flatMap((name) => {
-    const [a, b] = [here?.[name] ?? "none", there?.[name] ?? "none"];
+    const [a, b] = [here[name] ?? "none", there[name] ?? "none"];
     return a === b || name === CLUSTER_FILE ? [] : [`${name} (${a}, ${b})`];
   });
   const names = `${one.name} and ${other.name}`;
-  const files = [here, there].map((settings) => settings?.[CLUSTER_FILE]);
-  const areOther = files.every((digest) => digest !== undefined) && files[0] !== files[1];
-  const text = `${names} differ in ${differing.join(", ")}`;
-  const fix = "lbctl cluster token on the host with the right one, lbctl cluster join on the other";
-  return [
-    ...(areOther
-      ? [
-          doctorFinding("other-cluster-file", {
-            host: "",
-            text: `cluster.yaml differs between ${names}`,
-            fix,
-          }),
-        ]
-      : []),
-    ...(differing.length === 0 ? [] : [doctorFinding("hosts-differ", { host: "", text })]),
-  ];
+  const digests = [here[CLUSTER_FILE], there[CLUSTER_FILE]];
+  const findings: OwnFinding[] = [];
+  if (!digests.includes(undefined) && digests[0] !== digests[1]) {
+    const text = `cluster.yaml differs between ${names}`;
+    const fix =
+      "lbctl cluster token on the host with the right one, lbctl cluster join on the other";
+    findings.push(doctorFinding("other-cluster-file", { host: "", text, fix }));
+  }
+  if (differing.length > 0) {
+    const text = `${names} differ in ${differing.join(", ")}`;
+    findings.push(doctorFinding("hosts-differ", { host: "", text }));
+  }
+  return findings;
 }

@@ -15,10 +15,10 @@ import { asList, parseJson } from "./parse-json.ts";
 
 const COMMAND_MAX_MS = 10_000;
 const PAGE_MAX_MS = 2000;
-/** Units of servers that the cluster starts, and of others that move addresses. */
+/** Units of servers that the cluster starts, and of other managers that move addresses. */
 const SERVER_UNITS = ["httpd", "apache2", "nginx", "haproxy"];
 const MANAGER_UNITS = ["keepalived", "pacemaker", "corosync", "cman", "rgmanager", "heartbeat"];
-/** Programs whose versions matter, with the word that makes them tell it. */
+/** Programs whose versions matter, each with the option that prints it. */
 const TOOLS: Readonly<Record<string, string>> = {
   ip: "-V",
   arping: "-V",
@@ -28,24 +28,24 @@ const TOOLS: Readonly<Record<string, string>> = {
   haproxy: "-v",
 };
 
-/** One interface, with the kernel's switches as they hold for it. */
+/** One interface, with the kernel settings in effect for it. */
 export interface NicLook {
   readonly name: string;
   readonly mtu: number;
   readonly addresses: readonly {
     readonly ip: string;
     readonly length: number;
-    /** True for one that ends by itself unless it is renewed, as those of DHCP. */
+    /** True for an address that expires unless it is renewed, such as one from DHCP. */
     readonly isLeased: boolean;
   }[];
   readonly switches: Readonly<Record<"arp_ignore" | "rp_filter", number>>;
-  /** Of NetworkManager; null: it does not have the interface, or does not run. */
+  /** NetworkManager's connection; null: it does not run, or does not manage the interface. */
   readonly connection: { readonly name: string; readonly isAutomatic: boolean } | null;
   /** Zone of firewalld, and whether it lets the cluster's packets in; null: it does not run. */
   readonly zone: { readonly name: string; readonly isOpen: boolean } | null;
 }
 
-/** Everything that is known of a host. */
+/** Everything that is known about a host. */
 export interface DoctorFacts {
   readonly name: string;
   readonly port: number;
@@ -57,21 +57,21 @@ export interface DoctorFacts {
   readonly hasWatchdog: boolean;
   /** The HTTP status of httpd's status page; null: httpd does not answer on port 80. */
   readonly pageStatus: number | null;
-  /** Versions by program; "": it is not there. */
+  /** Versions by program; "": it is not installed. */
   readonly versions: Readonly<Record<string, string>>;
-  /** Kernel switches of the whole host. */
+  /** The value of net.ipv4.ip_nonlocal_bind; "": unknown. */
   readonly nonlocalBind: string;
 }
 
-/** SELinux, where it enforces. */
+/** The state of SELinux on a host where it is enforcing. */
 export interface SelinuxLook {
-  /** Programs that were refused something today. */
+  /** Programs that were denied access today. */
   readonly refused: readonly string[];
-  /** Null: not known. */
+  /** The boolean httpd_can_network_connect; null: unknown. */
   readonly mayProxy: boolean | null;
 }
 
-/** Reads all of it at once; takes a second or two. */
+/** Reads all facts in parallel; takes a second or two. */
 export async function readDoctorFacts(port: number): Promise<DoctorFacts> {
   const [nics, selinux, pageStatus, versions] = await Promise.all([
     readNics(port),
@@ -96,7 +96,7 @@ export async function readDoctorFacts(port: number): Promise<DoctorFacts> {
   };
 }
 
-/** Output of a program that only shows something; null: it is missing, failed or hung. */
+/** Output of a read-only command; null: it is missing, failed or hung. */
 export async function askTool(command: string, args: readonly string[]): Promise<string | null> {
   const result = await runCommand(command, args, { timeoutMs: COMMAND_MAX_MS });
   if (result.kind !== "exited" || result.status !== 0) return null;
@@ -136,7 +136,7 @@ export function parseAddresses(
   });
 }
 
-/** The kernel takes the larger of the interface's and that of all. */
+/** The kernel uses the larger of the interface's own value and the value for `all`. */
 function readSwitch(nic: string, name: string): number {
   const values = [nic, "all"].map((each) => readText(`/proc/sys/net/ipv4/conf/${each}/${name}`));
   return Math.max(...values.map(Number));
@@ -174,7 +174,7 @@ async function readSelinux(): Promise<SelinuxLook | null> {
   return { refused: parseDenials(log ?? ""), mayProxy: proxy === null ? null : /on$/.test(proxy) };
 }
 
-/** The names of programs that SELinux refused something, from the audit log. */
+/** The programs that SELinux denied access, according to the audit log. */
 export function parseDenials(log: string): readonly string[] {
   const names = [...log.matchAll(/avc:\s+denied .*?comm="([^"]*)"/g)].map(([, name = ""]) => name);
   return [...new Set(names)].sort();
@@ -194,14 +194,14 @@ function askStatusPage(): Promise<number | null> {
 }
 
 async function readVersions(): Promise<DoctorFacts["versions"]> {
-  const told = await Promise.all(
+  const versions = await Promise.all(
     Object.entries(TOOLS).map(async ([name, word]) => {
       const result = await runCommand(name, [word], { timeoutMs: COMMAND_MAX_MS });
       if (result.kind !== "exited") return [name, ""] as const;
       return [name, parseVersion(`${result.stdout}${result.stderr}`)] as const;
     }),
   );
-  return { ...Object.fromEntries(told), kernel: release(), "Node.js": process.version };
+  return { ...Object.fromEntries(versions), kernel: release(), "Node.js": process.version };
 }
 
 /** The first thing in a text that looks like a version. */
@@ -209,7 +209,8 @@ export function parseVersion(text: string): string {
   return /\d+(?:\.\d+)+[\w.-]*|\d{6,}/.exec(text)?.[0] ?? "?";
 }
 
-function readText(path: string): string {
+/** The trimmed text of a file; "" when it cannot be read. */
+export function readText(path: string): string {
   try {
     return readFileSync(path, "utf8").trim();
   } catch {

@@ -1,4 +1,4 @@
-/** Findings of `lbctl doctor`: the table of codes, and the form in which hosts tell each other. */
+/** Findings of `lbctl doctor`: the table of codes, and the report that hosts exchange. */
 import {
   choice,
   type FindingStake,
@@ -57,7 +57,7 @@ export type DoctorCode = keyof typeof DOCTOR_CODES;
 
 const FINDING = object({
   code: TEXT,
-  /** The host that has it; "": it lies between them. */
+  /** The affected host; "": the problem is between the hosts. */
   host: TEXT,
   affects: choice(["service", "failover", "nothing"]),
   text: TEXT,
@@ -66,7 +66,7 @@ const FINDING = object({
   fix: TEXT,
 });
 
-/** The form of a host's report. That of the other host is text, and never run. */
+/** The shape of a host's report. Fixes in the other host's report are only text, never run. */
 export const HOST_REPORT = object({
   name: TEXT,
   release: TEXT,
@@ -78,10 +78,10 @@ export const HOST_REPORT = object({
 /** One host's report about itself. */
 export type HostReport = ValueOf<typeof HOST_REPORT>;
 
-/** One thing that is not as it should be. */
+/** One problem that the doctor found. */
 export type DoctorFinding = ValueOf<typeof FINDING>;
 
-/** One command of a fix, with what it reads; it runs without a shell. */
+/** One command of a fix, with its standard input; it runs without a shell. */
 export interface FixStep {
   readonly words: readonly [string, ...string[]];
   readonly input?: string;
@@ -93,15 +93,15 @@ export interface OwnFinding extends DoctorFinding {
   readonly steps: readonly FixStep[];
 }
 
-/** Makes a finding. Steps stand for the text of the fix. */
+/** Makes a finding. Without a `fix`, its text is made from the `steps`. */
 export function doctorFinding(
   code: DoctorCode,
-  told: Pick<DoctorFinding, "host" | "text"> &
+  given: Pick<DoctorFinding, "host" | "text"> &
     Partial<Pick<OwnFinding, "fix" | "steps" | "affects">>,
 ): OwnFinding {
   const [stake, why] = DOCTOR_CODES[code];
-  const { host, text, affects = stake, steps = [] } = told;
-  const fix = told.fix ?? steps.map(renderStep).join("; ");
+  const { host, text, affects = stake, steps = [] } = given;
+  const fix = given.fix ?? steps.map(renderStep).join("; ");
   return { code, host, affects, text, why, fix, steps };
 }
 
@@ -111,16 +111,14 @@ export function renderStep({ words, input }: FixStep): string {
   return input === undefined ? line : `${commandLine(["echo", input.trimEnd()])} | ${line}`;
 }
 
-/**
- * A finding that came unauthenticated over the network, without its fix: that must never be run.
- */
+/** Replaces the fix of a finding that arrived unauthenticated: it must never be run. */
 export function withoutAdvice({ code, host, affects, text }: DoctorFinding): DoctorFinding {
   const known = Object.entries(DOCTOR_CODES).find(([name]) => name === code);
   const why = known?.[1][1] ?? "";
   return { code, host, affects, text, why, fix: `the output on ${host} says how` };
 }
 
-/** A finding as programs get it. */
+/** A finding as JSON and reports contain it. */
 export function withoutSteps({ steps: _steps, ...finding }: OwnFinding): DoctorFinding {
   return finding;
 }

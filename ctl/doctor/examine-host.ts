@@ -11,27 +11,27 @@ import { type HostReport, type OwnFinding, renderStep, withoutSteps } from "./do
 
 const FIX_MAX_MS = 60_000;
 
-/** The things to examine. */
+/** The ports, addresses and file to examine. */
 export interface HostPlan {
   /** The first port of the cluster. */
   readonly port: number;
   /** Addresses that should be unused now. */
   readonly addresses: readonly string[];
-  /** Addresses between which the nodes talk. Without them each may become one. */
+  /** Addresses of the links between the nodes. Empty: any address may become one. */
   readonly linkAddresses: readonly string[];
   /** Digest of cluster.yaml, if there is one. */
   readonly digest: string | undefined;
 }
 
-/** This host, examined. */
+/** The result of examining this host. */
 export interface ExaminedHost {
   readonly facts: DoctorFacts;
   readonly findings: readonly OwnFinding[];
-  /** The same for the other host. */
+  /** The report that is sent to the other host. */
   readonly report: HostReport;
 }
 
-/** Looks at this host; changes nothing. */
+/** Examines this host; changes nothing. */
 export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   const { port, addresses, linkAddresses, digest } = plan;
   const [facts, owners] = await Promise.all([readDoctorFacts(port), askOwners(addresses)]);
@@ -47,8 +47,8 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
 }
 
 /**
- * Shows the commands of each harmless fix and runs them after a yes, without a shell; the first one
- * that fails ends its fix. Returns whether anything was run.
+ * Shows the commands of each harmless fix and, after a yes, runs them without a shell. A fix stops
+ * at its first failed command. Returns whether anything was run.
  */
 export async function fixFindings(
   findings: readonly OwnFinding[],

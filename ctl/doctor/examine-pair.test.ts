@@ -5,7 +5,7 @@ import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed } from "../ctl-error.ts";
 import { doctorFinding, withoutAdvice, withoutSteps } from "./doctor-finding.ts";
-import { examineByAgent, withoutTold } from "./examine-pair.ts";
+import { examineByAgent, withoutReported } from "./examine-pair.ts";
 import { addUp } from "./render-doctor.ts";
 
 const OWN = { name: "ip1", release: "1", settings: {}, findings: [] };
@@ -35,9 +35,9 @@ test("doctor: what the agents have said is not said again", () => {
   const text = 'ip2: webserver: unit "httpd.service": enabled in systemd';
   const told = { findings: [findingOf("readiness-warning", { text })], isStonithEnabled: true };
   const watchdog = doctorFinding("no-watchdog", { host: "ip2", text: "" });
-  assert.deepEqual(withoutTold([ENABLED, watchdog], told), []);
+  assert.deepEqual(withoutReported([ENABLED, watchdog], told), []);
   const other = { ...ENABLED, host: "ip1" };
-  assert.deepEqual(withoutTold([other], told), [other]);
+  assert.deepEqual(withoutReported([other], told), [other]);
 });
 
 test("doctor: with fencing no host is told to get a watchdog, this one included", async () => {

@@ -1,6 +1,5 @@
 /** Examines both hosts: through the agents, or by meeting the `lbctl doctor` of the other one. */
-import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { DOCTOR_FILE } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, DOCTOR_FILE } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, isUnknownThere } from "../ctl-error.ts";
 import { askOwners } from "./ask-owners.ts";
@@ -21,8 +20,8 @@ import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
 /**
- * Meets the other host. Only then is it known that no agent runs there, and that the virtual
- * addresses should be unused now.
+ * Meets the other host. Only a successful meeting proves that no agent runs there, so only then are
+ * the virtual addresses expected to be unused.
  */
 export async function examineByMeeting(
   plan: MeetingPlan,
@@ -54,16 +53,12 @@ export async function examineByAgent(agent: Asked, own: HostReport): Promise<Bes
   const report = await askPeer(agent, peer.name);
   if (typeof report === "string") {
     const text = `${peer.name} could not be examined: ${report}`;
-    const silent = doctorFinding("peer-silent", {
-      host: "",
-      text,
-      fix: "run lbctl doctor there",
-    });
+    const silent = doctorFinding("peer-silent", { host: "", text, fix: "run lbctl doctor there" });
     return { ...beside, findings: [...found, withoutSteps(silent)] };
   }
   const others = [...report.findings, ...compareHosts(own, report).map(withoutSteps)];
   const hosts = [status.localNode, peer.name];
-  return { ...beside, hosts, findings: [...found, ...withoutTold(others, status)] };
+  return { ...beside, hosts, findings: [...found, ...withoutReported(others, status)] };
 }
 
 /** The report of the other node, or the reason why there is none. */
@@ -85,15 +80,15 @@ function fromCluster({ code, affects, text, fix, lookAt }: ClusterStatus["findin
 }
 
 /** Leaves out findings that the agents have already reported in their own words. */
-export function withoutTold(
+export function withoutReported(
   findings: readonly DoctorFinding[],
-  { findings: told, isStonithEnabled }: Pick<ClusterStatus, "findings" | "isStonithEnabled">,
+  { findings: reported, isStonithEnabled }: Pick<ClusterStatus, "findings" | "isStonithEnabled">,
 ): readonly DoctorFinding[] {
   return findings.filter(({ code, host, text }) => {
     if (code === NEEDLESS_WITH_FENCING && isStonithEnabled) return false;
     const [thing = ""] = text.split(" ");
     const words = [`"${thing}.service": enabled`, ` ${thing}: not found`];
-    return !told.some(
+    return !reported.some(
       (one) => one.text.startsWith(`${host}: `) && words.some((word) => one.text.includes(word)),
     );
   });

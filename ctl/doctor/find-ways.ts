@@ -17,10 +17,11 @@ import { refused } from "../ctl-error.ts";
 import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-texts.ts";
 import { resolveNodes } from "../host/resolve-nodes.ts";
 import type { Paths } from "../paths.ts";
-import type { NicLook } from "./doctor-facts.ts";
+import { type NicLook, readText } from "./doctor-facts.ts";
 import { type DoctorFinding, doctorFinding, withoutSteps } from "./doctor-finding.ts";
 import { localAddressTo } from "./meet-peer.ts";
 import type { Way } from "./meeting.ts";
+import { isObject, parseJson } from "./parse-json.ts";
 
 /** Bytes of an IP header and a UDP header. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;
@@ -31,12 +32,12 @@ export interface PeerLink {
   readonly peer: string;
 }
 
-/** This host's knowledge of its cluster. */
+/** The cluster as this host's files describe it. */
 export interface KnownCluster {
   readonly config: ClusterConfig;
   /** Digest of the file's text. */
   readonly digest: string;
-  /** Addresses that its resources are to hold; none while only root can read them. */
+  /** The addresses of its resources; empty if the stored configuration cannot be read. */
   readonly virtualAddresses: readonly string[];
 }
 
@@ -50,15 +51,9 @@ export async function readCluster({ etc, lib }: Paths): Promise<KnownCluster | n
 }
 
 function readVirtualAddresses(lib: string): readonly string[] {
-  let record: unknown;
-  try {
-    record = JSON.parse(readFileSync(join(lib, "cib.json"), "utf8"));
-  } catch {
-    return []; // No agent has run yet, or another user asks.
-  }
-  const parsed = parseCib(
-    typeof record === "object" && record !== null && "content" in record ? record.content : null,
-  );
+  // The file is unreadable if no agent has run yet, or for a user other than root.
+  const record = parseJson(readText(join(lib, "cib.json")));
+  const parsed = parseCib(isObject(record) ? (record["content"] ?? null) : null);
   if (parsed.kind !== "cib") return [];
   const found = listPrimitives(parsed.cib).flatMap(({ agent, parameters }) =>
     agent.type === "IPaddr2" ? (parameters["ip"] ?? []) : [],
@@ -66,12 +61,12 @@ function readVirtualAddresses(lib: string): readonly string[] {
   return found.filter((each) => addressFamily(each) !== null);
 }
 
-/** The links of a configuration, as this host sees them; a finding if it is none of the nodes. */
+/** The links as this host sees them; a finding if this host is not one of the nodes. */
 export function linksOf(config: ClusterConfig): readonly PeerLink[] | DoctorFinding {
   const own = findLocalNode(config, readHost());
   if ("code" in own) {
-    const told = { host: hostname(), text: renderProblem(own), fix: "lbctl cluster join -" };
-    return withoutSteps(doctorFinding("not-a-node", told));
+    const given = { host: hostname(), text: renderProblem(own), fix: "lbctl cluster join -" };
+    return withoutSteps(doctorFinding("not-a-node", given));
   }
   const other = config.nodes.find(({ name }) => name !== own.name);
   return own.addresses.flatMap((local, link) => {

@@ -1,10 +1,11 @@
 /** The sockets and the clock of a meeting with the `lbctl doctor` of the other host. */
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
-import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { setTimeout as pause } from "node:timers/promises";
 import { addressFamily, canonicalAddress } from "../../agent/wire/index.ts";
 import { CtlError, EXIT, refused, systemCode } from "../ctl-error.ts";
+import { readText } from "./doctor-facts.ts";
 import type { HostReport } from "./doctor-finding.ts";
 import {
   hear,
@@ -18,9 +19,12 @@ import {
   type Way,
 } from "./meeting.ts";
 
-/** Port that is never sent to: the kernel is asked for a route alone. */
+/** Nothing is sent to this port: it only serves to ask the kernel for a route. */
 const ANY_PORT = 9;
-/** A host refuses at least once a second while nothing listens on the port. */
+/**
+ * A host refuses at least once a second while its port is closed, so a longer pause means that the
+ * port was open.
+ */
 const REFUSAL_PAUSE_MS = 4000;
 /** The kernel's reasons why a link cannot be used: no route, no such address, no interface. */
 export const LINK_DOWN: readonly string[] = ["ENETUNREACH", "EADDRNOTAVAIL", "ENODEV"];
@@ -36,7 +40,7 @@ export interface WayErrors {
   readonly wasOpen: boolean;
 }
 
-/** The end of a meeting. */
+/** The result of a meeting. */
 export interface Met {
   readonly meeting: Meeting;
   readonly errors: readonly WayErrors[];
@@ -48,11 +52,11 @@ export interface Met {
 export interface MeetingPlan {
   readonly ways: readonly Way[];
   readonly report: HostReport;
-  /** Longest wait for the other one. */
+  /** Longest wait for the other host. */
   readonly patienceMs: number;
   /** The command to run on the other host. */
   readonly peerCommand: string;
-  /** Called once, when the first packet has come. */
+  /** Called once, when the first packet arrives. */
   readonly onMet: () => void;
 }
 
@@ -83,7 +87,7 @@ export async function meetPeer(plan: MeetingPlan): Promise<Met> {
     if (refusal === undefined) return;
     const nowMs = performance.now();
     if (refusal.last !== "" && nowMs - refusal.atMs > REFUSAL_PAUSE_MS) refusal.wasOpen = true;
-    // IPv6 has another code for a firewall that refuses.
+    // IPv6 reports a rejecting firewall as EACCES.
     Object.assign(refusal, { last: code === "EACCES" ? "EHOSTUNREACH" : code, atMs: nowMs });
   };
   const lines = await openLines(ways, { onPacket, onRefused });
@@ -95,16 +99,12 @@ export async function meetPeer(plan: MeetingPlan): Promise<Met> {
       self = lookAtSelf(before, Math.max(self.stallMs, nowMs - dueMs));
       const [next, packets] = speak(meeting, self, readMoment());
       meeting = next;
-      packets.forEach((packet, way) => {
-        lines[way]?.send(packet);
-      });
+      for (const [way, packet] of packets.entries()) lines[way]?.send(packet);
       if (isOver(meeting, nowMs)) break;
       const canMeet = refusals.some(({ last }) => !LINK_DOWN.includes(last));
       if (meeting.metAtMs === null && (nowMs - beganMs >= patienceMs || !canMeet)) break;
       dueMs = nowMs + TICK_MS;
-      await new Promise((resolve) => {
-        setTimeout(resolve, TICK_MS);
-      });
+      await pause(TICK_MS);
     }
   } finally {
     for (const { close } of lines) close();
@@ -126,24 +126,21 @@ function lookAtSelf(before: Drops, stallMs: number): SelfLook {
   };
 }
 
-/** Packets that came off the wire and reached no program, by the kernel's counters. */
+/** Packets that arrived and reached no program, according to the kernel's counters. */
 function readDrops(): Drops {
-  const [ip, ip6, more] = ["snmp", "snmp6", "netstat"].map((name) => parseCounters(readNet(name)));
-  const count = (from: Counters | undefined, name: string): number => from?.get(name) ?? 0;
-  const returnPathDropCount = count(more, "TcpExt.IPReversePathFilter");
-  const lost = ["InReceives", "InDelivers", "ForwDatagrams"].map((name) => {
-    const name6 = name.replace("Forw", "OutForw");
-    return count(ip, `Ip.${name}`) + count(ip6, `Ip6${name6}`);
-  });
-  const [came = 0, delivered = 0, forwarded = 0] = lost;
-  const firewallDropCount = came - delivered - forwarded - returnPathDropCount;
+  const texts = ["snmp", "snmp6", "netstat"].map((name) => readText(`/proc/self/net/${name}`));
+  const counters = parseCounters(texts.join("\n"));
+  const count = (name: string): number => counters.get(name) ?? 0;
+  const received = count("Ip.InReceives") + count("Ip6InReceives");
+  const delivered = count("Ip.InDelivers") + count("Ip6InDelivers");
+  const forwarded = count("Ip.ForwDatagrams") + count("Ip6OutForwDatagrams");
+  const returnPathDropCount = count("TcpExt.IPReversePathFilter");
+  const firewallDropCount = received - delivered - forwarded - returnPathDropCount;
   return { firewallDropCount, returnPathDropCount };
 }
 
-type Counters = ReadonlyMap<string, number>;
-
-/** Counters of /proc/net: a line of names above one of values, or a name and a value a line. */
-export function parseCounters(text: string): Counters {
+/** Parses counters of /proc/net: a line of names above a line of values, or one pair a line. */
+export function parseCounters(text: string): ReadonlyMap<string, number> {
   const counters = new Map<string, number>();
   let names: readonly string[] = [];
   for (const line of text.split("\n")) {
@@ -151,20 +148,12 @@ export function parseCounters(text: string): Counters {
     if (first === "") continue;
     if (!first.endsWith(":")) counters.set(first, Number(words[0]));
     else if (words.some((word) => /^[A-Z]/i.test(word))) names = words;
-    else
-      words.forEach(
-        (word, index) => void counters.set(`${first.slice(0, -1)}.${names[index]}`, Number(word)),
-      );
+    else {
+      const group = first.slice(0, -1);
+      for (const [at, word] of words.entries()) counters.set(`${group}.${names[at]}`, Number(word));
+    }
   }
   return counters;
-}
-
-function readNet(name: string): string {
-  try {
-    return readFileSync(`/proc/self/net/${name}`, "utf8");
-  } catch {
-    return ""; // No IPv6.
-  }
 }
 
 function readMoment(): Moment {
@@ -181,7 +170,7 @@ interface LineEvents {
   readonly onRefused: (way: number, code: string) => void;
 }
 
-/** Opens all, or none: a port that is taken is refused before anything is sent. */
+/** Opens all ways or none: a port that is in use is refused before anything is sent. */
 async function openLines(ways: readonly Way[], events: LineEvents): Promise<readonly Line[]> {
   const lines: Line[] = [];
   try {
@@ -196,7 +185,7 @@ async function openLines(ways: readonly Way[], events: LineEvents): Promise<read
   }
 }
 
-/** A link that is down leaves the others, which can tell it to the other host. */
+/** Skips a link that is down; the other links can still report it to the other host. */
 function giveUp(error: unknown, index: number, events: LineEvents): Line {
   const code = systemCode(error);
   if (!LINK_DOWN.includes(code)) throw error;
@@ -204,10 +193,10 @@ function giveUp(error: unknown, index: number, events: LineEvents): Line {
   return { send: () => {}, close: () => {} };
 }
 
-/** The kernel gives a connected socket packets of the other host alone, and its refusals. */
+/** A connected socket receives only the other host's packets, and its ICMP refusals. */
 async function openUnicast(index: number, way: Way, events: LineEvents): Promise<Line> {
   const { local, peer, port } = way;
-  const socket = await bind(local, way);
+  const socket = await bind(local, port);
   const failure = await connect(socket, peer, port);
   if (failure !== null) {
     socket.close();
@@ -221,21 +210,21 @@ async function openUnicast(index: number, way: Way, events: LineEvents): Promise
   return { send: (packet) => socket.send(packet, refuse), close: () => socket.close() };
 }
 
-/** Returns the reason why there is no way to it; null: there is one. Nothing is sent. */
+/** Connects without sending anything; returns the error if there is no route, else null. */
 function connect(socket: Socket, peer: string, port: number): Promise<Error | null> {
   return new Promise((resolve) => {
-    // The types do not know that an error comes here too.
+    // Node.js passes an error to this callback, although its types do not say so.
     socket.connect(port, peer, (...given: readonly unknown[]) => {
       resolve(given[0] instanceof Error ? given[0] : null);
     });
   });
 }
 
-/** One socket hears the group; another one sends to it, from the address of the link. */
+/** One socket listens to the group; another sends to it from the address of the link. */
 async function openGroup(index: number, way: Way, events: LineEvents): Promise<Line> {
   const { local, peer, port, group } = way;
   const to = group ?? peer;
-  const [hearing, sending] = [await bind(to, way), await bind(local, { ...way, port: 0 })];
+  const [hearing, sending] = [await bind(to, port), await bind(local, 0)];
   const nic = interfaceOf(local);
   hearing.addMembership(to, nic);
   sending.setMulticastInterface(nic);
@@ -253,9 +242,9 @@ async function openGroup(index: number, way: Way, events: LineEvents): Promise<L
   };
 }
 
-function bind(address: string, { port }: Pick<Way, "port">): Promise<Socket> {
+function bind(address: string, port: number): Promise<Socket> {
   const socket = createSocket(addressFamily(address) === 6 ? "udp6" : "udp4");
-  // One of a link that is given up half-way does not keep this process alive.
+  // The socket of a link that was only half opened must not keep this process alive.
   socket.unref();
   return new Promise((resolve, reject) => {
     socket.once("error", (error) => {
@@ -279,7 +268,7 @@ function explain(error: Error, place: string): Error {
   return new CtlError(EXIT.failed, `${place}: ${error.message}`);
 }
 
-/** Name of an address's interface in multicast calls: the address itself, or `::%eth0` in IPv6. */
+/** The interface of an address, as multicast calls name it: the address, or `::%eth0` in IPv6. */
 function interfaceOf(local: string): string {
   if (addressFamily(local) !== 6) return local;
   const wanted = canonicalAddress(local);

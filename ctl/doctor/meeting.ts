@@ -1,9 +1,9 @@
 /**
- * The exchange between two `lbctl doctor`, as a pure machine: each sends a packet on every way at
- * each tick, and says in it what it has heard. So whatever way still works carries what is known of
- * the others.
+ * The exchange between two `lbctl doctor`, as a pure machine: at each tick, each side sends a
+ * packet on every way and reports in it what it has heard. So any way that still works carries the
+ * results of the others.
  *
- *     calling ──a packet came──▶ measuring ──10 s, report whole──▶ parting ──the other too──▶ over
+ *     calling ──first packet──▶ measuring ──both have all results──▶ parting ──10 ticks──▶ over
  */
 import {
   COUNT,
@@ -18,15 +18,15 @@ import {
 } from "../../agent/core/model/index.ts";
 import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
 import { HOST_REPORT, type HostReport } from "./doctor-finding.ts";
-import { parseJson } from "./parse-json.ts";
+import { isObject, parseJson } from "./parse-json.ts";
 
 /** Time between two packets on each way. */
 export const TICK_MS = 50;
 /** Time for which ways, stalls and clocks are measured. */
 export const MEASURE_MS = 10_000;
-/** Longest wait for the rest of the report after that. */
+/** Longest wait for the rest of the report after the measurement. */
 const PART_MAX_MS = 5000;
-/** Ticks for which a process still speaks after both know all. */
+/** Ticks for which a process keeps sending after both sides have all results. */
 const LINGER_TICKS = 10;
 const PART_CHARACTERS = 600;
 const PARTS_MAX = 100;
@@ -43,19 +43,19 @@ export interface Way {
   readonly port: number;
   /** Null: unicast. */
   readonly group: string | null;
-  /** Most bytes that one packet of this link holds. */
+  /** Largest UDP payload that fits the MTU of this link. */
   readonly bytesMax: number;
 }
 
 const HEARD = object({
-  /** Place of the way in both hosts' lists, and the sender that was heard there. */
+  /** Index of the way, which is the same in both hosts' lists. */
   way: COUNT,
-  /** Ticks of the first and the last packet, and the number of small ones that came. */
+  /** Ticks of the first and the last packet, and the number of small packets received. */
   first: COUNT,
   last: COUNT,
   count: COUNT,
   largest: COUNT,
-  /** The largest size that the other one tried. */
+  /** The largest size that the other host tried. */
   tried: COUNT,
 });
 
@@ -65,7 +65,7 @@ export type Heard = ValueOf<typeof HEARD>;
 const SELF = object({
   /** Longest stall of the process. */
   stallMs: COUNT,
-  /** Packets that came to the host since its start, and that its kernel did not let through. */
+  /** Packets that the host's kernel has dropped since the meeting began. */
   firewallDropCount: COUNT,
   returnPathDropCount: COUNT,
 });
@@ -81,7 +81,7 @@ const PACKET = object({
   tried: COUNT,
   sentUs: COUNT,
   wallMs: COUNT,
-  /** Answers the last packet on this way. */
+  /** Echoes the last packet received on this way. */
   echo: nullable(object({ sentUs: COUNT, heldUs: INTEGER })),
   heard: list(HEARD, 16),
   self: SELF,
@@ -93,13 +93,13 @@ type Packet = ValueOf<typeof PACKET>;
 
 const PROTOCOL = 1;
 
-/** Everything that is known of the other process. */
+/** The state of the exchange, with everything that is known about the other process. */
 export interface Meeting {
   readonly id: string;
   readonly ways: readonly Way[];
   readonly parts: readonly string[];
   readonly tick: number;
-  /** The part that goes out next: the same on all ways, because some may be blocked. */
+  /** The next part of the report to send: the same on all ways, because some may be blocked. */
   readonly nextPart: number;
   readonly metAtMs: number | null;
   readonly peerId: string;
@@ -108,7 +108,7 @@ export interface Meeting {
   readonly lastOn: ReadonlyMap<number, { readonly sentUs: number; readonly atUs: number }>;
   /** Round trips on each way, in microseconds. */
   readonly tripsUs: ReadonlyMap<number, readonly number[]>;
-  /** The other clock less this one, from the quickest round trip. */
+  /** The other host's clock minus this one's, measured on the quickest round trip. */
   readonly clock: { readonly aheadMs: number; readonly tripUs: number } | null;
   readonly theirs: ReadonlyMap<number, string>;
   readonly last: Packet | null;
@@ -118,22 +118,22 @@ export interface Meeting {
   readonly foreignCount: number;
 }
 
-/** A moment, by both clocks. */
+/** A moment on both the monotonic clock and the wall clock. */
 export interface Moment {
   readonly nowUs: number;
   readonly wallMs: number;
 }
 
-/** Begins to call. `id` is a random text. */
+/** Starts a meeting. `id` is a random text that identifies this process. */
 export function openMeeting(id: string, ways: readonly Way[], report: HostReport): Meeting {
   const text = JSON.stringify(report);
   const parts = Array.from({ length: Math.ceil(text.length / PART_CHARACTERS) }, (_, index) =>
     text.slice(index * PART_CHARACTERS, (index + 1) * PART_CHARACTERS),
   );
-  return { ...STRANGER, id, ways, parts, tick: 0, nextPart: 0, foreignCount: 0 };
+  return { ...NOTHING_HEARD, id, ways, parts, tick: 0, nextPart: 0, foreignCount: 0 };
 }
 
-const STRANGER = {
+const NOTHING_HEARD = {
   metAtMs: null,
   peerId: "",
   heard: new Map(),
@@ -146,7 +146,7 @@ const STRANGER = {
   partedTick: null,
 } as const;
 
-/** Takes in a packet. An invalid one is counted and has no other effect. */
+/** Processes a received packet. An invalid one is counted and has no other effect. */
 export function hear(
   meeting: Meeting,
   { way, bytes }: { readonly way: number; readonly bytes: Uint8Array },
@@ -156,7 +156,7 @@ export function hear(
   if (packet === null) return { ...meeting, foreignCount: meeting.foreignCount + 1 };
   if (packet.from === meeting.id) return meeting;
   // The other side restarted: what its previous process heard says nothing about this one.
-  const known = packet.from === meeting.peerId ? meeting : { ...meeting, ...STRANGER };
+  const known = packet.from === meeting.peerId ? meeting : { ...meeting, ...NOTHING_HEARD };
   const { tick, tried, sentUs, echo, part } = packet;
   const before = known.heard.get(way) ?? { way, first: tick, last: tick, count: 0, largest: 0 };
   const heard: Heard = {
@@ -222,14 +222,14 @@ export function speak(
   return [{ ...meeting, tick: tick + 1, nextPart, partedTick }, packets];
 }
 
-/** True once both know all, the other one has had its time, or another program speaks there. */
+/** True once both sides have all results, the time is up, or another program answers. */
 export function isOver(meeting: Meeting, nowMs: number): boolean {
   if (meeting.metAtMs === null) return meeting.foreignCount >= FOREIGN_MAX;
   if (meeting.partedTick !== null) return meeting.tick - meeting.partedTick >= LINGER_TICKS;
   return nowMs - meeting.metAtMs >= MEASURE_MS + PART_MAX_MS;
 }
 
-/** The part of small packets that did not come, in percent. */
+/** The percentage of small packets that were lost. */
 export function lossPercent({ first, last, count }: Heard): number {
   const ticks = last - first + 1;
   const large = Math.floor((last + 1) / LARGE_EVERY) - Math.floor(first / LARGE_EVERY);
@@ -245,14 +245,14 @@ function isLarge(tick: number): boolean {
   return tick % LARGE_EVERY === LARGE_EVERY - 1;
 }
 
-/** The largest packets of the cluster, and by turns the largest that the link carries. */
+/** Large packets alternate between the cluster's largest size and the link's; 0: no padding. */
 function sizeAt(tick: number, { bytesMax }: Way): number {
   if (!isLarge(tick)) return 0;
   const isFull = Math.floor(tick / LARGE_EVERY) % 2 === 1;
   return isFull ? Math.max(bytesMax, PACKET_BYTES_MAX) : PACKET_BYTES_MAX;
 }
 
-/** Blanks behind the text change nothing of what it means. */
+/** Pads the packet to `size` with spaces, which JSON ignores. */
 function encodePacket(packet: Packet, size: number): Uint8Array {
   const bytes = Buffer.from(JSON.stringify(packet));
   const blanks = Math.max(0, size - bytes.length);
@@ -279,15 +279,11 @@ function joinParts(theirs: ReadonlyMap<number, string>, total: number): HostRepo
   return parseReport(texts.join(""));
 }
 
-/** A report that came as text, with whatever later releases add; null: invalid. */
+/** Parses a report, ignoring members that later releases add; null: invalid. */
 export function parseReport(text: string): HostReport | null {
   const value = parseJson(text);
   if (!isObject(value)) return null;
   const { name, release, settings, findings } = value;
   const known = { name, release, settings, findings };
   return hasShape(HOST_REPORT, known) ? known : null;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }

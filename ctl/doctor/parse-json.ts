@@ -1,4 +1,4 @@
-/** The value of a text in JSON that came from elsewhere; undefined when it is invalid. */
+/** Parses untrusted JSON; undefined when it is invalid. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -7,10 +7,12 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** The objects of a list that came from elsewhere. */
+/** True for an object, whose members still have to be checked. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
+}
+
+/** The objects in a parsed JSON list; empty for any other value. */
 export function asList(value: unknown): readonly Readonly<Record<string, unknown>>[] {
-  if (!Array.isArray(value)) return [];
-  return value.flatMap((one: unknown) =>
-    typeof one === "object" && one !== null ? [Object.fromEntries(Object.entries(one))] : [],
-  );
+  return Array.isArray(value) ? value.filter(isObject) : [];
 }

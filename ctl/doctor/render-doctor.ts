@@ -1,4 +1,4 @@
-/** The words of `lbctl doctor`. */
+/** The output of `lbctl doctor`. */
 import type { MeasuredWay, RoundTrip } from "./check-meeting.ts";
 import type { DoctorFinding, HostReport } from "./doctor-finding.ts";
 
@@ -12,13 +12,13 @@ export interface Examination extends HostReport {
   readonly roundTrips: readonly RoundTrip[];
 }
 
-/** Results from beyond this host. */
+/** Results that come from the other host or from the agents. */
 export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips" | "findings"> {
-  /** The cluster fences, so that a host needs no watchdog of its own. Absent: it does not. */
+  /** True if the cluster has fencing, so that a host needs no watchdog of its own. */
   readonly isFenced?: boolean;
 }
 
-/** This host and all that is known beside it, the most urgent first. */
+/** Combines this host's report with the other results, the most urgent findings first. */
 export function addUp(own: HostReport, { isFenced = false, ...beside }: Beside): Examination {
   const needed = own.findings.filter(({ code }) => code !== NEEDLESS_WITH_FENCING || !isFenced);
   const all = [...beside.findings, ...needed];
@@ -27,7 +27,7 @@ export function addUp(own: HostReport, { isFenced = false, ...beside }: Beside):
   return { ...own, ...beside, isHealthy, findings };
 }
 
-/** Finding that a cluster with a fence device, or with watchdogs, does not need. */
+/** The finding that does not apply to a cluster with a fence device or watchdogs. */
 export const NEEDLESS_WITH_FENCING = "no-watchdog";
 
 const TITLES = [
@@ -44,19 +44,18 @@ export function renderExamination(examination: Examination): string {
     return own.length === 0 ? [] : ["", title, ...joinHosts(own).flatMap(renderFinding)];
   });
   const end = findings.length === 0 ? ["", "Nothing is wrong."] : [];
-  const links = [...new Set(ways.map(({ from, to }) => [from, to].sort().join(" and ")))];
-  const measured = links.flatMap((link) =>
-    renderLink(
-      link,
-      ways.filter(({ from, to }) => [from, to].sort().join(" and ") === link),
-    ),
-  );
+  const measured = [...new Set(ways.map(linkOf))].flatMap((link) => renderLink(link, ways));
   const heads = [`Examined: ${hosts.join(" and ")}`, ...measured, ...roundTrips.map(renderTrip)];
   return [...heads, ...groups, ...end].join("\n");
 }
 
-/** One line for a link on which all is the same, else one for each way. */
-function renderLink(link: string, ways: readonly MeasuredWay[]): readonly string[] {
+function linkOf({ from, to }: MeasuredWay): string {
+  return [from, to].sort().join(" and ");
+}
+
+/** One line for a link whose ways all gave the same result, else one line for each way. */
+function renderLink(link: string, all: readonly MeasuredWay[]): readonly string[] {
+  const ways = all.filter((way) => linkOf(way) === link);
   const states = new Set(ways.map(renderState));
   const [state] = states;
   const ports = [...new Set(ways.map(({ port }) => port))].join(" and ");
@@ -84,8 +83,8 @@ function joinHosts(findings: readonly DoctorFinding[]): readonly DoctorFinding[]
   for (const one of findings) {
     const key = `${one.code} ${one.text}`;
     const known = joined.get(key);
-    const isAdvised = known !== undefined && known.host !== one.host;
-    joined.set(key, isAdvised ? { ...one, host: `${known.host} and ${one.host}` } : one);
+    const isOnBoth = known !== undefined && known.host !== one.host;
+    joined.set(key, isOnBoth ? { ...one, host: `${known.host} and ${one.host}` } : one);
   }
   return [...joined.values()];
 }
