@@ -6,30 +6,30 @@ import { type Answer, type Counted, countAnswer, NOTHING_COUNTED } from "./count
 
 /** A request that has no answer after this time is lost. */
 const ANSWER_MAX_MS = 1000;
-/** A server that answers with such a status does not serve. */
+/** An HTTP status of this or above counts as a lost request. */
 const SERVER_ERROR = 500;
 
 /** The page, the interval between requests, and the callback for results. */
 export interface Asking {
   readonly url: URL;
   readonly intervalMs: number;
-  /** Called after each answer, with all that was counted before it and with it. */
+  /** Called after each answer, with the counts after and before it. */
   readonly onCounted?: (counted: Counted, before: Counted) => void;
 }
 
-/** A page that is being asked for. */
+/** A page that is being requested repeatedly. */
 export interface AskedPage {
   readonly counted: () => Counted;
-  /** Ends when the last request has ended. */
+  /** Stops sending, and resolves when the last request has ended. */
   readonly end: () => Promise<Counted>;
 }
 
-/** Begins at once. */
+/** Starts requesting the page at once. */
 export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedPage {
   let counted = NOTHING_COUNTED;
-  /** Requests in the order of their starts, each with its answer once that is there. */
+  /** Requests in the order of their starts, each with its answer once that has arrived. */
   const asked: { answer: Answer | null }[] = [];
-  let tellEnd: (() => void) | null = null;
+  let onAllAnswered: (() => void) | null = null;
   const take = (): void => {
     for (let next = asked[0]; next?.answer != null; next = asked[0]) {
       asked.shift();
@@ -37,7 +37,7 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
       counted = countAnswer(before, next.answer);
       onCounted?.(counted, before);
     }
-    if (asked.length === 0) tellEnd?.();
+    if (asked.length === 0) onAllAnswered?.();
   };
   const ask = (): void => {
     const entry: (typeof asked)[number] = { answer: null };
@@ -54,7 +54,7 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
     end: () => {
       clearInterval(timer);
       return new Promise((resolve) => {
-        tellEnd = () => resolve(counted);
+        onAllAnswered = () => resolve(counted);
         take();
       });
     },
@@ -62,10 +62,10 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
 }
 
 /**
- * Sends one request; calls `done` once. The certificate is not checked: the question is whether the
- * page is served, and the address may not be in it.
+ * Sends one request and calls `done` once. The certificate is not checked: the question is only
+ * whether the page is served, and the certificate may not list the address.
  */
-export function askOnce(url: URL, done: (answer: Answer) => void): void {
+function askOnce(url: URL, done: (answer: Answer) => void): void {
   const startAt = performance.now();
   const ask = url.protocol === "https:" ? askHttps : askHttp;
   let isOver = false;
@@ -80,7 +80,7 @@ export function askOnce(url: URL, done: (answer: Answer) => void): void {
     const { statusCode = 0 } = reply;
     end(statusCode < SERVER_ERROR ? null : `status ${statusCode}`);
   });
-  // Answers that wait in the sockets are read first, if this process was held up.
+  // If this process was held up, answers that are waiting in the sockets are read first.
   const onLate = (): void => void setImmediate(() => end(`no answer within ${ANSWER_MAX_MS} ms`));
   const timer = setTimeout(onLate, ANSWER_MAX_MS);
   request.on("error", (error) => end(messageOf(error)));

@@ -1,11 +1,11 @@
-/** Times in which a page was not served, from the answers to one request after the other. */
+/** Finds the periods in which a page was not served, from the answers to a series of requests. */
 
 /** The page counts as served again after this time without a failure. */
 export const SERVED_AFTER_MS = 500;
-/** Gaps that are kept one by one; all later ones are only counted. */
+/** Most gaps that are listed; later ones are only counted. */
 const GAPS_MAX = 1000;
 
-/** The end of one request, in milliseconds of one clock. */
+/** The result of one request; times are milliseconds on the monotonic clock. */
 export interface Answer {
   readonly startAt: number;
   readonly endAt: number;
@@ -13,31 +13,31 @@ export interface Answer {
   readonly problem: string | null;
 }
 
-/** A time in which the page was not served. */
+/** A period in which the page was not served. */
 export interface Gap {
-  /** End of the last request that was served before it; the first lost one's start without any. */
+  /** End of the last served request before it; without one, the start of the first lost request. */
   readonly fromAt: number;
-  /** End of the first request that was served after it; null: none has been yet. */
+  /** End of the first served request after it; null: there has been none yet. */
   readonly untilAt: number | null;
   readonly lostRequests: number;
-  /** The first problem. */
+  /** The problem of its first lost request. */
   readonly problem: string;
 }
 
-/** All that was counted. */
+/** The counts so far. */
 export interface Counted {
   readonly requests: number;
   readonly lostRequests: number;
   readonly gapCount: number;
-  /** The first ones, also one that is not over. */
+  /** The first `GAPS_MAX` gaps that were closed. */
   readonly gaps: readonly Gap[];
-  /** The one that is not over; null: the page is served. */
+  /** The current gap; null: the page is served. */
   readonly open: Gap | null;
   /** End of the last request that was served. */
   readonly servedAt: number | null;
 }
 
-/** Nothing was asked. */
+/** The counts before the first request. */
 export const NOTHING_COUNTED: Counted = {
   requests: 0,
   lostRequests: 0,
@@ -48,8 +48,8 @@ export const NOTHING_COUNTED: Counted = {
 };
 
 /**
- * Counts one more answer. They come in the order in which the requests began: an answer that is
- * served after a lost one then really says that the page is back.
+ * Counts one more answer. Answers must come in the order in which their requests began: only then
+ * does a served request after a lost one prove that the page is back.
  */
 export function countAnswer(earlier: Counted, answer: Answer): Counted {
   const { startAt, endAt, problem } = answer;
@@ -68,7 +68,7 @@ export function countAnswer(earlier: Counted, answer: Answer): Counted {
   return { ...before, requests, servedAt: endAt, open: served };
 }
 
-/** The same with the open gap among the others, for the end. */
+/** The counts with the current gap added to `gaps`, as a final result needs them. */
 export function closeGap(counted: Counted): Counted {
   const { open, gaps, gapCount } = counted;
   if (open === null) return counted;

@@ -8,7 +8,7 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 
-/** Noticing, planning and announcing, on a host that is busy. */
+/** Allowance for detecting, planning and announcing on a busy host. */
 const MARGIN_MS = 1000;
 /** Longest time that a fence device may take by default. */
 const FENCING_MAX_MS = 60_000;
@@ -18,15 +18,15 @@ export interface DrillPlan {
   readonly scenario: DrillScenario;
   /** The active node, on which the failure is caused. */
   readonly node: string;
-  /** The other one, which measures. */
+  /** The passive node, which measures. */
   readonly from: string;
-  /** Longest time without service, by the settings in force and the last starts and stops. */
+  /** Longest expected outage, from the current settings and the last start and stop times. */
   readonly promisedMs: number;
-  /** The service is on the other node afterwards, and has to come back. */
+  /** True if the service ends up on the other node and has to move back. */
   readonly movesService: boolean;
 }
 
-/** The drill, or all reasons why it cannot begin now. */
+/** The plan of the drill, or all reasons why it cannot begin now. */
 export function planDrill(
   scenario: DrillScenario,
   status: ClusterStatus,
@@ -51,8 +51,8 @@ export function planDrill(
 }
 
 /** The page at the first address of the cluster; null: it has none. */
-export function firstPage({ resources }: ClusterStatus, cib: Cib): URL | null {
-  const active = new Set(resources.filter(({ nodes }) => nodes.length > 0).map(({ id }) => id));
+export function firstPage(status: ClusterStatus, cib: Cib): URL | null {
+  const active = activeIds(status);
   const [ip] = listPrimitives(cib)
     .filter(({ id, agent }) => active.has(id) && agent.type === "IPaddr2")
     .flatMap(({ parameters }) => parameters["ip"] ?? []);
@@ -98,14 +98,18 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
     : [];
 }
 
-/** The last runs of this operation of everything that is active, one after the other. */
-function lastTotalMs({ operations, resources }: ClusterStatus, wanted: string): number {
-  const active = new Set(resources.filter(({ nodes }) => nodes.length > 0).map(({ id }) => id));
+/** The time that this operation takes for all active resources in a row, going by past runs. */
+function lastTotalMs(status: ClusterStatus, wanted: string): number {
+  const active = activeIds(status);
   const longest = new Map<string, number>();
-  for (const { operation, resource, outcome, ranForMs } of operations) {
+  for (const { operation, resource, outcome, ranForMs } of status.operations) {
     const id = withoutNumber(resource);
     const isMeant = operation === wanted && outcome !== "pending" && active.has(id);
     if (isMeant) longest.set(id, Math.max(longest.get(id) ?? 0, ranForMs));
   }
   return [...longest.values()].reduce((sum, ms) => sum + ms, 0);
+}
+
+function activeIds({ resources }: ClusterStatus): ReadonlySet<string> {
+  return new Set(resources.filter(({ nodes }) => nodes.length > 0).map(({ id }) => id));
 }

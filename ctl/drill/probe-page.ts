@@ -1,9 +1,9 @@
-/** Asks for a page until it is told to end, and adds up when it was not served. */
-import { type AskedPage, askAgainAndAgain } from "./ask-page.ts";
+/** Requests a page until it is told to stop, and sums up the interruptions. */
+import { askAgainAndAgain } from "./ask-page.ts";
 import { closeGap } from "./count-gaps.ts";
-import { interruptionOf, type ProbeSummary, tellChange } from "./render-probe.ts";
+import { interruptionOf, type ProbeSummary, renderChange } from "./render-probe.ts";
 
-/** The page, and how it is asked for. */
+/** The page to probe, and how often. */
 export interface Probe {
   readonly url: URL;
   readonly intervalMs: number;
@@ -11,26 +11,22 @@ export interface Probe {
   readonly tell: (line: string) => void;
 }
 
-/** Lead of the wall clock over that of the answers. */
-export function wallAheadMs(): number {
-  return Date.now() - performance.now();
-}
-
-/** The address without the user and the password in it. */
+/** The URL as it is shown: without user, password and query. */
 export function shownPage({ protocol, host, pathname }: URL): string {
   return `${protocol}//${host}${pathname}`;
 }
 
-/** Asks until `isOver` resolves. */
+/** Requests the page until `isOver` resolves. */
 export async function probePage(probe: Probe, isOver: Promise<void>): Promise<ProbeSummary> {
   const { url, intervalMs, tell } = probe;
-  const aheadMs = wallAheadMs();
+  // Answers are timed on the monotonic clock, and shown in wall-clock time.
+  const aheadMs = Date.now() - performance.now();
   const fromWallMs = Date.now();
-  const page: AskedPage = askAgainAndAgain({
+  const page = askAgainAndAgain({
     url,
     intervalMs,
     onCounted: (counted, before) => {
-      const line = tellChange(counted, before, aheadMs);
+      const line = renderChange(counted, before, aheadMs);
       if (line !== null) tell(line);
     },
   });

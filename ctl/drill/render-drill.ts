@@ -1,4 +1,4 @@
-/** The words of `lbctl drill run` and `lbctl drill history`. */
+/** The output of `lbctl drill run` and `lbctl drill history`. */
 import { type Failover, type PastDrill, renderSeconds } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import { renderDay, renderTime } from "../render/history/render-timeline.ts";
@@ -6,7 +6,7 @@ import type { DrillPlan } from "./plan-drill.ts";
 import type { DrillReport } from "./run-drill.ts";
 
 /** The effect of each scenario; `NODE` stands for the active node. */
-const DEEDS: Readonly<Record<DrillScenario, string>> = {
+const EFFECTS: Readonly<Record<DrillScenario, string>> = {
   switchover: "NODE goes into standby, so that everything moves to the other node",
   "server-killed": "every process of the servers on NODE is killed",
   "agent-killed": "lb-agent on NODE is killed",
@@ -26,21 +26,24 @@ export function renderPlan(plan: DrillPlan, last: PastDrill | null): string {
   const measured = last?.outageMs ?? null;
   const before = measured === null ? "" : `; the last time it was ${renderSeconds(measured)}`;
   const back = `Then the service goes back to ${node}, which is a second interruption.`;
-  const lines = [`${scenario}: ${DEEDS[scenario].replace("NODE", node)}.`, `${promise}${before}.`];
+  const lines = [
+    `${scenario}: ${EFFECTS[scenario].replace("NODE", node)}.`,
+    `${promise}${before}.`,
+  ];
   return [...lines, ...(movesService ? [back] : [])].join("\n");
 }
 
-/** The measured figures beside the promise. */
+/** The measured figures next to the promised ones. */
 export function renderReport(report: DrillReport): string {
   const { scenario, node, promisedMs, outageMs, wayBackMs, isKept, problem } = report;
-  const measured = outageMs === null ? "not served again" : tellOutage(outageMs);
+  const measured = outageMs === null ? "not served again" : renderOutage(outageMs);
   const rows = [
     ["outage", measured],
-    ["promised", promisedMs === 0 ? tellOutage(0) : `at most ${tellOutage(promisedMs)}`],
-    ["way back", tellOutage(wayBackMs ?? 0)],
+    ["promised", promisedMs === 0 ? renderOutage(0) : `at most ${renderOutage(promisedMs)}`],
+    ...(report.movesService ? [["way back", renderOutage(wayBackMs ?? 0)]] : []),
     ["lost requests", `${report.lostRequests} of ${report.requests}`],
     ["announcements", `${report.announcements} of the address`],
-  ].filter(([name]) => name !== "way back" || report.movesService);
+  ];
   const verdict = isKept ? "the promise was kept" : "THE PROMISE WAS NOT KEPT";
   const end = problem === "" ? verdict : `${verdict}: ${problem}`;
   const table = rows.map(([name = "", value]) => `  ${name.padEnd(13)}  ${value}`);
@@ -50,7 +53,7 @@ export function renderReport(report: DrillReport): string {
 /** One line of the history. */
 export interface PastFailover {
   readonly kind: "drill" | "real";
-  /** The scenario, or the resources that were away. */
+  /** The scenario of a drill, or the resources that were down. */
   readonly what: string;
   readonly node: string;
   readonly by: string;
@@ -97,16 +100,16 @@ export function renderPast(past: readonly PastFailover[]): string {
       const bar = "#".repeat(share).padEnd(BAR_COLUMNS);
       const when = `${renderDay(at)} ${renderTime(at).slice(0, 5)}`;
       const what = `${one.kind.padEnd(5)}  ${one.what.padEnd(width)}  ${one.node}`;
-      return `${when}  ${what}  ${bar}  ${tellTimes(one)}`;
+      return `${when}  ${what}  ${bar}  ${renderTimes(one)}`;
     })
     .join("\n");
 }
 
-function tellTimes({ outageMs, promisedMs, problem }: PastFailover): string {
-  const measured = outageMs === null ? problem : tellOutage(outageMs);
-  return promisedMs === null ? measured : `${measured}, promised ${tellOutage(promisedMs)}`;
+function renderTimes({ outageMs, promisedMs, problem }: PastFailover): string {
+  const measured = outageMs === null ? problem : renderOutage(outageMs);
+  return promisedMs === null ? measured : `${measured}, promised ${renderOutage(promisedMs)}`;
 }
 
-function tellOutage(ms: number): string {
+function renderOutage(ms: number): string {
   return ms === 0 ? "none" : renderSeconds(ms);
 }

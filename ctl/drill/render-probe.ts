@@ -1,4 +1,4 @@
-/** The words of `lbctl drill probe`. */
+/** The output of `lbctl drill probe`. */
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import { renderTime } from "../render/history/render-timeline.ts";
 import type { Counted, Gap } from "./count-gaps.ts";
@@ -23,15 +23,19 @@ export interface ProbeSummary {
   readonly interruptions: readonly Interruption[];
 }
 
-/** The gap with times that people read; `wallAheadMs`: lead of their clock over that of the gap. */
+/** The gap in wall-clock time. `wallAheadMs` is the wall clock minus the monotonic clock. */
 export function interruptionOf(gap: Gap, wallAheadMs: number): Interruption {
   const { fromAt, untilAt, lostRequests, problem } = gap;
   const outageMs = untilAt === null ? null : Math.round(untilAt - fromAt);
   return { fromWallMs: Math.round(fromAt + wallAheadMs), outageMs, lostRequests, problem };
 }
 
-/** The line for a change since the answer before; null: nothing has changed. */
-export function tellChange(counted: Counted, before: Counted, wallAheadMs: number): string | null {
+/** The line for a change since the previous answer; null: nothing has changed. */
+export function renderChange(
+  counted: Counted,
+  before: Counted,
+  wallAheadMs: number,
+): string | null {
   const { open } = counted;
   if (open !== null && before.open === null) {
     const { fromWallMs, problem } = interruptionOf(open, wallAheadMs);
@@ -44,7 +48,7 @@ export function tellChange(counted: Counted, before: Counted, wallAheadMs: numbe
   return `${renderTime(back, true)}  served again ${how}`;
 }
 
-/** The end of a probe in one or two sentences. */
+/** The summary of a probe in one line. */
 export function renderProbe(summary: ProbeSummary): string {
   const { fromWallMs, untilWallMs, requests, lostRequests, interruptions } = summary;
   const during = `In ${renderSeconds(untilWallMs - fromWallMs)}`;

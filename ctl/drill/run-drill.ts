@@ -1,6 +1,6 @@
 /**
- * Carries a drill out through the agents, and measures it. Whatever ends this process, the agents
- * end the drill: they hear from it each second, or undo what was done.
+ * Runs a drill through the agents, and measures it. The drill ends even if this process dies: the
+ * agents undo what was done when they no longer hear from it.
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
@@ -12,13 +12,15 @@ import { type Counted, closeGap } from "./count-gaps.ts";
 import type { DrillPlan } from "./plan-drill.ts";
 import { shownPage } from "./probe-page.ts";
 
-/** Time between two requests: few for a server that works, and exact enough. */
+/** Time between two requests: a light load for a server, yet precise enough. */
 const INTERVAL_MS = 20;
 const LOOK_EVERY_MS = 500;
-/** Requests before anything is done show that the page is served. */
+/** Time for requests before the drill begins, to confirm that the page is served. */
 const WARM_UP_MS = 500;
 const FIRST_ANSWER_EVERY_MS = 50;
+/** Added to two token timeouts to give a lost agent, link or host the time to be noticed. */
 const CUT_EXTRA_MS = 5000;
+/** Longest wait for the cluster to settle. */
 const LIMIT_MS = 90_000;
 /** A host that was reset has to boot. */
 const BOOT_MAX_MS = 900_000;
@@ -26,16 +28,16 @@ const BOOT_MAX_MS = 900_000;
 /** Everything that was measured; the JSON of the command. */
 export interface DrillReport extends DrillPlan {
   readonly url: string;
-  /** Longest time without an answer; null: there was none again. */
+  /** Longest time without an answer; null: the page never came back. */
   readonly outageMs: number | null;
   readonly requests: number;
   readonly lostRequests: number;
   /** Announcements of addresses by the node that took over. */
   readonly announcements: number;
-  /** The same time while the service went back; null: it did not have to. */
+  /** The longest outage while the service moved back; null: there was none. */
   readonly wayBackMs: number | null;
   readonly isKept: boolean;
-  /** Reason why the drill was not carried out to its end; "": it was. */
+  /** Reason why the drill ended early; "": it ran to its end. */
   readonly problem: string;
 }
 
@@ -53,12 +55,12 @@ export interface DrillRun {
   readonly stop: AbortSignal;
 }
 
-/** Throws `CtlError` if it cannot begin; nothing was done then. */
+/** Runs the drill. Throws `CtlError` if it cannot begin, in which case nothing was changed. */
 export async function runDrill(agent: DrillAgent, run: DrillRun): Promise<DrillReport> {
   const page = askAgainAndAgain({ url: run.url, intervalMs: INTERVAL_MS });
   try {
     await pause(WARM_UP_MS);
-    // A page that hangs says nothing yet; its first request is lost after a while.
+    // A page that hangs has no result until its first request times out.
     while (page.counted().requests === 0) await pause(FIRST_ANSWER_EVERY_MS);
     const { open } = page.counted();
     if (open !== null) throw failed(`${shownPage(run.url)} is not served: ${open.problem}`);
@@ -77,6 +79,7 @@ async function strikeAndMeasure(
   const { scenario, node, from, promisedMs } = plan;
   const id = randomUUID();
   const order = (to: string, wanted: DrillOrder): Promise<string> => give(agent, to, wanted);
+  const goOn = (): Promise<string> => order(from, { kind: "goOn", id });
   const beganAt = Date.now();
   await order(from, { kind: "begin", id, scenario, by, promisedMs });
   let result: Readonly<Record<string, string>> = { problem: "it could not start" };
@@ -85,7 +88,7 @@ async function strikeAndMeasure(
   try {
     await order(node, { kind: "strike", id, scenario });
     tell(`Started: ${scenario} of ${node}`);
-    problem = await untilOver(agent, { run, page, goOn: () => order(from, { kind: "goOn", id }) });
+    problem = await untilOver(agent, { run, page, goOn });
     // The way back begins with the order to end, which may be answered much later.
     struck = closeGap(page.counted());
     result = resultOf(struck, problem);
@@ -96,7 +99,7 @@ async function strikeAndMeasure(
   }
   if (plan.movesService)
     tell(`Waiting until ${node} has the service back; Ctrl-C does not undo it`);
-  await untilReturned(() => order(from, { kind: "goOn", id }));
+  while ((await goOn()) === "returning") await pause(LOOK_EVERY_MS);
   const all = closeGap(await page.end());
   const back = all.gaps.slice(struck.gapCount);
   const outageMs = longestMs(struck);
@@ -114,7 +117,7 @@ async function strikeAndMeasure(
   };
 }
 
-/** Gives an order to a node; returns how far the drill is. */
+/** Gives an order to a node; returns the phase of the drill. */
 async function give(agent: DrillAgent, node: string, order: DrillOrder): Promise<string> {
   try {
     return await agent.drill(node, order);
@@ -136,7 +139,7 @@ interface Watched {
   readonly goOn: () => Promise<unknown>;
 }
 
-/** Ends when the cluster has settled and the page is served; returns why it ended early, or "". */
+/** Waits until the cluster settles and the page is served; returns why it gave up, or "". */
 async function untilOver(agent: DrillAgent, { run, page, goOn }: Watched): Promise<string> {
   const { plan, stop } = run;
   const { tokenTimeoutMs } = await agent.getStatus();
@@ -186,18 +189,14 @@ function resultOf(ended: Counted, problem: string): Readonly<Record<string, stri
   };
 }
 
-/** The longest time without an answer; null: one of them has no end. */
+/** The longest gap; null if a gap has not ended. */
 function longestMs({ gaps }: Pick<Counted, "gaps">): number | null {
   const lasted = gaps.map(({ fromAt, untilAt }) => (untilAt === null ? null : untilAt - fromAt));
   const known = lasted.filter((ms) => ms !== null);
   return known.length < lasted.length ? null : Math.round(Math.max(0, ...known));
 }
 
-async function untilReturned(look: () => Promise<string>): Promise<void> {
-  while ((await look()) === "returning") await pause(LOOK_EVERY_MS);
-}
-
-/** The passive node announces what it takes over; its own events are there at once. */
+/** The passive node announces the addresses that it takes over, so its own events suffice. */
 async function countAnnouncements(
   agent: DrillAgent,
   { from }: DrillPlan,

@@ -1,4 +1,4 @@
-/** `lbctl drill run`: looks, says what will happen, asks, and does it. */
+/** `lbctl drill run`: checks the cluster, shows the plan, asks for confirmation, and runs it. */
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
@@ -11,7 +11,7 @@ import { type DrillReport, runDrill } from "./run-drill.ts";
 
 /** Period searched for past drills, whose durations are shown. */
 const LOOK_BACK_MS = 90 * 86_400_000;
-/** A drill without an end that is older was ended by a crash of the node that measured. */
+/** An unfinished drill older than this was cut short by a crash of the measuring node. */
 const DRILL_MAX_MS = 1_800_000;
 
 /** The operator's options for a drill. */
@@ -21,15 +21,17 @@ export interface DrillWish {
   readonly url: URL | null;
   /** The node that may be reset; null: none. */
   readonly resets: string | null;
-  /** Do nothing on the node that serves. */
+  /** True: on the active node, do nothing instead of refusing. */
   readonly isIfPassive: boolean;
-  /** Takes the plan, and nothing is done; null: the drill is to be carried out. */
+  /** If set, it receives the plan and the drill is not run. */
   readonly showPlan: ((plan: DrillPlan, text: string) => void) | null;
   readonly isAgreed: boolean;
   readonly tell: (line: string) => void;
 }
 
-/** Null: nothing was to be done here. Throws `CtlError` where a failover would not work now. */
+/**
+ * Plans and runs a drill; null: none was run. Throws `CtlError` if a failover would not work now.
+ */
 export async function tryFailover(
   { terminal }: Session,
   agent: AgentClient,
@@ -88,7 +90,7 @@ export async function tryFailover(
   }
 }
 
-/** The drill that is not over yet, in words; "": there is none. */
+/** Describes a drill that is still under way; "": there is none. */
 function describeOpen(last: PastDrill | undefined): string {
   const isOpen = last?.untilWallMs === null && Date.now() - last.fromWallMs < DRILL_MAX_MS;
   return isOpen ? `a drill is already under way (${last.scenario})` : "";
