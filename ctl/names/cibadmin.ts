@@ -14,6 +14,7 @@ import {
   notFound,
   statusOf,
   type Tool,
+  xmlFileOf,
 } from "./tool.ts";
 
 const PARTS =
@@ -71,10 +72,10 @@ export const CIBADMIN: Tool = {
   },
 };
 
-async function query({ terminal, ...session }: Session, given: Given): Promise<undefined> {
-  const root = await readExportedCib({ ...session, terminal });
+async function query(session: Session, given: Given): Promise<undefined> {
+  const root = await readExportedCib(session);
   const found = findSection(root, given.text("scope"));
-  terminal.data(treeText(given.has("no-children") ? { ...found, children: [] } : found));
+  session.terminal.data(treeText(given.has("no-children") ? { ...found, children: [] } : found));
 }
 
 /** The section with this name; the whole document without one. */
@@ -88,7 +89,7 @@ function findSection(root: XmlTree, scope: string | undefined): XmlTree {
 }
 
 async function replace(session: Session, given: Given): Promise<undefined> {
-  const file = given.has("xml-pipe") ? "-" : given.text("xml-file");
+  const file = xmlFileOf(given);
   const text = given.text("xml-text") ?? (file === undefined ? undefined : readCibText(file));
   if (text === undefined) throw badUsage("--xml-file, --xml-text or --xml-pipe is missing");
   const tree = await parseTree(text);
@@ -96,8 +97,8 @@ async function replace(session: Session, given: Given): Promise<undefined> {
   if (scope !== undefined && scope !== tree.name && tree.name !== "cib") {
     throw badUsage(`--scope ${scope}: the XML begins with <${tree.name}>`);
   }
-  const isWhole = tree.name === "cib" && (scope === undefined || scope === "cib");
-  const section = isWhole ? tree : findSection(tree, tree.name === "cib" ? scope : undefined);
+  const section = tree.name === "cib" ? findSection(tree, scope) : tree;
+  const isWhole = section.name === "cib";
   const document = isWhole ? tree : putSection(await readExportedCib(session), section);
   const folder = mkdtempSync(join(tmpdir(), "lb-cibadmin-"));
   try {
@@ -109,7 +110,7 @@ async function replace(session: Session, given: Given): Promise<undefined> {
   }
 }
 
-/** Replaces the configuration, and says only what is lost, stops or moves by it. */
+/** Replaces the configuration, and reports only what is left out, stopped or moved. */
 async function importQuietly(path: string, session: Session): Promise<void> {
   const { exitCode, out, errors } = await captureWords(["cib", "import", path], session);
   if (exitCode !== EXIT.done) throw new CtlError(statusOf(exitCode), ...errors);
@@ -118,7 +119,7 @@ async function importQuietly(path: string, session: Session): Promise<void> {
   for (const line of [...warnings, ...errors]) session.terminal.err(line);
 }
 
-/** The document with another content of one section. */
+/** The document with one section replaced or added. */
 function putSection(root: XmlTree, section: XmlTree): XmlTree {
   const put = (parent: XmlTree): XmlTree => {
     const others = parent.children.filter(({ name }) => name !== section.name);

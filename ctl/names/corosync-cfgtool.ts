@@ -1,7 +1,6 @@
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import type { Session } from "../session.ts";
-import { inLines } from "../shown-facts.ts";
-import { badUsage, type Given, notFound, type Tool } from "./tool.ts";
+import { badUsage, type Given, notFound, readStatus, type Tool } from "./tool.ts";
 
 const FILES = "restart the agents one after the other: 'lbctl cluster stop' and 'start'";
 
@@ -25,20 +24,20 @@ export const CFGTOOL: Tool = {
   run: showLinks,
 };
 
-async function showLinks({ terminal, withAgent }: Session, given: Given): Promise<undefined> {
-  const status = inLines(await withAgent((agent) => agent.getStatus()));
+async function showLinks(session: Session, given: Given): Promise<undefined> {
+  const status = await readStatus(session);
   const id = given.text("a");
   if (id !== undefined) {
     const node = status.nodes.find((each) => String(each.id) === id);
     if (node === undefined) throw notFound(`there is no node with id ${id}`);
-    terminal.out(node.addresses.join(" "));
+    session.terminal.out(node.addresses.join(" "));
     return;
   }
   if (!given.has("s") && !given.has("n")) throw badUsage("no command given; use -s, -n or -a");
   const local = status.nodes.find(({ name }) => name === status.localNode);
   const title = `Local node ID ${local?.id ?? 0}, transport ${status.transport}`;
   const lines = given.has("n") ? linksToPeer(status) : linkStates(status, given);
-  terminal.out([title, ...lines].join("\n"));
+  session.terminal.out([title, ...lines].join("\n"));
 }
 
 function linkStates(status: ClusterStatus, given: Given): readonly string[] {

@@ -1,8 +1,7 @@
 import { type ClusterStatus, RELEASE } from "../../agent/core/model/index.ts";
 import { renderQuorum } from "../render/status/render-quorum.ts";
 import type { Session } from "../session.ts";
-import { inLines } from "../shown-facts.ts";
-import type { Given, Tool } from "./tool.ts";
+import { type Given, readStatus, type Tool } from "./tool.ts";
 
 const NOT_QUORATE = 2;
 const MEMBERS = "Membership information";
@@ -32,24 +31,20 @@ export const QUORUMTOOL: Tool = {
   run: showQuorum,
 };
 
-async function showQuorum({ terminal, withAgent }: Session, given: Given): Promise<number> {
+async function showQuorum(session: Session, given: Given): Promise<number> {
   if (given.has("V")) {
-    terminal.out(`Answered by lb-cluster ${RELEASE}`);
+    session.terminal.out(`Answered by lb-cluster ${RELEASE}`);
     return 0;
   }
-  const status = inLines(await withAgent((agent) => agent.getStatus()));
+  const status = await readStatus(session);
   const text = renderQuorum(status);
   const shown = given.has("l") ? text.slice(text.indexOf(MEMBERS)) : text;
-  terminal.out(
-    shown
-      .split("\n")
-      .map((line) => memberLine(status, given, line))
-      .join("\n"),
-  );
+  const lines = shown.split("\n").map((line) => memberLine(status, given, line));
+  session.terminal.out(lines.join("\n"));
   return given.has("l") || status.quorum.isQuorate ? 0 : NOT_QUORATE;
 }
 
-/** The line of a member, or the titles, in the form that was asked for; others as they are. */
+/** Adapts the header, member and node id lines to `-p`, `-i` and `-H`; other lines stay. */
 function memberLine({ nodes }: ClusterStatus, given: Given, line: string): string {
   const isHex = given.has("H");
   const device = (word: string): string => (given.has("p") ? ` ${word.padStart(10)}` : "");

@@ -9,6 +9,7 @@ import {
   COMMON_OPTIONS,
   captureWords,
   type Given,
+  nodeOfAgent,
   notFound,
   outputOf,
   runAsWords,
@@ -49,7 +50,7 @@ export const CRM_ATTRIBUTE: Tool = {
   name: "crm_attribute",
   summary: "shows and sets node attributes and cluster options",
   options: ATTRIBUTE_OPTIONS,
-  run: (session, given) => attribute(session, given, null),
+  run: (session, given) => attribute(session, given, given.has("promotion")),
 };
 
 /** `crm_master`, the older name of `crm_attribute --promotion`. */
@@ -57,7 +58,7 @@ export const CRM_MASTER: Tool = {
   name: "crm_master",
   summary: "shows and sets the promotion score of the resource that calls it",
   options: ATTRIBUTE_OPTIONS,
-  run: (session, given) => attribute(session, given, promotionOf(given.text("promotion"))),
+  run: (session, given) => attribute(session, given, true),
 };
 
 /** `attrd_updater`: attributes that last until the agent restarts. */
@@ -82,19 +83,15 @@ export const ATTRD_UPDATER: Tool = {
   run: updateAttribute,
 };
 
-/** The node that an agent works for; "" where no agent of the cluster calls. */
-function nodeOfAgent(): string {
-  return process.env["OCF_RESKEY_CRM_meta_on_node"] ?? "";
-}
-
-/** The first option of these that was given. */
+/** The value of the first of these options that was given. */
 function firstText(given: Given, names: readonly string[]): string | undefined {
   const name = names.find((each) => given.has(each));
   return name === undefined ? undefined : given.text(name);
 }
 
-function promotionOf(resource: string | undefined): string {
-  const id = (resource ?? "") === "" ? (process.env["OCF_RESOURCE_INSTANCE"] ?? "") : resource;
+/** The name of the attribute that holds a resource's promotion score. */
+function promotionOf(given: Given): string {
+  const id = given.text("promotion") || (process.env["OCF_RESOURCE_INSTANCE"] ?? "");
   if (id === "") throw badUsage("no resource given: OCF_RESOURCE_INSTANCE is not set");
   return `master-${id}`;
 }
@@ -102,16 +99,13 @@ function promotionOf(resource: string | undefined): string {
 async function attribute(
   session: Session,
   given: Given,
-  promotion: string | null,
+  isPromotion: boolean,
 ): Promise<number | undefined> {
-  const isPromotion = promotion !== null || given.has("promotion");
-  const name = isPromotion
-    ? (promotion ?? promotionOf(given.text("promotion")))
-    : (firstText(given, ["name", "attr-name"]) ?? "");
+  const name = isPromotion ? promotionOf(given) : (firstText(given, ["name", "attr-name"]) ?? "");
   if (name === "") throw badUsage("no attribute given; use --name or --promotion");
   const node = firstText(given, ["node", "uname"]);
   const lifetime = given.text("lifetime") ?? (isPromotion ? "reboot" : undefined);
-  // Agents mean their node, whether they say so or not.
+  // A resource agent means its own node even if it names none.
   const isOfNode = node ?? lifetime ?? (name === "cluster-name" ? "" : nodeOfAgent());
   const section = given.text("type") ?? (isOfNode === "" ? "crm_config" : "nodes");
   const value = firstText(given, ["update", "attr-value"]);
@@ -194,8 +188,8 @@ async function setAttribute(
     return;
   }
   if (isTransient && node === nodeOfAgent()) {
-    // A resource agent asks from inside of an operation. A forecast looks at the nodes, which waits
-    // until operations have ended.
+    // The caller is a resource agent inside an operation. `lbctl node attribute` would block:
+    // its forecast inspects the nodes, which waits until all operations have ended.
     const command = { kind: "setTransientAttributes", node, values: { [name]: value } } as const;
     await session.withAgent((agent) => agent.runCommand(command));
     return;

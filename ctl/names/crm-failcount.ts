@@ -1,6 +1,6 @@
 import { renderCount } from "../render/status/status-sections.ts";
 import type { Session } from "../session.ts";
-import { badUsage, COMMON_OPTIONS, type Given, type Tool } from "./tool.ts";
+import { COMMON_OPTIONS, type Given, requiredText, type Tool } from "./tool.ts";
 
 /** `crm_failcount`: how often a resource has failed on a node. */
 export const CRM_FAILCOUNT: Tool = {
@@ -21,15 +21,14 @@ export const CRM_FAILCOUNT: Tool = {
 };
 
 async function showFailcount(session: Session, given: Given): Promise<undefined> {
-  const id = given.text("resource");
-  if (id === undefined) throw badUsage("--resource is missing");
+  const id = requiredText(given, "resource");
   const { terminal, withAgent } = session;
   const node = given.text("node") ?? (await withAgent((agent) => agent.getStatus())).localNode;
   const count = (await readFailcount(session, id, node)) ?? "0";
   terminal.out(given.has("quiet") ? count : `scope=status  name=fail-count-${id} value=${count}`);
 }
 
-/** The resource whose failures Pacemaker counts in an attribute of this name; null: in none. */
+/** The resource that a `fail-count-…` attribute belongs to; null for any other attribute. */
 export function failcountOf(attribute: string): string | null {
   return /^fail-count-([^#]+)(#.*)?$/.exec(attribute)?.[1] ?? null;
 }

@@ -1,5 +1,5 @@
 import type { Session } from "../session.ts";
-import { badUsage, COMMON_OPTIONS, type Given, notFound, type Tool } from "./tool.ts";
+import { badUsage, COMMON_OPTIONS, type Given, nodeOfAgent, notFound, type Tool } from "./tool.ts";
 
 /** `crm_node`: names and numbers of the nodes. */
 export const CRM_NODE: Tool = {
@@ -21,8 +21,8 @@ export const CRM_NODE: Tool = {
 };
 
 async function showNode({ terminal, withAgent }: Session, given: Given): Promise<undefined> {
-  // For agents that the cluster runs the answer is in the environment, also while it starts.
-  const named = process.env["OCF_RESKEY_CRM_meta_on_node"] ?? "";
+  // Resource agents get the answer from the environment, which works even while the cluster starts.
+  const named = nodeOfAgent();
   if (given.has("name") && named !== "") {
     terminal.out(named);
     return;

@@ -7,9 +7,16 @@ import {
 import { renderResource, renderResourceList } from "../render/render-resources.ts";
 import { renderWallTime } from "../render/wall-time.ts";
 import type { Session } from "../session.ts";
-import { inLines } from "../shown-facts.ts";
 import { findById, readExportedCib, treeText } from "./exported-cib.ts";
-import { badUsage, COMMON_OPTIONS, type Given, notFound, runAsWords, type Tool } from "./tool.ts";
+import {
+  COMMON_OPTIONS,
+  type Given,
+  notFound,
+  readStatus,
+  requiredText,
+  runAsWords,
+  type Tool,
+} from "./tool.ts";
 
 /** Longest wait of `--wait`, in seconds. */
 const WAIT_MAX_S = 3600;
@@ -94,10 +101,6 @@ const COMMANDS: Readonly<Record<string, NonNullable<Tool["run"]>>> = {
   },
 };
 
-async function readStatus({ withAgent }: Session): Promise<ClusterStatus> {
-  return inLines(await withAgent((agent) => agent.getStatus()));
-}
-
 /** Resources with this id, or in the group or clone with it. Throws when there are none. */
 function findResources(status: ClusterStatus, given: Given): readonly ResourceStatus[] {
   const wanted = given.text("resource");
@@ -109,26 +112,20 @@ function findResources(status: ClusterStatus, given: Given): readonly ResourceSt
   return found;
 }
 
-function idOf(given: Given): string {
-  const id = given.text("resource");
-  if (id === undefined) throw badUsage("--resource is missing");
-  return id;
-}
-
-async function listAll(session: Session, _given: Given): Promise<undefined> {
+async function listAll(session: Session): Promise<undefined> {
   const status = await readStatus(session);
   const lines = renderResourceList(status, status.resources, "  ");
   const none = lines.length === 0 ? ["  * No resources"] : lines;
   session.terminal.out(["Full List of Resources:", ...none].join("\n"));
 }
 
-async function listIds(session: Session, _given: Given): Promise<undefined> {
+async function listIds(session: Session): Promise<undefined> {
   const { resources } = await readStatus(session);
   for (const { id } of resources) session.terminal.out(id);
 }
 
 async function locate(session: Session, given: Given): Promise<undefined> {
-  const id = idOf(given);
+  const id = requiredText(given, "resource");
   const places = findResources(await readStatus(session), given).flatMap((each) => each.places);
   const shown = new Map(places.map(({ node, role }) => [node, role]));
   if (shown.size === 0 && !given.has("quiet"))
@@ -170,7 +167,7 @@ async function listOperations(session: Session, given: Given): Promise<undefined
 }
 
 async function showXml(session: Session, given: Given): Promise<undefined> {
-  const id = idOf(given);
+  const id = requiredText(given, "resource");
   const found = findById(await readExportedCib(session), id);
   if (found === null) throw notFound(`Resource '${id}' not found`);
   const status = await readStatus(session);
@@ -180,7 +177,7 @@ async function showXml(session: Session, given: Given): Promise<undefined> {
 }
 
 async function showParameter(session: Session, given: Given): Promise<undefined> {
-  const id = idOf(given);
+  const id = requiredText(given, "resource");
   const name = given.text("get-parameter") ?? "";
   const cib = await session.withAgent((agent) => agent.getCib());
   const { hideParameterSecrets } = await import("../parameter-secrets.ts");
@@ -194,11 +191,10 @@ async function showParameter(session: Session, given: Given): Promise<undefined>
 }
 
 async function setParameter(session: Session, given: Given): Promise<number> {
-  const id = idOf(given);
+  const id = requiredText(given, "resource");
   const isSet = given.has("set-parameter");
   const name = given.text(isSet ? "set-parameter" : "delete-parameter") ?? "";
-  const value = isSet ? given.text("parameter-value") : "";
-  if (value === undefined) throw badUsage("--parameter-value is missing");
+  const value = isSet ? requiredText(given, "parameter-value") : "";
   const command = given.has("meta") ? "meta" : "update";
   return runAsWords(["resource", command, id, `${name}=${value}`], session);
 }

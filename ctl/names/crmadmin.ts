@@ -8,7 +8,7 @@ import {
   type Tool,
 } from "./tool.ts";
 
-/** `crmadmin`: the node that schedules, and the nodes that there are. */
+/** `crmadmin`: the designated controller, and the list of nodes. */
 export const CRMADMIN: Tool = {
   name: "crmadmin",
   summary: "shows which node schedules, and the nodes",

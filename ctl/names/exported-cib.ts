@@ -3,12 +3,12 @@ import { refusedBy } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
 import { outputOf } from "./tool.ts";
 
-/** The configuration as a document of Pacemaker, as far as this user may see it. */
+/** The configuration as a Pacemaker CIB, as far as this user may see it. */
 export async function readExportedCib(session: Session): Promise<XmlTree> {
   return parseTree(await outputOf(["cib", "export"], session));
 }
 
-/** The elements of a document. Throws `CtlError` with what is wrong in it. */
+/** Parses a document. Throws `CtlError` with its problems. */
 export async function parseTree(text: string): Promise<XmlTree> {
   const { parseXml } = await import("../cib-xml/index.ts");
   const parsed = parseXml(text);

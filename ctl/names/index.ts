@@ -1,6 +1,6 @@
 /**
- * `lbctl as NAME ARGUMENTS...`: answers as the command of that name of Pacemaker, corosync or pcs
- * does, for the scripts, exporters and checks that call it.
+ * `lbctl as NAME ARGUMENTS...`: emulates the Pacemaker, corosync or pcs command NAME, for the
+ * scripts, exporters and checks that call it.
  */
 import { visibleLine } from "../../agent/core/base/index.ts";
 import type { Session } from "../session.ts";
@@ -18,7 +18,7 @@ import { answerPcs } from "./pcs.ts";
 import { runTool, STATUS, type Tool } from "./tool.ts";
 import { CRM_SIMULATE, CRM_VERIFY, STONITH_ADMIN } from "./translations.ts";
 
-/** All tools but `pcs`, whose command lines are those of `lbctl`; the most asked first. */
+/** All tools, the most used first, except `pcs`, whose command lines are those of `lbctl`. */
 export const TOOLS: readonly Tool[] = [
   CRM_MON,
   CRM_RESOURCE,

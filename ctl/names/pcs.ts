@@ -5,12 +5,12 @@ import { QUORUMTOOL } from "./corosync-quorumtool.ts";
 import { CRM_MON } from "./crm-mon/crm-mon.ts";
 import { runTool, STATUS } from "./tool.ts";
 
-/** The release of `pcs` whose words are taken; programs choose theirs by it. */
+/** The emulated release of `pcs`; programs choose their syntax by it. */
 const PCS_RELEASE = "0.11.5";
 
 /**
- * Runs a command line of `pcs`: that of `lbctl` with the same words, except for what programs read
- * and `lbctl` has elsewhere. Returns the exit status.
+ * Runs a `pcs` command line as the same `lbctl` command line, except for a few commands that
+ * programs use and that other tools answer here. Returns the exit status.
  */
 export async function answerPcs(args: readonly string[], session: Session): Promise<number> {
   const [family = "", command = "", ...rest] = args;
@@ -63,7 +63,7 @@ function printCib(words: readonly string[], session: Session): Promise<number> {
   const file = others.find((word) => !word.startsWith("-"));
   const query = ["--query", ...scopes, ...others.filter((word) => word !== file)];
   if (file === undefined) return runTool(CIBADMIN, query, session);
-  // It may hold passwords.
+  // The file may hold passwords.
   const data = (text: string): void => writeFileSync(file, `${text}\n`, { mode: 0o600 });
   return runTool(CIBADMIN, query, { ...session, terminal: { ...session.terminal, data } });
 }

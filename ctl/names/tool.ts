@@ -1,10 +1,11 @@
-/** Commands of other cluster managers as `lbctl as NAME` answers them: their options as data. */
+/** The framework of `lbctl as NAME`: each emulated command describes its options as data. */
 
 import { Command, CommanderError } from "commander";
 import { oneLine, visibleLine } from "../../agent/core/base/index.ts";
-import { RELEASE } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, RELEASE } from "../../agent/core/model/index.ts";
 import { CtlError, EXIT, systemCode } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
+import { inLines } from "../shown-facts.ts";
 
 /** Exit statuses of Pacemaker's tools, as its `crm_error --list --exit` names them. */
 export const STATUS = {
@@ -18,7 +19,7 @@ export const STATUS = {
   notFound: 105,
 } as const;
 
-/** The release of Pacemaker whose output these commands have. */
+/** The release of Pacemaker whose output is emulated. */
 export const PACEMAKER_RELEASE = "2.1.5";
 
 /** One option, with exactly one of `means`, `as` and `instead`. */
@@ -28,11 +29,11 @@ export interface ToolOption {
   /** Its description. */
   readonly means?: string;
   /**
-   * The command of `lbctl` that it stands for. `{node}` is the value of `--node`; a word that ends
-   * in `?` is left out where its value is missing, and `[--name]` where that was not given.
+   * The `lbctl` command that it stands for. `{node}` is the value of `--node`. A word that ends in
+   * `?` is left out if its value is missing, and `[--name]` is left out unless it was given.
    */
   readonly as?: string;
-  /** Reason why there is no such thing here, and what to use; the option is refused with it. */
+  /** The option is refused with this text, which says why, or what to use instead. */
   readonly instead?: string;
 }
 
@@ -40,8 +41,6 @@ export interface ToolOption {
 export interface Given {
   /** The whole command line after the name. */
   readonly args: readonly string[];
-  /** Its words that belong to no option. */
-  readonly words: readonly string[];
   /** True when the option with this name, such as `one-shot`, was given. */
   has(name: string): boolean;
   /** Its last value; undefined when there is none. */
@@ -57,8 +56,6 @@ export interface Tool {
   readonly options: readonly ToolOption[];
   /** The flags that ask for the help; `-h, --help` by default. */
   readonly helpFlags?: string;
-  /** Words after the options, for the help; absent: there are none. */
-  readonly words?: string;
   /** Handles the options that have no `as`; returns the exit status, if it is not 0. */
   readonly run?: (session: Session, given: Given) => Promise<number | undefined>;
 }
@@ -79,9 +76,31 @@ export function badUsage(line: string): CtlError {
   return new CtlError(STATUS.usage, line);
 }
 
-/** Something that was named and is not there. */
+/** An error for a named node, resource or value that does not exist. */
 export function notFound(line: string): CtlError {
   return new CtlError(STATUS.notFound, line);
+}
+
+/** The value of an option that must be given. Throws `CtlError` if it is missing. */
+export function requiredText(given: Given, name: string): string {
+  const text = given.text(name);
+  if (text === undefined) throw badUsage(`--${name} is missing`);
+  return text;
+}
+
+/** The file of `--xml-file`, or `-` for `--xml-pipe`; undefined if neither is given. */
+export function xmlFileOf(given: Given): string | undefined {
+  return given.has("xml-pipe") ? "-" : given.text("xml-file");
+}
+
+/** The node of the resource agent that calls this tool; "" for any other caller. */
+export function nodeOfAgent(): string {
+  return process.env["OCF_RESKEY_CRM_meta_on_node"] ?? "";
+}
+
+/** The status of the cluster, with each text as one line so that it is safe to print. */
+export async function readStatus({ withAgent }: Session): Promise<ClusterStatus> {
+  return inLines(await withAgent((agent) => agent.getStatus()));
 }
 
 /** Answers one command line and returns its exit status. */
@@ -96,7 +115,6 @@ export async function runTool(
     .helpOption(tool.helpFlags ?? "-h, --help", "show this help")
     .exitOverride()
     .configureOutput({ writeOut: (text) => terminal.out(text.trimEnd()), writeErr: () => {} });
-  if (tool.words !== undefined) command.argument(tool.words);
   const options: (readonly [string, string])[] = [];
   for (const option of tool.options) {
     const { flags, instead } = option;
@@ -109,7 +127,7 @@ export async function runTool(
   }
   try {
     command.parse([...args], { from: "user" });
-    const given = readGiven(args, command.args, options);
+    const given = readGiven(args, options);
     if (given.has("version")) {
       terminal.out(`Pacemaker ${PACEMAKER_RELEASE}\nAnswered by lb-cluster ${RELEASE}`);
       return STATUS.ok;
@@ -136,13 +154,13 @@ export async function runTool(
   }
 }
 
-/** Runs a command line of `lbctl`, and returns the exit status that Pacemaker has for its end. */
+/** Runs an `lbctl` command line, and returns the matching exit status of Pacemaker. */
 export async function runAsWords(words: readonly string[], session: Session): Promise<number> {
   const { runProgram } = await import("../program.ts");
   return statusOf(await runProgram(words, session));
 }
 
-/** The end of a command line of `lbctl` that prints nothing itself. */
+/** The exit code and captured output of an `lbctl` command line. */
 interface Captured {
   readonly exitCode: number;
   readonly out: string;
@@ -166,14 +184,14 @@ export async function captureWords(words: readonly string[], session: Session): 
   return { exitCode, out: out.join("\n"), errors };
 }
 
-/** The same for a command that must succeed. Throws `CtlError` with what it says otherwise. */
+/** The output of an `lbctl` command that must succeed. Throws `CtlError` with its errors. */
 export async function outputOf(words: readonly string[], session: Session): Promise<string> {
   const { exitCode, out, errors } = await captureWords(words, session);
   if (exitCode !== EXIT.done) throw new CtlError(statusOf(exitCode), ...errors);
   return out;
 }
 
-/** The answer to an option, for people: its meaning, a command of lbctl, or why there is none. */
+/** The help text of an option: its meaning, its `lbctl` command, or why it is unsupported. */
 export function describeOption({ means, as, instead }: ToolOption): string {
   if (means !== undefined) return means;
   if (as === undefined) return `not here: ${instead}`;
@@ -189,20 +207,15 @@ export function nameOf(flags: string): string {
   return (/--([\w-]+)/.exec(flags) ?? /-(\S)/.exec(flags))?.[1] ?? "";
 }
 
-/** The exit status of Pacemaker for one of lbctl; one that is of Pacemaker already stays. */
+/** Maps an exit code of `lbctl` to Pacemaker's; Pacemaker's own statuses pass unchanged. */
 export function statusOf(exitCode: number): number {
   if (exitCode === EXIT.refused) return STATUS.refused;
   return exitCode === EXIT.unreachable ? STATUS.unreachable : exitCode;
 }
 
-function readGiven(
-  args: readonly string[],
-  words: readonly string[],
-  options: readonly (readonly [string, string])[],
-): Given {
+function readGiven(args: readonly string[], options: Given["options"]): Given {
   return {
     args,
-    words,
     options,
     has: (name) => options.some(([each]) => each === name),
     text: (name) => options.findLast(([each]) => each === name)?.[1],
@@ -219,10 +232,7 @@ function fillWords(template: string, given: Given): readonly string[] {
     const missing = names.find((name) => (given.text(name) ?? "") === "");
     if (missing !== undefined && isOptional) return [];
     if (missing !== undefined) throw badUsage(`--${missing} is missing`);
-    return [
-      word
-        .slice(0, isOptional ? -1 : undefined)
-        .replace(/\{([\w-]+)\}/g, (_all, name) => given.text(String(name)) ?? ""),
-    ];
+    const filled = word.replace(/\{([\w-]+)\}/g, (_all, name) => given.text(String(name)) ?? "");
+    return [isOptional ? filled.slice(0, -1) : filled];
   });
 }

@@ -1,15 +1,16 @@
-/** Tools that only say commands of `lbctl` in other words. */
+/** Tools that mostly translate their options into `lbctl` commands. */
 import { renderFencing } from "../render/status/render-fencing.ts";
 import type { Session } from "../session.ts";
-import { inLines } from "../shown-facts.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
   type Given,
+  readStatus,
   runAsWords,
   STATUS,
   type Tool,
   type ToolOption,
+  xmlFileOf,
 } from "./tool.ts";
 
 const LEVELS = "use 'lbctl stonith level'";
@@ -30,7 +31,7 @@ export const CRM_VERIFY: Tool = {
     ...COMMON_OPTIONS,
   ],
   run: async (session, given) => {
-    const file = given.has("xml-pipe") ? "-" : given.text("xml-file");
+    const file = xmlFileOf(given);
     if (file === undefined && !given.has("live-check")) {
       throw badUsage("--live-check, --xml-file or --xml-pipe is missing");
     }
@@ -42,8 +43,8 @@ export const CRM_VERIFY: Tool = {
   },
 };
 
-/** Options of `crm_simulate` that `lbctl simulate` has by other names. */
-const SUPPOSED: Readonly<Record<string, string>> = {
+/** Options of `crm_simulate`, and their names in `lbctl simulate`. */
+const SIMULATE_OPTIONS: Readonly<Record<string, string>> = {
   "node-up": "--node-up",
   "node-down": "--node-down",
   "node-fail": "--node-lost",
@@ -85,15 +86,15 @@ export const CRM_SIMULATE: Tool = {
     ...COMMON_OPTIONS,
   ],
   run: async (session, given) => {
-    const file = given.has("xml-pipe") ? "-" : given.text("xml-file");
-    const supposed = given.options.flatMap(([name, value]) => {
-      const option = SUPPOSED[name];
+    const file = xmlFileOf(given);
+    const assumed = given.options.flatMap(([name, value]) => {
+      const option = SIMULATE_OPTIONS[name];
       return option === undefined ? [] : [`${option}=${value}`];
     });
     const shown = given.has("show-scores") ? ["--scores"] : [];
     const steps = given.has("simulate") ? ["--steps"] : [];
     const files = file === undefined ? [] : [file];
-    return runAsWords(["simulate", ...files, ...supposed, ...shown, ...steps], session);
+    return runAsWords(["simulate", ...files, ...assumed, ...shown, ...steps], session);
   },
 };
 
@@ -132,9 +133,10 @@ export const STONITH_ADMIN: Tool = {
   run: showFencing,
 };
 
-async function showFencing({ terminal, withAgent }: Session, given: Given): Promise<undefined> {
+async function showFencing(session: Session, given: Given): Promise<undefined> {
+  const { terminal } = session;
   if (given.has("list-registered") || given.has("list")) {
-    const { resources } = await withAgent((agent) => agent.getStatus());
+    const { resources } = await readStatus(session);
     const devices = resources.filter(({ agent }) => agent.startsWith("stonith:"));
     for (const { id } of devices) terminal.out(` ${id}`);
     terminal.out(`${devices.length} fence device${devices.length === 1 ? "" : "s"} found`);
@@ -142,7 +144,7 @@ async function showFencing({ terminal, withAgent }: Session, given: Given): Prom
   }
   const node = given.text("history") ?? given.text("last");
   if (node === undefined) throw badUsage("no command given; see stonith_admin --help");
-  const { fencings = [] } = inLines(await withAgent((agent) => agent.getStatus()));
+  const { fencings = [] } = await readStatus(session);
   const own = fencings.filter(({ target }) => node === "*" || target === node);
   const shown = given.has("last") ? own.filter(({ isOk }) => isOk).slice(0, 1) : own;
   for (const each of shown) terminal.out(renderFencing(each));

@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { escapeXml, hideSecrets } from "../../../agent/core/base/index.ts";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
-import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
-import type { XmlTree } from "../../cib-xml/xml-text.ts";
-import { CtlError, refusedBy } from "../../ctl-error.ts";
+import { type XmlTree, xml } from "../../cib-xml/xml-text.ts";
+import { CtlError } from "../../ctl-error.ts";
 import { renderMonLine } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
+import { treeText } from "../exported-cib.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
@@ -153,27 +153,18 @@ async function showNow(session: Session, given: Given): Promise<number> {
   try {
     return await session.withAgent(async (agent) => {
       const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
-      return showOnce(session, given, { status, cib });
+      // Passwords are hidden, and texts that others wrote become one line each.
+      return showOnce(session, chooseView(inLines(hideSecrets(status)), inLines(cib), given));
     });
   } catch (error) {
     const isAway = error instanceof CtlError && statusOf(error.exitCode) === STATUS.unreachable;
     if (!isAway) throw error;
-    return await showNoAgent(session, given, error.lines);
+    return showNoAgent(session, given, error.lines);
   }
 }
 
-interface Facts {
-  readonly status: ClusterStatus;
-  readonly cib: Cib;
-}
-
-/** Texts that others wrote become one line each, and passwords are hidden. */
-function viewOf(given: Given, { status, cib }: Facts): MonView {
-  return chooseView(inLines(hideSecrets(status)), inLines(cib), given);
-}
-
-async function showOnce(session: Session, given: Given, facts: Facts): Promise<number> {
-  const view = viewOf(given, facts);
+async function showOnce(session: Session, view: MonView): Promise<number> {
+  const { given } = view;
   const format = formatOf(given);
   if (given.has("simple-status")) {
     const { line, isOk } = renderMonLine(view.whole);
@@ -182,7 +173,7 @@ async function showOnce(session: Session, given: Given, facts: Facts): Promise<n
   }
   if (format === "xml") {
     const { writeMon } = await import("./mon-xml.ts");
-    await printXml(session, given, { parts: writeMon(view), code: STATUS.ok });
+    printXml(session, given, { parts: writeMon(view), code: STATUS.ok });
     return STATUS.ok;
   }
   const { renderMonText } = await import("./mon-text.ts");
@@ -190,43 +181,36 @@ async function showOnce(session: Session, given: Given, facts: Facts): Promise<n
   return STATUS.ok;
 }
 
-/** Says that no agent answers, in the words and with the status that programs look for. */
-async function showNoAgent(
-  session: Session,
-  given: Given,
-  lines: readonly string[],
-): Promise<number> {
+/** Reports an unreachable agent with the text and exit status that programs look for. */
+function showNoAgent(session: Session, given: Given, lines: readonly string[]): number {
   const text = `Connection to cluster failed: ${lines.join("; ")}`;
   if (given.has("simple-status")) {
     session.terminal.out(`CLUSTER CRIT: ${text}`);
     return NAGIOS.critical;
   }
   if (formatOf(given) === "xml" && !given.has("as-xml")) {
-    await printXml(session, given, { parts: [], code: STATUS.unreachable });
+    printXml(session, given, { parts: [], code: STATUS.unreachable });
     session.terminal.err(`crm_mon: ${text}`);
     return STATUS.unreachable;
   }
   throw new CtlError(STATUS.unreachable, text);
 }
 
-async function printXml(
+function printXml(
   session: Session,
   given: Given,
   { parts, code }: { readonly parts: readonly XmlTree[]; readonly code: number },
-): Promise<void> {
-  const { renderXml, xml } = await import("../../cib-xml/xml-text.ts");
+): void {
   const message = code === STATUS.ok ? "OK" : "Not connected";
   const request = ["crm_mon", ...given.args].join(" ");
   const result = xml("status", { code, message });
   const root = given.has("as-xml")
     ? xml("crm_mon", { version: PACEMAKER_RELEASE }, parts)
     : xml("pacemaker-result", { "api-version": API_VERSION, request }, [...parts, result]);
-  const written = renderXml(root);
-  if (written.kind === "refused") throw refusedBy(written.problems);
-  write(session, given, written.text.trimEnd());
+  write(session, given, treeText(root));
 }
 
-/** Writes text in the format that was asked for, XML left aside. */
+/** Writes text as it is, or as an HTML page if that was asked for. */
 function writeText(session: Session, given: Given, text: string): void {
   write(session, given, formatOf(given) === "html" ? htmlPage(text, given) : text);
 }

@@ -15,10 +15,12 @@ import { startedAtMs } from "./run-in-background.ts";
 /** The next event waits until the program has ended; one that hangs is killed. */
 const TIMEOUT_MS = 30_000;
 
-/** Values passed to the program in `CRM_notify_…` variables, besides the recipient. */
-const TOLD = ["node", "rsc", "task", "desc", "rc", "target_rc", "status"] as const;
+/** Values passed to the program in `CRM_notify_…` variables. */
+const VARIABLES = ["node", "rsc", "task", "desc", "rc", "target_rc", "status", "recipient"];
 
-/** Calls the program of `--external-agent` for what happens from now on; undefined: no program. */
+/**
+ * A follower that calls the `--external-agent` for each new event; undefined without the option.
+ */
 export function eventProgram(given: Given, { terminal }: Session): Follower | undefined {
   const file = given.text("external-agent");
   if (file === undefined) return undefined;
@@ -33,11 +35,11 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
   return {
     async take(agent) {
       for (const event of await news.read(agent)) {
-        const facts = tellOf(event, given.has("watch-fencing"));
+        const facts = factsOf(event, given.has("watch-fencing"));
         if (facts === null) continue;
-        const told = { ...facts, ...(recipient === undefined ? {} : { recipient }) };
+        const values = { ...facts, ...(recipient === undefined ? {} : { recipient }) };
         // Its output would spoil a page that is redrawn repeatedly.
-        await callProgram(path, told, terminal.isDrawable === true ? "ignore" : "inherit");
+        await callProgram(path, values, terminal.isDrawable === true ? "ignore" : "inherit");
       }
     },
   };
@@ -46,7 +48,7 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
 /** Events of both nodes since a moment, each read once. */
 class NewEvents {
   readonly #sinceMs: number;
-  /** The id of the last one of each node. */
+  /** The id of the last event read from each node. */
   readonly #lastIds = new Map<string, string>();
 
   constructor(sinceMs: number) {
@@ -67,17 +69,21 @@ class NewEvents {
   }
 }
 
-function tellOf(event: ClusterEvent, withFencing: boolean): NameValues | null {
-  const [told] = readFacts(inLines(event), { nodes: [], members: [] });
-  if (told?.subject === "resources") return told.facts;
-  if (told?.subject !== "fencing" || !withFencing) return null;
-  // For a fencing, Pacemaker names the node that asked for it; the text names the other one.
-  return { ...told.facts, node: event.node, target_rc: "0", status: "0" };
+function factsOf(event: ClusterEvent, withFencing: boolean): NameValues | null {
+  const [alert] = readFacts(inLines(event), { nodes: [], members: [] });
+  if (alert?.subject === "resources") return alert.facts;
+  if (alert?.subject !== "fencing" || !withFencing) return null;
+  // For a fencing, Pacemaker passes the node that requested it; the description names the target.
+  return { ...alert.facts, node: event.node, target_rc: "0", status: "0" };
 }
 
-function callProgram(path: string, told: NameValues, output: "ignore" | "inherit"): Promise<void> {
-  const names = [...TOLD, "recipient"].filter((name) => told[name] !== undefined);
-  const variables = names.map((name) => [`CRM_notify_${name}`, told[name]]);
+function callProgram(
+  path: string,
+  values: NameValues,
+  output: "ignore" | "inherit",
+): Promise<void> {
+  const names = VARIABLES.filter((name) => values[name] !== undefined);
+  const variables = names.map((name) => [`CRM_notify_${name}`, values[name]]);
   return new Promise((done) => {
     const child = spawn(path, {
       env: { ...process.env, ...Object.fromEntries(variables) },

@@ -6,7 +6,7 @@ export interface Ban {
   readonly resource: string;
   readonly node: string;
   readonly score: number;
-  /** True: only the promoted role may not be there. */
+  /** True if only the promoted role is banned. */
   readonly isForPromoted: boolean;
 }
 

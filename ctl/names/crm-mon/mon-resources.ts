@@ -1,4 +1,4 @@
-/** Resources in the XML of `crm_mon`: groups and clones around their members, an element a copy. */
+/** Resources in the XML of `crm_mon`: one element for each copy, inside groups and clones. */
 import {
   type NodeStatus,
   type ResourcePlace,
@@ -18,7 +18,7 @@ export function writeNodeResources(view: MonView, { name }: NodeStatus): readonl
   );
 }
 
-/** All resources; where the nodes have theirs, those that have a copy that runs nowhere. */
+/** All resources. With `--group-by-node`, only those that have a stopped copy. */
 export function writeResourceList(view: MonView): readonly XmlTree[] {
   const isByNode = view.given.has("group-by-node");
   const resources = view.status.resources.filter(
@@ -32,13 +32,8 @@ export function writeResourceList(view: MonView): readonly XmlTree[] {
     const key = `${kind} ${clone === "" ? group : clone}`;
     if (seen.has(key)) return [];
     seen.add(key);
-    if (clone !== "")
-      return [
-        writeClone(
-          view,
-          resources.filter((each) => each.clone === clone),
-        ),
-      ];
+    const inClone = resources.filter((each) => each.clone === clone);
+    if (clone !== "") return [writeClone(view, inClone)];
     const members = resources.filter((each) => each.clone === "" && each.group === group);
     const trees = members.map((each) => writeResource(view, each, each.places));
     return [writeGroup(group, members, trees)];
@@ -50,16 +45,9 @@ function writeGroup(
   members: readonly ResourceStatus[],
   trees: readonly XmlTree[],
 ): XmlTree {
-  return xml(
-    "group",
-    {
-      id,
-      number_resources: members.length,
-      managed: members.some(({ isManaged }) => isManaged),
-      disabled: members.every(({ isDisabled }) => isDisabled),
-    },
-    trees,
-  );
+  const managed = members.some(({ isManaged }) => isManaged);
+  const disabled = members.every(({ isDisabled }) => isDisabled);
+  return xml("group", { id, number_resources: members.length, managed, disabled }, trees);
 }
 
 function writeClone(view: MonView, members: readonly ResourceStatus[]): XmlTree {
@@ -84,7 +72,7 @@ function writeClone(view: MonView, members: readonly ResourceStatus[]): XmlTree 
   );
 }
 
-/** One instance of a clone: each member with the place of this copy; none where it is stopped. */
+/** One instance of a clone: each member with its place, or with none if it is stopped. */
 interface Instance {
   readonly number: number;
   readonly copies: readonly {
@@ -93,7 +81,7 @@ interface Instance {
   }[];
 }
 
-/** Instances by number where they have one, otherwise by node, and then those that are stopped. */
+/** Instances of a unique clone by number; of any other clone by node, then the stopped ones. */
 function listInstances(members: readonly ResourceStatus[]): readonly Instance[] {
   if (members.some(({ isUnique }) => isUnique)) {
     const numberOf = (id: string): number => Number(id.slice(withoutNumber(id).length + 1));

@@ -9,7 +9,7 @@ import { clusterSummary, joinSections, nodeList } from "../../render/status/stat
 import { listBans } from "./list-bans.ts";
 import type { MonView, Section } from "./mon-view.ts";
 
-/** Parts of the summary by their lines; every other line says that the cluster leaves all alone. */
+/** Sections of the summary by their lines; any other line belongs to `maint-mode`. */
 const SUMMARY_LINES: readonly (readonly [RegExp, Section])[] = [
   [/^ {2}\* Stack:/, "stack"],
   [/^ {2}\* Current DC:/, "dc"],
@@ -17,7 +17,7 @@ const SUMMARY_LINES: readonly (readonly [RegExp, Section])[] = [
   [/ configured/, "counts"],
 ];
 
-/** Parts of the page by their titles; those without one say what is wrong. */
+/** Sections of the page by their titles. */
 const TITLES: readonly (readonly [RegExp, Section])[] = [
   [/^Node List:/, "nodes"],
   [/Resources:/, "resources"],
@@ -41,9 +41,8 @@ export function renderMonText(view: MonView): string {
   const parts = page
     .split("\n\n")
     .filter((part) => !/^(Cluster Summary:| {2}The cluster will| *\*\*\*)/.test(part))
-    .map((part) => ({ lines: [part], section: titleSection(part) }))
-    .filter(({ section }) => sections.has(section))
-    .map(({ lines, section }) => replacePart(view, section) ?? lines);
+    .filter((part) => sections.has(titleSection(part)))
+    .map((part) => replacePart(view, titleSection(part)) ?? [part]);
   return joinSections([summary(view), ...parts, fencings(view), bans(view)]);
 }
 
@@ -82,25 +81,18 @@ function replacePart({ status, given }: MonView, section: Section): readonly str
   if (given.has("show-detail")) {
     return [title, ...renderResourceList(status, shown.flatMap(splitByNode), "  ")];
   }
-  const single = shown.filter(({ group, clone }) => group === "" && clone === "");
-  const groups = [...new Set(shown.filter(({ clone }) => clone === "").map(({ group }) => group))];
+  const cloned = shown.filter(({ clone }) => clone !== "");
+  const plain = shown.filter(({ clone }) => clone === "");
+  const membersOf = (id: string) => plain.filter(({ group }) => group === id);
+  const groups = [...new Set(plain.map(({ group }) => group))].filter((group) => group !== "");
   return [
     title,
-    ...countByResourceAgent(single, "  "),
-    ...groups
-      .filter((group) => group !== "")
-      .flatMap((group) => [
-        `  * Resource Group: ${group}:`,
-        ...countByResourceAgent(
-          shown.filter((each) => each.group === group),
-          "    ",
-        ),
-      ]),
-    ...renderResourceList(
-      status,
-      shown.filter(({ clone }) => clone !== ""),
-      "  ",
-    ),
+    ...countByResourceAgent(membersOf(""), "  "),
+    ...groups.flatMap((group) => [
+      `  * Resource Group: ${group}:`,
+      ...countByResourceAgent(membersOf(group), "    "),
+    ]),
+    ...renderResourceList(status, cloned, "  "),
   ];
 }
 
@@ -116,7 +108,7 @@ function splitByNode(resource: ResourceStatus): readonly ResourceStatus[] {
   }));
 }
 
-/** As `1/4 (ocf:heartbeat:IPaddr2): Active ip1`: how many of an agent's resources run where. */
+/** Counts each agent's resources by node, as in `1/4 (ocf:heartbeat:IPaddr2): Active ip1`. */
 function countByResourceAgent(
   resources: readonly ResourceStatus[],
   indent: string,

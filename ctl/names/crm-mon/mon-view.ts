@@ -23,19 +23,19 @@ const SECTIONS = [
 /** One part of a page. */
 export type Section = (typeof SECTIONS)[number];
 
-/** Parts that are shown where nothing was said about them; XML has all. */
+/** Parts that a text page shows by default; XML shows all. */
 const TEXT_SECTIONS: readonly Section[] = [
   ...(["stack", "dc", "times", "counts", "maint-mode"] as const),
   ...(["nodes", "resources", "failures", "fencing-failed", "fencing-pending"] as const),
 ];
 
-/** Names of several parts. */
+/** Names that stand for several parts. */
 const GROUPS = new Map<string, readonly Section[]>([
   ["summary", SUMMARY],
   ["fencing", FENCINGS],
 ]);
 
-/** Options that say the same as `--include` or `--exclude` with these parts. */
+/** Options that are short for `--include` or `--exclude` with these parts. */
 const AS_SECTIONS: Readonly<Record<string, readonly ["include" | "exclude", string]>> = {
   "show-node-attributes": ["include", "attributes"],
   operations: ["include", "operations"],
@@ -46,20 +46,20 @@ const AS_SECTIONS: Readonly<Record<string, readonly ["include" | "exclude", stri
   "hide-headers": ["exclude", "summary"],
 };
 
-/** All that a page is made from. */
+/** Everything that a page is made from. */
 export interface MonView {
-  /** The whole cluster; the summary tells of it. */
+  /** The whole cluster, which the summary describes. */
   readonly whole: ClusterStatus;
-  /** The same with only the nodes and resources that were asked for. */
+  /** The status with only the nodes and resources that were asked for. */
   readonly status: ClusterStatus;
   readonly cib: Cib;
   readonly sections: ReadonlySet<Section>;
-  /** Ids of bans begin with this. */
+  /** Only bans whose ids begin with this prefix are shown. */
   readonly banPrefix: string;
   readonly given: Given;
 }
 
-/** The view of a cluster that was asked for. Throws `CtlError` for a part that is not known. */
+/** The view that the options ask for. Throws `CtlError` for an unknown part. */
 export function chooseView(whole: ClusterStatus, cib: Cib, given: Given): MonView {
   const isXml = formatOf(given) === "xml";
   const fallback: ReadonlySet<Section> = new Set(isXml ? SECTIONS : TEXT_SECTIONS);

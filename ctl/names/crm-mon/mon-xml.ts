@@ -1,7 +1,8 @@
-/** Pages of `crm_mon` for programs, valid by the schemas that Pacemaker publishes for it. */
+/** The XML output of `crm_mon`, valid against the schemas that Pacemaker publishes for it. */
+import { compareText } from "../../../agent/core/base/index.ts";
 import { readBoolean, readDurationMs, readText } from "../../../agent/core/configuration/index.ts";
 import type { FailureStatus, NodeStatus } from "../../../agent/core/model/index.ts";
-import { type XmlTree, xml } from "../../cib-xml/xml-text.ts";
+import { type XmlTree, xml, xmlUnlessEmpty } from "../../cib-xml/xml-text.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import { isShown } from "../../render/status/status-sections.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
@@ -11,39 +12,30 @@ import { writeNodeResources, writeResourceList } from "./mon-resources.ts";
 import { shownFencings } from "./mon-text.ts";
 import type { MonView, Section } from "./mon-view.ts";
 
-/** A role that no exit status of an agent stands for: the operation has no result. */
+/** The exit code shown for an operation that has no exit status: OCF's generic error. */
 const NO_STATUS = 1;
 
 /** All sections that were asked for, without the element around them. */
 export function writeMon(view: MonView): readonly XmlTree[] {
   const { whole, sections } = view;
   const last_updated = renderUtcTime(whole.nowWallMs);
-  const isWhole = sections.has("stack");
+  const daemon = xml("pacemakerd", { sys_from: "lb-agent", state: "running", last_updated });
+  const nodes = view.status.nodes.map((node) => writeNode(view, node));
   const parts: readonly (readonly XmlTree[])[] = [
-    isWhole ? [xml("pacemakerd", { sys_from: "lb-agent", state: "running", last_updated })] : [],
-    some("summary", writeSummary(view)),
-    sections.has("nodes")
-      ? [
-          xml(
-            "nodes",
-            {},
-            view.status.nodes.map((node) => writeNode(view, node)),
-          ),
-        ]
-      : [],
+    sections.has("stack") ? [daemon] : [],
+    xmlUnlessEmpty("summary", writeSummary(view)),
+    sections.has("nodes") ? [xml("nodes", {}, nodes)] : [],
     sections.has("resources") ? [xml("resources", {}, writeResourceList(view))] : [],
-    some("node_attributes", sections.has("attributes") ? writeAttributes(view) : []),
-    some("node_history", writeHistory(view)),
-    some("failures", sections.has("failures") ? view.status.failures.map(writeFailure) : []),
-    some("fence_history", writeFencings(view)),
-    some("bans", sections.has("bans") ? writeBans(view) : []),
+    xmlUnlessEmpty("node_attributes", sections.has("attributes") ? writeAttributes(view) : []),
+    xmlUnlessEmpty("node_history", writeHistory(view)),
+    xmlUnlessEmpty(
+      "failures",
+      sections.has("failures") ? view.status.failures.map(writeFailure) : [],
+    ),
+    xmlUnlessEmpty("fence_history", writeFencings(view)),
+    xmlUnlessEmpty("bans", sections.has("bans") ? writeBans(view) : []),
   ];
   return parts.flat();
-}
-
-/** An element with children; none where there are no children. */
-function some(name: string, children: readonly XmlTree[]): readonly XmlTree[] {
-  return children.length === 0 ? [] : [xml(name, {}, children)];
 }
 
 function writeSummary(view: MonView): readonly XmlTree[] {
@@ -136,15 +128,10 @@ function writeNode(view: MonView, node: NodeStatus): XmlTree {
 
 function writeAttributes({ status }: MonView): readonly XmlTree[] {
   return status.nodes.flatMap(({ name, attributes }) => {
-    const values = Object.entries(attributes).sort(([a], [b]) => (a < b ? -1 : 1));
-    if (values.length === 0) return [];
-    return [
-      xml(
-        "node",
-        { name },
-        values.map(([attribute, value]) => xml("attribute", { name: attribute, value })),
-      ),
-    ];
+    const values = Object.entries(attributes)
+      .sort(([a], [b]) => compareText(a, b))
+      .map(([attribute, value]) => xml("attribute", { name: attribute, value }));
+    return values.length === 0 ? [] : [xml("node", { name }, values)];
   });
 }
 

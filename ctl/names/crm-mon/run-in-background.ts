@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { CtlError } from "../../ctl-error.ts";
 import { STATUS } from "../tool.ts";
 
-/** Set in the process that was started: when that was, in wall-clock milliseconds. */
+/** Environment variable of the background process: its start time in wall-clock milliseconds. */
 const MARK = "LBCTL_IN_BACKGROUND";
 
 /** True in the process that `startInBackground` has started. */
@@ -12,14 +12,14 @@ export function isInBackground(): boolean {
   return process.env[MARK] !== undefined;
 }
 
-/** The moment of the command, also in the process that it has started. */
+/** The time at which the command was typed, also in its background process. */
 export function startedAtMs(): number {
   return Number(process.env[MARK] ?? Date.now());
 }
 
 /**
- * Starts this command line once more, as a process of its own that is called crm_mon: so does
- * Pacemaker's agent ClusterMon find it. Throws `CtlError` if the pid file is that of another one.
+ * Starts this command line again as a detached process named crm_mon, the name that Pacemaker's
+ * ClusterMon agent looks for. Throws `CtlError` if the pid file names a running crm_mon.
  */
 export function startInBackground(pidFile: string | undefined): void {
   const other = pidFile === undefined ? null : readRunning(pidFile);
@@ -36,7 +36,7 @@ export function startInBackground(pidFile: string | undefined): void {
   if (pidFile !== undefined) writeFileSync(pidFile, `${child.pid}\n`);
 }
 
-/** The pid in the file, if that is a crm_mon that runs. */
+/** The pid in the file, if it belongs to a running crm_mon. */
 function readRunning(pidFile: string): number | null {
   try {
     const pid = Number(readFileSync(pidFile, "utf8"));
