@@ -21,6 +21,7 @@ suite("patterns of paths", () => {
     ["t?o/a.*", ["two/a.bak", "two/a.conf"]],
     ["one/[!a].conf", ["one/b.conf"]],
     ["one/.*.conf", ["one/.c.conf"]],
+    ["one/[a-Z]*.conf", []],
     ["three/*.conf", []],
     ["three/a.conf", ["three/a.conf"]],
   ] as const) {

@@ -41,5 +41,9 @@ function partRegex(part: string): RegExp {
     if (piece.length > 1) return piece.replace(/^\[!/, "[^").replaceAll("\\", "\\\\");
     return piece.replace(/[\\^$.|+(){}[\]]/, "\\$&");
   });
-  return new RegExp(`^${source}$`);
+  try {
+    return new RegExp(`^${source}$`);
+  } catch {
+    return /(?!)/; // A reversed range, such as [a-Z], matches nothing.
+  }
 }
