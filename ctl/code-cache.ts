@@ -1,7 +1,7 @@
 /**
- * Loads the parts of a built program with the code that V8 made of them at an earlier start, which
- * takes about half as long as compiling them. Node.js has this built in from 22.1 on; this is for
- * 20 too.
+ * Loads the parts of a built program from V8's code cache, written at an earlier start. That takes
+ * about half as long as compiling them. Node.js has this built in from 22.1 on; this works with 20
+ * too.
  */
 import { createHash } from "node:crypto";
 import {
@@ -25,7 +25,7 @@ export type Load = (id: string) => unknown;
 /** The folders of the parts and of their compiled code, and the `require` for everything else. */
 interface CodeCache {
   readonly programs: string;
-  /** A folder in memory: a file that a loss of power left half written would be worse than none. */
+  /** A folder in memory, because a file left half written by a power cut is worse than none. */
   readonly cache: string;
   readonly loadOther: Load;
 }
@@ -36,15 +36,14 @@ const CACHED_LENGTH_MIN = 10_000;
 const DIGEST_BYTES = 32;
 const WRITABLE_BY_OTHERS = 0o022;
 
-/** The cache of this host, for the entry of a program whose parts are beside it. */
+/** A `require` that uses this host's cache, for a program whose parts are in `programs`. */
 export function loadParts(programs: string, loadOther: Load): Load {
   return cachingLoad({ programs, cache: join(readPaths(process.env).run, "code"), loadOther });
 }
 
 /**
  * A `require` for the parts. Compiled code that is not in the cache yet is put there when the
- * process ends, if its user owns the cache. A cache that is missing, damaged or not to be trusted
- * changes nothing.
+ * process ends, if its user owns the cache. A missing, damaged or untrusted cache is ignored.
  */
 export function cachingLoad(where: CodeCache): Load {
   const { programs, cache, loadOther } = where;
@@ -91,7 +90,7 @@ function isOwn(folder: string): boolean {
   }
 }
 
-/** V8 ends the process when it reads damaged code: it looks at the length alone. */
+/** The cached code if its digest matches: V8 checks only the length, and crashes on damage. */
 function readChecked(path: string): Buffer | undefined {
   try {
     const bytes = readFileSync(path);
@@ -127,7 +126,7 @@ function keep({ programs, cache }: CodeCache, compiled: ReadonlyMap<string, Scri
   }
 }
 
-/** Removes compiled code that is left of another release. */
+/** Removes compiled code that is left over from another release. */
 function removeOld(programs: string, cache: string): void {
   const names = readdirSync(programs).filter((name) => PART.test(`./${name}`));
   const current = new Set(names.map((name) => cachedName(join(programs, name))));

@@ -1,4 +1,4 @@
-/** One command line, quoted where the shell would take it apart. */
+/** The words as one command line, quoted where the shell would otherwise split or expand them. */
 export function commandLine(words: readonly string[]): string {
   return words.map(quoteWord).join(" ");
 }

@@ -4,7 +4,7 @@ import { type Problem, renderProblem } from "../agent/core/model/index.ts";
 /** Exit codes of `lbctl`, as docs/exit-codes.md lists them. */
 export const EXIT = { done: 0, failed: 1, refused: 2, unreachable: 3, amiss: 4 } as const;
 
-/** The end of a command: lines for standard error, each after `Error: `, and an exit code. */
+/** Ends a command with an exit code and lines for standard error, each printed after `Error: `. */
 export class CtlError extends Error {
   readonly exitCode: number;
   readonly lines: readonly string[];
@@ -16,12 +16,12 @@ export class CtlError extends Error {
   }
 }
 
-/** The cluster or this host could not do it. */
+/** The cluster or this host could not carry out the command. */
 export function failed(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.failed, ...lines);
 }
 
-/** A mistake in what was asked for. */
+/** The command line or its input is wrong. */
 export function refused(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.refused, ...lines);
 }
@@ -41,7 +41,7 @@ export function refusedBy(problems: readonly Problem[]): CtlError {
   return new CtlError(EXIT.refused, ...problems.map((each) => visibleLine(renderProblem(each))));
 }
 
-/** No agent, no permission, no connection, another version. */
+/** The agent is missing, does not answer or has another version, or the user lacks permission. */
 export function unreachable(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.unreachable, ...lines);
 }

@@ -1,7 +1,7 @@
 /**
- * `lbctl known-ids KIND...`: ids for the completion of a shell, one a line. It is called at a key
- * press: the configuration is read from this host's disk, which needs no gRPC; for users who may
- * not read it, the agent is asked. After any failure there are no ids and no message.
+ * `lbctl known-ids KIND...`: ids for shell completion, one per line. It runs at a key press, so the
+ * configuration is read from this host's disk, which needs no gRPC. The agent is asked only for
+ * users who may not read that file. After any failure nothing is printed.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

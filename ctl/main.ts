@@ -1,4 +1,4 @@
-/** `lbctl`: reads the command line, prints, sets the exit code. All else is in its parts. */
+/** `lbctl`: reads the command line, prints, sets the exit code. The rest is loaded on demand. */
 
 import { isatty } from "node:tty";
 import { RELEASE } from "../agent/core/model/index.ts";
@@ -7,7 +7,7 @@ import { openSession, type Session } from "./session.ts";
 import { finishWhenUnread } from "./terminal/finish-unread.ts";
 import { openTerminal } from "./terminal/terminal.ts";
 
-/** For the completion of a shell: not in the tree of commands, which takes longer to load. */
+/** For shell completion. It bypasses the tree of commands, which is slow to load. */
 const KNOWN_IDS_COMMAND = "known-ids";
 /** `lbctl as NAME ARGUMENTS...` answers for a command of another cluster manager. */
 const OTHER_NAMES_COMMAND = "as";
@@ -20,8 +20,8 @@ if (args.length === 1 && (args[0] === "--version" || args[0] === "-V")) {
 }
 
 function main(): void {
-  // Only commands that may ask look for a terminal, and only a question makes `process.stdin`: each
-  // takes a tenth of the time of a command.
+  // Looking for a terminal and opening `process.stdin` each take a tenth of a command's time. So
+  // only commands that may ask do the first, and only a question does the second.
   const mayAsk = args[0] !== KNOWN_IDS_COMMAND && !isCallForHelp(args);
   const canAnswer = mayAsk && ((isatty(0) && isatty(2)) || process.env["LBCTL_ANSWERS"] === "yes");
   const terminal = openTerminal(process.stdout, process.stderr);
@@ -72,7 +72,7 @@ async function run(session: Session): Promise<number> {
   return runProgram(args, session);
 }
 
-/** True for the words of a command and `--help`; on a terminal, the text depends on its width. */
+/** True for a command's name followed by `--help` or `-h`, without other options. */
 function isCallForHelp(words: readonly string[]): boolean {
   const last = words.at(-1);
   return (

@@ -1,4 +1,4 @@
-/** Resources that the ids in a command mean: tags, groups and clones stand for their contents. */
+/** The resources behind a command's ids: tags, groups and clones stand for their contents. */
 
 import { sortedText } from "../agent/core/base/index.ts";
 import { findResource } from "../agent/core/configuration/index.ts";
@@ -13,7 +13,7 @@ import { refuseAll } from "./ctl-error.ts";
 import { belongsTo } from "./render/belongs-to.ts";
 import { unknownResource } from "./unknown-name.ts";
 
-/** The ids with the members of each tag in its place. */
+/** The ids, with each tag replaced by its members. */
 export function expandTags(cib: Cib, ids: readonly string[]): readonly ResourceId[] {
   return ids.flatMap((id) => cib.tags?.find((tag) => tag.id === id)?.members ?? [id]);
 }

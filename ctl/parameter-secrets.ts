@@ -1,17 +1,17 @@
 /**
  * Secrets among the parameters of resources. Some agents call a password `login`, and only their
- * metadata say what it is, so those agents are asked.
+ * metadata mark it as a secret, so the agents are asked.
  */
 import { HIDDEN, hideSecrets } from "../agent/core/base/index.ts";
 import { type ResourceAgentName, renderResourceAgentName } from "../agent/core/model/index.ts";
 
-/** Longest wait for an agent, because a person waits. After it, names alone tell the secrets. */
+/** Longest wait for an agent's metadata. After it, secrets are recognised by name alone. */
 const METADATA_MAX_MS = 5_000;
 
 /** The names of secrets, by the full names of agents. */
 type SecretNames = ReadonlyMap<string, readonly string[]>;
 
-/** The same facts without secrets: by their names, and by what the agents of this host say. */
+/** The facts with secrets hidden, as recognised by name or by the metadata of local agents. */
 export async function hideParameterSecrets<Facts>(facts: Facts): Promise<Facts> {
   const agents = [...new Set(listResourceAgents(facts))];
   if (agents.length === 0) return hideSecrets(facts);
@@ -21,7 +21,7 @@ export async function hideParameterSecrets<Facts>(facts: Facts): Promise<Facts> 
   return hideSecrets(hideNamed(facts, secrets, [...secrets.values()].flat()));
 }
 
-/** Units and init scripts take no parameters. */
+/** The OCF agents named anywhere in the facts. Units and init scripts take no parameters. */
 function listResourceAgents(facts: unknown): readonly string[] {
   if (typeof facts !== "object" || facts === null) return [];
   const own = resourceAgentOf(facts);
@@ -45,7 +45,7 @@ function hideNamed(facts: unknown, secrets: SecretNames, names: readonly string[
   );
 }
 
-/** `values` is a table of names and texts, or a list of sets that have one each. */
+/** `values` is a table of names and values, or a list of sets with one such table each. */
 function hideValues(values: unknown, names: readonly string[]): unknown {
   if (Array.isArray(values)) {
     return values.map((set: object) =>

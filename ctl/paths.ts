@@ -4,7 +4,7 @@ export interface Paths {
   readonly run: string;
   readonly lib: string;
   readonly log: string;
-  /** The agent's socket for root and those who may change the cluster. */
+  /** The agent's socket for root and for other users who may change the cluster. */
   readonly socket: string;
   readonly pidFile: string;
   readonly agentLog: string;

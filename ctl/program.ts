@@ -80,7 +80,7 @@ export async function runProgram(args: readonly string[], given: Session): Promi
   }
 }
 
-/** Takes the command line's passwords out of texts for people, because others may read logs. */
+/** Hides the command line's passwords in all messages, because these may end up in logs. */
 function withoutGivenSecrets(session: Session, args: readonly string[]): Session {
   const secrets = args.flatMap((word) => {
     const [name = "", ...value] = word.split("=");
@@ -99,9 +99,8 @@ function withoutGivenSecrets(session: Session, args: readonly string[]): Session
 }
 
 /**
- * The tree itself: for one run, and for the tests that look at its commands. With a `first` word
- * that begins commands it has only those, because making all of them takes longer than a command
- * should.
+ * Builds the tree of commands, for one run or for tests that inspect it. If `first` names a family,
+ * only that family is built, because building all of them would slow every command down.
  */
 export function buildProgram(given: Session, first?: string): Command {
   const { terminal } = given;
@@ -132,7 +131,7 @@ export function buildProgram(given: Session, first?: string): Command {
       throw new CtlError(EXIT.refused);
     });
   const one = FAMILIES.get(first);
-  // Beside a command, `-V` would be answered in place of that command, as in `verify -V`.
+  // With a command, a global `-V` would print the version instead of running it: `verify -V`.
   if (one === undefined) {
     program.version(RELEASE, "-V, --version");
     // Both are taken out of the command line before it comes here.

@@ -8,17 +8,17 @@ import { commandLine } from "./command-line.ts";
 import { type Paths, readPaths } from "./paths.ts";
 import type { ShownLine } from "./render/shown-line.ts";
 
-/** The destination of texts, each of one or more lines. */
+/** The output of a command. Each text has one or more lines. */
 export interface Terminal {
-  /** For people: control characters are shown as escapes, also where a program or a file reads. */
+  /** Text for people. Control characters are shown as escapes, even in a pipe or a file. */
   out(text: string): void;
   /** Shows lines on a screen, wrapped and in colour; absent where there is none. */
   page?(lines: readonly ShownLine[]): void;
   /** For programs, and for texts that are read back: byte for byte, except on a screen. */
   data(text: string): void;
-  /** For people, as `out`. */
+  /** Like `out`, but to standard error. */
   err(text: string): void;
-  /** True for a screen that a page can be drawn on again and again. */
+  /** True for a screen on which a page can be redrawn. */
   readonly isDrawable?: boolean;
   /** Asks a person and waits: true for yes. Absent where no person can answer. */
   ask?(question: string): Promise<boolean>;
@@ -41,7 +41,7 @@ export function openSession(terminal: Terminal): Session {
     paths,
     terminal,
     withAgent: async (use) => {
-      // Before gRPC is loaded, so that the answer is there when that is done.
+      // The socket is probed while gRPC loads.
       const finding = findAgent(paths.socket);
       const { connectAgent } = await import("./agent-client/connect.ts");
       const by = whoAsks();
@@ -57,7 +57,7 @@ export function openSession(terminal: Terminal): Session {
   };
 }
 
-/** The person at this host, as the events of the cluster name people. */
+/** The user and this host, in the form that the cluster's events use. */
 export function whoAsks(): string {
   return `${userName()} via lbctl on ${hostname()}`;
 }

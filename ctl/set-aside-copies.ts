@@ -1,4 +1,4 @@
-/** Configurations that gave way to the other side's after a split, as this host keeps them. */
+/** This host's copies of configurations that lost to the other side's after a split. */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listMissing, parseCib, suggestNames } from "../agent/core/configuration/index.ts";
@@ -8,15 +8,15 @@ import { refused, systemCode, unreachable } from "./ctl-error.ts";
 
 /** One copy, and the changes for which it still matters. */
 export interface SetAsideCopy {
-  /** Its file. */
+  /** The name of its file. */
   readonly name: string;
   /** Null: the file is damaged. */
   readonly cib: Cib | null;
-  /** Changes that were accepted with it and are not in force. */
+  /** Changes that this copy contains and the configuration in force lacks. */
   readonly missing: readonly UnsharedChange[];
 }
 
-/** The copies of this host, or those of them that are named. Throws `CtlError`. */
+/** The named copies, or all copies of this host if `words` is empty. Throws `CtlError`. */
 export function readCopies(
   folder: string,
   inForce: Cib,

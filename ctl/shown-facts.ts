@@ -1,8 +1,8 @@
-/** Facts on their way to a text or to JSON. */
+/** Makes facts safe to print, as text or as JSON. */
 import { visibleLine, visibleText } from "../agent/core/base/index.ts";
 
 /**
- * The same facts with each text as one line: a value that somebody wrote cannot forge a line of the
+ * The facts with each text reduced to one line, so that a stored value cannot forge a line of
  * output. Keys stay as they are.
  */
 export function inLines<Facts>(facts: Facts): Facts;

@@ -60,8 +60,8 @@ export interface Applied {
   readonly savedOn: readonly string[];
   readonly decisions: readonly Decision[];
   /**
-   * The scheduler's input where a dry run was made, even one before a change that people are told
-   * of first; null from an agent of an older release.
+   * The scheduler's input of a dry run, including the dry run that forecasts a real change. Null
+   * from an agent of an older release.
    */
   readonly input: SchedulerInput | null;
   /** With a dry run: the effects on what runs; an agent of an older release gives none. */
@@ -83,7 +83,7 @@ export interface ApplyOptions {
 
 /** The agent of this host. Each call throws `CtlError` when it does not succeed. */
 export interface AgentClient {
-  /** The agent refuses this user all changes. */
+  /** True: this user may only read. */
   readonly isForReaders?: boolean;
   getRelease(): Promise<string>;
   getStatus(): Promise<ClusterStatus>;
@@ -92,15 +92,15 @@ export interface AgentClient {
   runCommand(command: Command): Promise<readonly string[]>;
   /** Texts of files as `node` has them; at most 8 names. */
   readFiles(node: string, names: readonly string[]): Promise<readonly ShownFile[]>;
-  /** Ends when `node` has checked what its resources need there. */
+  /** Makes `node` check the requirements of its resources, and waits for that. */
   inspectNow(node: string): Promise<void>;
-  /** Gives an order of a drill to `node`; returns how far the drill is. */
+  /** Sends a drill order to `node`; returns the drill's progress. */
   drill(node: string, order: DrillOrder): Promise<string>;
-  /** Has the other node fence this one, or marks it as fenced; returns lines to print. */
+  /** Has `node` fenced by the other node, or marks it as fenced; returns lines to print. */
   fence(node: string, what: FencingRequest): Promise<readonly string[]>;
-  /** Events of a node from a moment on, after the one with the id `after`; "": from the first. */
+  /** Events of a node since `sinceMs` that follow the one with the id `after`; "": all of them. */
   listEvents(node: string, sinceMs: number, after: string): Promise<EventAnswer>;
-  /** Calls the recipients of an alert, or with "" of all, from this host. */
+  /** Notifies the recipients of an alert from this host; "": those of all alerts. */
   testAlerts(id: string): Promise<readonly AlertTest[]>;
   /**
    * Calls `show` with each new status until the agent ends, or hangs, or `signal` is aborted.
@@ -110,7 +110,7 @@ export interface AgentClient {
   close(): void;
 }
 
-/** Takes a new status. */
+/** Receives each new status. */
 export type ShowStatus = (status: ClusterStatus, eventsKept: number) => void;
 
 /** The person who asks, such as `root via lbctl on ip1`, and the command line that was typed. */
@@ -121,7 +121,7 @@ export interface Person {
   readonly terminal: string;
 }
 
-/** The end of the test of one recipient, and what the agent has said. */
+/** The result of testing one recipient, with the output of the alert agent. */
 export interface AlertTest {
   readonly to: string;
   readonly isOk: boolean;
@@ -195,7 +195,7 @@ export async function connectAgent(
   };
 }
 
-/** Calls by name, over one channel. */
+/** Calls the agent's API methods by name, over one channel. */
 class Calls {
   readonly #api: ApiDefinition;
   readonly #open: (options?: ClientOptions) => Client;

@@ -1,15 +1,15 @@
 import { probeSocket } from "../../proto/probe-socket.ts";
 import { readingSocket } from "../../proto/socket-owners.ts";
 
-/** A socket of the agent, and what `probeSocket` says of it. */
+/** A socket of the agent, with the result of `probeSocket`. */
 export interface FoundAgent {
   readonly socketPath: string;
   readonly state: string;
 }
 
 /**
- * The agent socket that this user may use: the socket for everything, or the one for readers. An
- * agent of the first release has no other one.
+ * The agent socket that this user may use: the main one, or else the read-only one. An agent of the
+ * first release has only the main one.
  */
 export async function findAgent(socketPath: string): Promise<FoundAgent> {
   const state = await probeSocket(socketPath);

@@ -1,15 +1,15 @@
-/** One line for a user who may not do something: who may, and how to become one of them. */
+/** Messages about missing permissions: which group is needed, and how to join it. */
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { CHANGING_GROUP, READING_GROUP } from "../../proto/socket-owners.ts";
 
-/** For a user who may read. */
+/** The message for a user who may only read. */
 export function mayNotChange(): string {
   const how = howToJoin(CHANGING_GROUP);
   return `no permission: only root and members of the group ${CHANGING_GROUP} may do this; ${how}`;
 }
 
-/** For a user who may not even read. */
+/** The message for a user who may not even read. */
 export function mayNotRead(socketPath: string): string {
   const groups = `${READING_GROUP} reads, ${CHANGING_GROUP} changes`;
   const how = howToJoin(READING_GROUP);

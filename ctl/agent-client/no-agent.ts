@@ -5,7 +5,7 @@ import { mayNotRead } from "./may-not.ts";
 
 /**
  * The refusal of a command that needs the agent, by the state of its socket. On a host without a
- * cluster the agent cannot be started either.
+ * cluster, the hint is to set one up, because the agent cannot start there.
  */
 export function noAgent({ etc, socket: socketPath }: Paths, state: string): CtlError {
   const start = 'start it with "lbctl cluster start"';

@@ -10,24 +10,24 @@ import type { AgentClient } from "./connect.ts";
 
 /** The events and outages of a period. */
 export interface History {
-  /** In one order. */
+  /** The events of both nodes, merged into one sequence. */
   readonly events: readonly ClusterEvent[];
   readonly outages: readonly Outage[];
 }
 
-/** Reads what has happened since a moment, wall-clock milliseconds. */
+/** Reads the history since `sinceMs`, in wall-clock milliseconds. */
 export async function readHistory(agent: AgentClient, sinceMs: number): Promise<History> {
   const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
   const names = status.nodes.map(({ name }) => name);
   const lists = await Promise.all(
     names.map((node) => readEvents(agent, { node, sinceMs, after: "" })),
   );
-  // A clock that was wrong may have dated earlier events into this time.
+  // A wrong clock may have dated older events into this period; ordering corrects their times.
   const events = orderEvents(lists).filter(({ atWallMs }) => atWallMs >= sinceMs);
   return { events, outages: findOutages(events, outageFacts(cib, status.resources)) };
 }
 
-/** Reads the events of one node since a moment that come after the one with the id `after`. */
+/** Reads, page by page, a node's events since `sinceMs` that follow the event `after`. */
 export async function readEvents(
   agent: AgentClient,
   from: { readonly node: string; readonly sinceMs: number; readonly after: string },

@@ -3,7 +3,7 @@ import type { AgentClient } from "../agent-client/connect.ts";
 import type { Session } from "../session.ts";
 import type { Keepers } from "../what-if/index.ts";
 
-/** Asks the agent for reasons that keep resources as they are; an older agent gives none. */
+/** Asks the agent why resources are kept as they are; an older agent gives no reasons. */
 export async function askKeepers(agent: AgentClient): Promise<Keepers> {
   const { input } = await agent.apply([], { isDryRun: true });
   if (input === null) return { of: () => "", ofAll: "" };
@@ -13,7 +13,7 @@ export async function askKeepers(agent: AgentClient): Promise<Keepers> {
 
 /**
  * Warns after a change of fencing that has left the cluster without a device. Running resources
- * stay, so it would otherwise go unnoticed until the first failure.
+ * keep running, so this would otherwise go unnoticed until the first failure.
  */
 export function warnOfNoDevice({ terminal }: Session, { ofAll }: Keepers): void {
   const what = KEPT_BY.noFenceDevice;

@@ -1,4 +1,4 @@
-/** Parts that the commands share: they declare commands, read options and make changes. */
+/** Shared helpers that declare commands, read options, show facts and make changes. */
 import type { Command } from "commander";
 import { HIDDEN, hideSecrets, visibleLine } from "../../agent/core/base/index.ts";
 import { suggestNames } from "../../agent/core/configuration/index.ts";
@@ -50,7 +50,7 @@ export const PLAN = [
   "--plan",
   "print what it would stop, start and move, and change nothing",
 ] as const;
-/** Goes with `WAIT`. */
+/** Added to every command that has `WAIT`. */
 const CONFIRM_WITHIN = [
   "--confirm-within <time>",
   'undo the change after this time, such as 5m, unless "lbctl config confirm" is run',
@@ -59,12 +59,12 @@ const CONFIRM_WITHIN = [
 export const FORCE = ["--force", "accept values that the agent or its metadata refuses"] as const;
 /** `--force` where pcs has it and lbctl has nothing to force. */
 export const IGNORED_FORCE = ["--force", "accepted for pcs compatibility"] as const;
-/** Goes with `PLAN`: a person who gives it is not asked. */
+/** Accompanies `PLAN`: skips the question about side effects. */
 export const YES = [
   "--yes",
   "do not ask, even if more is stopped or moved than was asked for",
 ] as const;
-/** Goes with `PLAN`. */
+/** Accompanies `PLAN`. */
 export const PLAN_FORMAT = ["--output-format <format>", "format of a plan: text or json"] as const;
 
 /** Most commands that are suggested for a word that several families have. */
@@ -84,15 +84,13 @@ export function addCommand(parent: Command, spec: CommandSpec): Command {
   command.action(async (guarded: readonly string[]) => {
     const given = guarded.map(unguard);
     if (words.length === 0) refuseWords(command, given);
-    // An option that the family knows too is taken by the family, wherever it stands.
+    // If the family has the same option, the parser stores the value there.
     await spec.run(given, command.optsWithGlobals());
   });
   return command;
 }
 
-/**
- * Refuses arguments to a command that takes none: a name may have been meant for the other host.
- */
+/** Refuses arguments to a command that takes none: the user may have meant the other host. */
 function refuseWords(command: Command, given: readonly string[]): void {
   if (given.length === 0) return;
   const isForAll = command.options.some(({ long }) => long === "--all");
@@ -124,8 +122,8 @@ function withPlan(options: OptionList): OptionList {
 }
 
 /**
- * Adds a family of commands. `run` serves the family's name alone, and with options; a word that is
- * none of its commands is refused.
+ * Adds a family of commands. `run` is called when no command follows the family's name; an unknown
+ * command is refused.
  */
 export function addFamily(
   parent: Command,
@@ -145,7 +143,7 @@ export function addFamily(
   return family;
 }
 
-/** Prints the help of the command that these words name below another one; as with `--help`. */
+/** Prints the help of the command that the words name below `parent`, as `--help` would. */
 export function printHelp(parent: Command, words: readonly string[]): void {
   const [first, ...others] = words;
   if (first === undefined) {
@@ -171,7 +169,7 @@ export function unknownCommand(family: Command, words: readonly string[]): Error
   return refused(`unknown command '${path} ${word}'; ${suggestNames(word, names, kind)}`);
 }
 
-/** Commands that the words name in another order, or without the word of their own family. */
+/** Commands that the user may mean, with words swapped or the name of a family left out. */
 function findMoved(family: Command, [word = "", next = ""]: readonly string[]): readonly string[] {
   if (word.includes("=") && findCommand(family, "set") !== undefined) return [`set ${word}`];
   const second = findCommand(family, next);
@@ -199,14 +197,12 @@ export function isGiven(options: Options, name: string): boolean {
   return options[name] !== undefined && options[name] !== false;
 }
 
-/** True when the effects are only to be shown; `--simulate` is the word of pcs for it. */
+/** True when the effects are only to be shown; pcs calls this `--simulate`. */
 export function isPlanned(options: Options): boolean {
   return isGiven(options, "plan") || isGiven(options, "simulate");
 }
 
-/**
- * True where JSON is asked for and none will come: only a plan, or a dry run, is printed as JSON.
- */
+/** True if `--output-format json` has no effect, because it needs `--plan` or `--dry-run`. */
 export function isFormatIdle(command: Command, options: Options): boolean {
   const [flags, description] = PLAN_FORMAT;
   const isForPlans = command.options.some(
@@ -227,7 +223,7 @@ export function optionTexts(options: Options, name: string): readonly string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 
-/** The values of `--before` and `--after`, as far as they were given. */
+/** The values of `--before` and `--after`; those not given are left out. */
 export function optionPlace(options: Options): {
   readonly before?: string;
   readonly after?: string;
@@ -263,7 +259,7 @@ export function isShowingSecrets(options: Options): boolean {
   return true;
 }
 
-/** True for a user who may read the files of the cluster, and with them all that they hold. */
+/** True for root, who can read the cluster's files and so every secret in them. */
 export function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }
@@ -274,11 +270,11 @@ export interface Shown<Facts> {
   readonly render: (facts: Facts) => string | readonly ShownLine[];
   /** The facts without their secrets; absent: secrets are known by their names alone. */
   readonly hidden?: Facts;
-  /** True: others follow, so that a program has to find each as JSON in a line of its own. */
+  /** True: more output follows, so JSON is printed on a single line. */
   readonly isOneOfMany?: boolean;
 }
 
-/** As `show`, for parameters of resources: the agents say which of them are secrets. */
+/** Like `show`, for resource parameters: the agents' metadata say which ones are secrets. */
 export async function showParameters<Facts>(
   session: Session,
   options: Options,
@@ -317,7 +313,7 @@ export function show<Facts>(
   }
 }
 
-/** Makes changes and prints what the cluster noted; waits with `--wait`. */
+/** Makes changes and prints the cluster's notes; waits with `--wait`. */
 export async function applyAndReport(
   session: Session,
   agent: AgentClient,
@@ -348,7 +344,7 @@ export function runAndReport(
   return doAndWait(session, agent, { options, act });
 }
 
-/** Does something; with `--wait` it then waits for the cluster and says what happened. */
+/** Calls `act`; with `--wait` it then waits for the cluster and reports what happened. */
 export async function doAndWait<Result>(
   { terminal }: Session,
   agent: AgentClient,
@@ -362,7 +358,7 @@ export async function doAndWait<Result>(
   return result;
 }
 
-/** Prints what the cluster noted; warnings go to standard error, as with pcs. */
+/** Prints the cluster's notes; warnings go to standard error, as with pcs. */
 export function printNotes({ terminal }: Session, notes: readonly string[]): void {
   for (const note of notes) {
     const line = visibleLine(note);
@@ -371,7 +367,7 @@ export function printNotes({ terminal }: Session, notes: readonly string[]): voi
   }
 }
 
-/** Connects, makes the changes, prints notes, waits when told to. */
+/** Connects, makes the changes, prints the notes, and waits with `--wait`. */
 export function change(
   session: Session,
   changes: readonly Change[],

@@ -1,4 +1,4 @@
-/** Commands that keep showing things, also after a restart of the agent. */
+/** Support for commands that keep printing, even across a restart of the agent. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentClient, ShowStatus } from "../agent-client/connect.ts";
 import { isUnreachable, unreachable } from "../ctl-error.ts";
@@ -9,8 +9,8 @@ import { endWhenUnread } from "../terminal/end-unread.ts";
 const RETRY_MS = 1_000;
 
 /**
- * Calls `follow` until it returns, and again after each loss of the agent, of which people are told
- * once. `follow` calls `answered` when the agent has answered; before the first answer, a loss is
+ * Runs `follow` until it returns. If the agent is lost, it prints one warning and runs `follow`
+ * again. `follow` calls `answered` when the agent has answered; before the first answer, a loss is
  * thrown.
  */
 export async function followAgent(
@@ -26,7 +26,7 @@ export async function followAgent(
     try {
       return await session.withAgent((agent) => follow(agent, answered));
     } catch (error) {
-      // A restart of the agent is part of the story, and what it does then is the next one.
+      // The agent may be restarting, and the user wants to see what it does afterwards.
       if (!isUnreachable(error) || !isAnswered) throw error;
       if (!isAway)
         session.terminal.err(`Warning: ${error.message}; will resume when it answers again`);
@@ -38,8 +38,8 @@ export async function followAgent(
 
 /**
  * Shows each status until Ctrl-C, or until the output is closed. `open` is called for each
- * connection, and returns what shows its statuses. With `endsWithAgent` it ends with the agent too:
- * that tells a program that the last status is out of date.
+ * connection, and returns the function that shows a status. With `endsWithAgent` the command also
+ * ends with the agent, so that a reading program knows that the last status is out of date.
  */
 export async function followStatus(
   session: Session,

@@ -9,7 +9,7 @@ const NO_SHARED_DISK = "there is no fencing by a shared disk";
 const REWRITE = "'lbctl cluster setup --force' rewrites the files";
 const JOINING = "use 'lbctl cluster token' and 'lbctl cluster join'";
 
-/** By the words after `pcs` or `crm`. */
+/** Hints, keyed by the words after `pcs` or `crm`. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster cib-upgrade", "the stored configuration needs no upgrade"],
   ["cluster edit", "use 'lbctl cib export', an editor and 'lbctl cib import FILE'"],

@@ -76,7 +76,7 @@ function switchNodes(
   const isForAll = isGiven(options, "all");
   if (isForAll && words.length > 0) throw refused("name nodes or use --all, not both");
   return session.withAgent(async (agent) => {
-    // The agent checks the names that are given: a planned move begins one request sooner.
+    // Given names are left for the agent to check, which saves a request before the move.
     const names = words.length > 0 ? words : await unnamedNodes(agent, isForAll);
     const changes = names.map((node): Change => ({ kind: "setNodeAttributes", node, values }));
     const act = async (): Promise<void> => {
@@ -93,7 +93,7 @@ function switchNodes(
   });
 }
 
-/** Nodes where a value that lasts until the agent restarts takes precedence over these values. */
+/** Online nodes where a transient attribute overrides one of these values. */
 function findOverridden(
   { nodes, histories }: SchedulerInput,
   names: readonly string[],
@@ -103,7 +103,7 @@ function findOverridden(
   return (
     histories
       .filter(({ node }) => names.includes(node) && online.includes(node))
-      // A node that leaves has set its values itself, and goes on leaving.
+      // A node that is shutting down has set these values itself, and must keep them.
       .filter(({ attributes }) => attributes["shutdown"] === undefined)
       .filter(({ attributes }) =>
         Object.entries(values).some(
@@ -150,7 +150,7 @@ function attribute(session: Session, words: readonly string[], options: Options)
   });
 }
 
-/** The value that counts: one that was set for now hides a permanent one. */
+/** The effective value of an attribute: a transient value overrides a permanent one. */
 function attributeValue({ nodes }: ClusterStatus, node: string, name: string): string {
   const attributes = nodes.find((each) => each.name === node)?.attributes ?? {};
   const value = Object.hasOwn(attributes, name) ? attributes[name] : undefined;

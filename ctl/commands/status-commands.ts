@@ -46,7 +46,7 @@ import { followStatus } from "./follow-agent.ts";
 import { parseWait, waitUntilStable } from "./wait-until-stable.ts";
 
 const UNIT_LINK = "/etc/systemd/system/multi-user.target.wants/lb-agent.service";
-/** Time for `status wait` without a number, as with pcs. */
+/** Limit of `status wait` without a number, as with pcs. */
 const WAIT_MAX_S = "3600";
 
 /** Adds `status` and its parts. */
@@ -85,7 +85,7 @@ export function addStatusCommands(program: Command, session: Session): void {
   });
 }
 
-/** `cluster status` is the same as `status cluster`. */
+/** Shows one part of the status, as `status nodes` and `cluster status` do. */
 export function showPart(
   session: Session,
   options: Options,
@@ -94,7 +94,7 @@ export function showPart(
   return showEach(session, options, (facts) => ({ facts, render }));
 }
 
-/** With `--follow`, `eventsKept` is another number when `lbctl timeline` has something new. */
+/** With `--follow`, `eventsKept` changes when `lbctl timeline` has something new. */
 type ReadStatus = ClusterStatus & { readonly eventsKept?: number };
 
 /** Shows the status through `present`; with `--follow` again after each change, until Ctrl-C. */
@@ -130,7 +130,7 @@ async function showStatus(session: Session, options: Options): Promise<void> {
   });
 }
 
-/** Finds what keeps the agent of this host from starting, where its files can be read. */
+/** Problems in this host's cluster files, if readable, that keep the agent from starting. */
 async function findFileProblems({ paths }: Session): Promise<readonly string[]> {
   if (!hasCluster(paths.etc)) return [];
   try {
@@ -143,7 +143,7 @@ async function findFileProblems({ paths }: Session): Promise<readonly string[]> 
   }
 }
 
-/** Adds `quorum status` and `quorum unblock`. */
+/** Adds `quorum` and its commands. */
 export function addQuorumCommands(program: Command, session: Session): void {
   const run = (_words: readonly string[], options: Options) =>
     showPart(session, options, renderQuorum);

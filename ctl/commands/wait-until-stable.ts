@@ -7,7 +7,7 @@ import type { Terminal } from "../session.ts";
 import { askKeepers } from "./ask-keepers.ts";
 
 const POLL_INTERVAL_MS = 100;
-/** A status of hundreds of resources is slow: pauses are this many times the answer time. */
+/** A status with hundreds of resources is slow, so a pause is this many times the response time. */
 const PAUSE_OF_ANSWER_TIMES = 5;
 const POLL_INTERVAL_MAX_MS = 2000;
 /** Polls in a row that must find nothing under way before the cluster counts as stable. */
@@ -47,13 +47,13 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
   }
 }
 
-/** The status at the end of a wait; `late` names what was left when the time was over. */
+/** The status at the end of a wait; `late` names the work that was left at the time limit. */
 interface Settled {
   readonly status: ClusterStatus;
   readonly late: CtlError | null;
 }
 
-/** As `waitUntilStable`, for callers that tell how things are even if the time was too short. */
+/** Like `waitUntilStable`, for callers that need the status even after a timeout. */
 export async function waitForStatus(agent: AgentClient, limitMs: number): Promise<Settled> {
   const result = await orError(waitUntilStable(agent, limitMs));
   if (result instanceof CtlError) return { status: await agent.getStatus(), late: result };
@@ -61,8 +61,8 @@ export async function waitForStatus(agent: AgentClient, limitMs: number): Promis
 }
 
 /**
- * Waits for work after which something has to be undone. On Ctrl-C it throws with what is left,
- * which would otherwise go unnoticed.
+ * Waits for work that needs a cleanup afterwards. On Ctrl-C it throws with `left`, which tells the
+ * user what remains to be cleaned up.
  */
 export async function untilInterrupted<Result>(
   work: Promise<Result>,
@@ -80,7 +80,7 @@ export async function untilInterrupted<Result>(
   }
 }
 
-/** This node may not be the DC: actions that the other one has begun are in the histories. */
+/** Work in progress. If the peer is the DC, its actions show only as pending operations. */
 function listUnderWay({ dc, pending, operations }: ClusterStatus): readonly string[] {
   const begun = operations
     .filter(({ outcome }) => outcome === "pending")
@@ -90,8 +90,8 @@ function listUnderWay({ dc, pending, operations }: ClusterStatus): readonly stri
 }
 
 /**
- * Waits until nothing is under way and tells what was done since `before`, one line each. Throws
- * when it is not stable in time, or when something failed meanwhile.
+ * Waits until the cluster is stable, and prints a line for each thing done since `before`. Throws
+ * at the time limit, or if something failed meanwhile.
  */
 export async function waitAndReport(
   agent: AgentClient,

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { readPaths } from "../paths.ts";
 import { buildProgram } from "../program.ts";
 
-/** The tree of commands to read and to write about: nothing of it can be run. */
+/** The tree of commands for generating help and pages; its commands cannot be run. */
 export function describedProgram(): Command {
   return buildProgram({
     terminal: { out: () => {}, data: () => {}, err: () => {} },

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { describedProgram } from "./described-program.ts";
 
-/** Texts by the words of each command, under each of its names; of `lbctl --help` under "". */
+/** Help texts, keyed by the words of each command and alias; `lbctl --help` has the key "". */
 export function listHelp(): Readonly<Record<string, string>> {
   const program = describedProgram();
   program.configureOutput({ getOutHelpWidth: () => 80 });

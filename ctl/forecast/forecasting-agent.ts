@@ -1,6 +1,6 @@
 /**
- * The agent of the commands that change something: before each request, people are told what it
- * stops or moves, and are asked to agree where that is more than they wanted.
+ * Wraps the agent for commands that change something. Before each request, the user is told what it
+ * stops or moves, and is asked to agree if that is more than was requested.
  */
 import { messageOf } from "../../agent/core/base/index.ts";
 import {
@@ -22,9 +22,9 @@ import { renderAskedFor, renderSideEffects } from "./render-impact.ts";
 const FORECAST_MAX_MS = 10_000;
 
 /**
- * Longest wait for nodes to check themselves. That takes a second unless they are busy; then the
- * earlier results have to do, because the command may be what ends their trouble. A restart is not
- * worth a server that would not come back.
+ * Longest wait for nodes to check themselves. That takes a second unless they are busy. Then
+ * earlier results have to do, because the command may be the fix for their trouble. A restart waits
+ * longer, because its server might not come back.
  */
 const INSPECTION_MAX_MS = 2000;
 
@@ -46,14 +46,14 @@ const MOVING: ReadonlySet<Command["kind"]> = new Set([
   "stopNode",
 ]);
 
-/** The terminal on which people are told and asked, and whether they agree beforehand. */
+/** The terminal for forecasts and questions, and whether the user has agreed beforehand. */
 export interface Audience {
   readonly terminal: Terminal;
   /** `--yes`: the person agrees to all side effects. */
   readonly isAgreed: boolean;
 }
 
-/** The same agent, but people are told of changes and commands first. */
+/** The same agent, but the effects of changes and commands are announced first. */
 export function forecastingAgent(agent: AgentClient, audience: Audience): AgentClient {
   return {
     ...agent,
@@ -109,13 +109,13 @@ async function announceThenApply(
   const isHazardAgreed = await announceAndAsk(audience, questions);
   const isAgreed = audience.isAgreed || isHazardAgreed || (withArrivals && input !== null);
   const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
-  // Where they cannot hold a move back, it does not wait for them.
+  // If no question is asked, hazards cannot stop the move, so they are looked up after it.
   const hazards = isAsked ? null : await inTime(() => listHazards(impact), audience.terminal);
   for (const hazard of hazards ?? []) audience.terminal.err(`Warning: ${hazard}`);
   return { ...applied, input: applied.input ?? input };
 }
 
-/** Tells people of a command first, for commands that are not given to the agent itself. */
+/** Announces the effects of a command and asks if needed, without running the command. */
 export async function announceCommand(
   agent: AgentClient,
   command: Command,
@@ -126,7 +126,7 @@ export async function announceCommand(
   const isRestart = command.kind === "restartResource";
   const listHazards = async (impact: Impact): Promise<readonly string[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
-    // Before a change the agent looks itself; a command is carried out without that. A user who has
+    // The agent inspects the nodes itself before a change, but not before a command. A user who has
     // agreed to everything gets the known results and does not wait for a check.
     const limitMs = isRestart ? FORECAST_MAX_MS : INSPECTION_MAX_MS;
     if (!audience.isAgreed) await inspectTargets(agent, starts, limitMs);
@@ -167,7 +167,7 @@ interface Questions {
   readonly foresee: () => Promise<Impact | null>;
   /** Throws when the request would be refused. */
   readonly check?: () => Promise<unknown>;
-  /** Things that are in the way on the nodes on which something starts. */
+  /** Obstacles on the nodes where something would start. */
   readonly listHazards: (impact: Impact) => Promise<readonly string[]>;
   /** A running resource would not come back: without a user to agree to that, nothing is done. */
   readonly isRefusedByHazards?: boolean;
@@ -179,9 +179,9 @@ interface Questions {
 }
 
 /**
- * Tells, asks where a person can answer, and looks again after the answer: the cluster may have
- * changed meanwhile. Throws when the answer is no. True: the person was told that a node is not
- * ready for what moves there, and agreed.
+ * Announces the effects, asks if a person can answer, and forecasts again after the answer, because
+ * the cluster may have changed meanwhile. Throws if the answer is no. True: the user agreed to a
+ * move to a node that is not ready.
  */
 async function announceAndAsk(
   { terminal, isAgreed }: Audience,
@@ -219,7 +219,7 @@ async function announceAndAsk(
   }
 }
 
-/** Null: nothing to say, or nothing known. The change itself reports a refusal. */
+/** The forecast; null if it is empty, late or fails. The change itself reports a refusal. */
 async function inTime<Seen>(
   foresee: () => Promise<Seen | null>,
   terminal: Terminal,
@@ -264,7 +264,7 @@ async function forecastCommand(agent: AgentClient, command: Command): Promise<Im
   return judgeImpact(decideCommand(input, command, localNode), intent);
 }
 
-/** Nodes that leave give up what they have, as in standby; the agent knows what follows. */
+/** Nodes that leave give up their resources as in standby, so a dry run of standby is used. */
 async function forecastLeaving(
   agent: AgentClient,
   nodes: readonly NodeName[],

@@ -10,7 +10,7 @@ import type {
 } from "../../agent/core/model/index.ts";
 import { primitivesNamed } from "../named-resources.ts";
 
-/** Ids are those of primitives. */
+/** The stops, moves and restarts that the user asks for. Ids are those of primitives. */
 export interface Intent {
   /** Nodes whose resources are to run elsewhere. */
   readonly leaves: ReadonlySet<NodeName>;
@@ -30,7 +30,7 @@ const NOTHING: Intent = {
   stopsAll: false,
 };
 
-/** `cib` is the configuration before the changes, `nodes` are all there are. */
+/** The intent of changes; `cib` is the configuration before them, `nodes` are all nodes. */
 export function intentOfChanges(
   changes: readonly Change[],
   { cib, nodes }: { readonly cib: Cib; readonly nodes: readonly NodeName[] },
@@ -39,7 +39,7 @@ export function intentOfChanges(
   return { ...intent, stopsAll: intent.stopsAll || nodes.every((node) => intent.leaves.has(node)) };
 }
 
-/** `local` is the node on which the command is given. */
+/** The intent of a command that is given on the node `local`. */
 export function intentOfCommand(
   command: Command,
   { cib, local }: { readonly cib: Cib; readonly local: NodeName },

@@ -1,4 +1,4 @@
-/** Finds decisions of the scheduler that touch what runs, and those that were not asked for. */
+/** Finds the scheduler's decisions that disrupt resources, and which were not asked for. */
 import {
   type Absence,
   type Decision,
@@ -11,12 +11,12 @@ import type { Intent } from "./intent.ts";
 /** A disruption of something that is running. */
 export interface Disruption {
   readonly what: "stop" | "restart" | "move" | "migrate" | "demote" | "fence";
-  /** Null: a node, which is `from`. */
+  /** Null: the node `from` itself is affected. */
   readonly resource: ResourceId | null;
   readonly from: NodeName;
   readonly to: NodeName | null;
   readonly isAskedFor: boolean;
-  /** Nothing of the resource is left running on any node. */
+  /** True: afterwards the resource runs on no node. */
   readonly isLast: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface Impact {
   readonly absence: Absence | null;
 }
 
-/** Decisions with the intent, and those that would be made without it (`anyway`). */
+/** Decisions after the request, and those that would be made without it (`anyway`). */
 export interface Decided {
   readonly decisions: readonly Decision[];
   readonly anyway: readonly Decision[];
@@ -44,7 +44,7 @@ const DISRUPTIONS: Readonly<Partial<Record<Decision["what"], Disruption["what"]>
   fence: "fence",
 };
 
-/** The effects of the intent itself, without those that would come anyway. */
+/** The effects of the request itself, without those that would come anyway. */
 export function judgeImpact({ decisions, anyway, absence }: Decided, intent: Intent): Impact {
   const known = new Set(anyway.map(keyOf));
   const own = decisions.filter((decision) => !known.has(keyOf(decision)));

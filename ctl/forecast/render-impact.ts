@@ -64,7 +64,7 @@ function listNames(disruptions: readonly Disruption[]): string {
   return listWords(names);
 }
 
-/** The time for which resources are away, told only where some of them come back. */
+/** The time for which resources are away, shown only if some of them come back. */
 function renderAbsence(disruptions: readonly Disruption[], absence: Absence | null): string {
   const isBack = disruptions.some(({ what }) => what === "move" || what === "restart");
   if (!isBack || absence === null) return "";

@@ -1,7 +1,7 @@
 /** The most usual command lines, for the help of each command, with what they do. */
 type Example = readonly [command: string, does: string];
 
-/** By the words of the command; those of `lbctl --help` under "". */
+/** Examples, keyed by the words of the command; those of `lbctl --help` have the key "". */
 export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "": [
     ["status", "what runs where, and what is wrong"],

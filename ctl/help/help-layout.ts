@@ -7,7 +7,7 @@ const TERM_WIDTH_MAX = 28;
 /** Most characters of a command's arguments in a list; its own help has all of them. */
 const WORDS_MAX = 44;
 
-/** For `configureHelp` of the program; its commands take it over. */
+/** For `configureHelp` of the program; its commands inherit it. */
 export const HELP_LAYOUT: Partial<Help> = {
   subcommandTerm: termOf,
   padWidth: (command, helper) =>

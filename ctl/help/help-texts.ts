@@ -1,6 +1,6 @@
 /**
  * Texts of `--help`, 80 columns wide, by the words of the command: filled in by the build, empty
- * where lbctl runs from its sources. The tree of commands takes half as long to make as Node.js
- * takes to start.
+ * where lbctl runs from its sources. They save building the tree of commands, which takes half as
+ * long as starting Node.js.
  */
 export const HELP_TEXTS: Readonly<Record<string, string>> = {};

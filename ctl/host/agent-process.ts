@@ -34,8 +34,8 @@ export function hasSystemd(): boolean {
 }
 
 /**
- * Runs `systemctl VERB lb-agent`; throws with its last line when it fails. This process goes on
- * meanwhile: an agent that ends waits for its clients to hang up.
+ * Runs `systemctl VERB lb-agent`; throws with its last line when it fails. The call must not block,
+ * because an exiting agent waits for its clients, this process included, to hang up.
  */
 export async function systemctl(verb: string): Promise<void> {
   const { isDone, said } = await runHostMeanwhile("systemctl", [verb, UNIT]);
@@ -49,12 +49,12 @@ export function isUnitActive(): boolean {
   return ["active", "activating", "deactivating", "reloading"].includes(said);
 }
 
-/** Asks an agent that answers whether it has opened all that it needs. */
+/** Asks a running agent whether it has finished starting. */
 type AskIsUp = () => Promise<boolean>;
 
 /**
- * Starts the agent and waits until it is up: it answers, and its ports are its own. Throws with
- * what it said when it ends before that, however long it takes.
+ * Starts the agent and waits until it is up: it answers, and has bound its ports. Throws with the
+ * agent's messages if it exits before that.
  */
 export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
   if (hasUnit()) return startUnit(paths, isUp);
@@ -78,7 +78,7 @@ export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
   await waitUntilUp({ paths, isUp, findFailure });
 }
 
-/** Throws with what the agent said when its first start fails; systemd may go on trying. */
+/** Throws with the agent's messages if the unit's first start fails; systemd may keep trying. */
 async function startUnit(paths: Paths, isUp: AskIsUp): Promise<void> {
   // Too many earlier failures must not prevent a start that a person asks for.
   runHost("systemctl", ["reset-failed", UNIT]);
@@ -104,13 +104,13 @@ function unitProperty(name: string): string {
   return runHost("systemctl", ["show", `--property=${name}`, "--value", UNIT]).said;
 }
 
-/** Lines that the agent itself said in one or more starts, each once. */
+/** The agent's own messages from one or more starts, without repeats. */
 function ownLines(text: string): readonly string[] {
   const own = text.split("\n").filter((line) => line.startsWith("lb-agent: "));
   return [...new Set(own.map((line) => line.replace(/^lb-agent: /, "").trim()))];
 }
 
-/** The id of the agent's process; null when it has left none or the process is gone. */
+/** The id of the agent's process; null if there is no pid file or the process is gone. */
 export function readAgentPid({ pidFile }: Paths): number | null {
   if (!existsSync(pidFile)) return null;
   const pid = Number(readFileSync(pidFile, "utf8").trim());
@@ -150,7 +150,7 @@ export async function waitUntilUp(watch: StartWatch): Promise<void> {
   const { paths, isUp, findFailure, limitMs = START_LIMIT_MS } = watch;
   const end = Date.now() + limitMs;
   for (;;) {
-    // The end is looked for last: an agent that has just ended must not count as up.
+    // Failure is checked last: an agent that has just ended must not count as up.
     const isThere = (await probeSocket(paths.socket)) === "answers" && (await isUp());
     const failure = findFailure();
     if (failure !== null) throw failure;
@@ -164,7 +164,7 @@ export async function waitUntilUp(watch: StartWatch): Promise<void> {
   }
 }
 
-/** Reason why an agent has ended: its own lines or, where Node.js ended it, that of the error. */
+/** Reason why an agent has ended: its own messages, or else the error that Node.js printed. */
 export function lastWords(text: string): readonly string[] {
   const lines = text
     .split("\n")

@@ -69,7 +69,7 @@ export function readClusterTexts(folder: string): ClusterTexts {
   };
 }
 
-/** The same; null where a file is missing or the secret damaged. */
+/** The texts of both files; null if one is missing or the secret is damaged. */
 export function findClusterTexts(folder: string): ClusterTexts | null {
   const paths = clusterFilePaths(folder);
   if (!existsSync(paths.config) || !existsSync(paths.authkey)) return null;
@@ -160,7 +160,7 @@ export function writeClusterTexts(folder: string, texts: ClusterTexts): void {
 export function refuseUnlessFolder(folder: string): void {
   const [nearest] = nearestAndMissing(folder);
   if (statSync(nearest).isDirectory()) return;
-  // As it was typed, where it is the folder itself.
+  // The folder itself is named as it was typed.
   throw refused(`${nearest === resolve(folder) ? folder : nearest} is a file; expected a folder`);
 }
 

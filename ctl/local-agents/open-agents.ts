@@ -1,14 +1,14 @@
 import type { KnownResourceAgents } from "../../resource-agents/index.ts";
 import { knownResourceAgents, runCommand } from "../../resource-agents/index.ts";
 
-/** The agents of this host, from the folder that OCF_ROOT names where it names one. */
+/** The agents of this host, from the folder in OCF_ROOT if that is set. */
 export function openLocalResourceAgents(run = runCommand): KnownResourceAgents {
   const ocfRoot = process.env["OCF_ROOT"];
   return knownResourceAgents(ocfRoot === undefined || ocfRoot === "" ? {} : { ocfRoot }, run);
 }
 
 /**
- * Parameters that the metadata of agents call a password or the like, by the agents' full names. An
+ * Names of the parameters that each agent's metadata mark as secret, by the agent's full name. An
  * agent that this host does not have, or that does not answer within `limitMs`, has none.
  */
 export async function readSecretNames(

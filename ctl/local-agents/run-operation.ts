@@ -17,7 +17,7 @@ import type {
 } from "../../resource-agents/contract.ts";
 import { ipCommandTable, runCommand, waitMs } from "../../resource-agents/index.ts";
 
-/** Last lines of a trace that are shown: the cause of a failure stands there. */
+/** Last lines of a trace that are shown: they hold the cause of a failure. */
 const TRACE_LINES_MAX = 1000;
 
 /** The operations that can be run by hand. */
@@ -77,7 +77,7 @@ function isTraceable({ isFull, agent }: HandCall): boolean {
   return isFull && agent.metadata.parameters.some(({ name }) => name === "trace_dir");
 }
 
-/** A shell without trace files of its own sends all of its standard error there as well. */
+/** Reads and removes a trace. Some shells write all of their standard error there as well. */
 function takeTrace(folder: string): readonly string[] {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true });
   const lines = files

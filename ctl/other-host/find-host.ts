@@ -2,13 +2,13 @@ import { refused } from "../ctl-error.ts";
 
 /** A command line for another host. */
 export interface ThereLine {
-  /** As ssh takes it: a name of its configuration, an address, with a user or without. */
+  /** The destination for ssh: a host name, alias or address, optionally with a user. */
   readonly host: string;
   readonly words: readonly string[];
 }
 
 const OPTION = "--host";
-/** No shell and no option of ssh can be made of it. */
+/** Valid host names: they cannot be taken for shell syntax or for an option of ssh. */
 const NAME = /^[\p{L}\p{N}_[:][\p{L}\p{N}_.:@%[\]-]*$/u;
 
 /**

@@ -10,9 +10,9 @@ import type { ThereLine } from "./find-host.ts";
 /** Options and words of the help that stand for a file or a folder of this host. */
 const FILE_OPTION = /<(?:file|folder)>/;
 const FILE_WORD = /\bFILE\b/;
-/** Takes names of copies that the other host has. */
+/** This command's file names are those of copies on the other host, so they are allowed. */
 const COPIES = "config conflicts";
-/** Make a file of both nodes, and so need no other host. */
+/** These commands cover both nodes anyway, and so need no `--host`. */
 const REPORTS = ["report", "cluster report"];
 
 /**

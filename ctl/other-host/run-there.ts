@@ -47,7 +47,7 @@ function remoteLine(words: readonly string[]): string {
   return `command -v lbctl >/dev/null || exit ${NOT_FOUND}; ${answers}${line}`;
 }
 
-/** Otherwise ssh would consume the input of a loop over hosts. */
+/** True if ssh needs standard input. Otherwise it would consume the input of a loop over hosts. */
 function isReadingInput(words: readonly string[]): boolean {
   return isPersonHere() || words.some((word) => word === "-" || word.endsWith("=-"));
 }
@@ -76,7 +76,7 @@ function lastLine(log: string): string {
       .trim();
     if (line !== undefined && line !== "") return `cannot connect with ssh: ${line}`;
   } catch (error) {
-    // It ended before it had anything to say.
+    // There is no log if ssh ended before it wrote anything.
     if (systemCode(error) !== "ENOENT") throw error;
   }
   return "cannot connect with ssh";

@@ -47,7 +47,7 @@ const WITH_VALUE = [
 /** Options that take the next word when it is 0 or 1. */
 const WITH_FLAG = ["--wait-for-all"];
 
-/** Stands before a word that begins with `-` but is not an option. No real argument can hold it. */
+/** Prefix for a word that begins with `-` but is not an option. No real argument contains it. */
 const GUARD = "\u0000";
 
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;

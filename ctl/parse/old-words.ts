@@ -103,7 +103,7 @@ function checkpointWords([verb, ...numbers]: readonly string[]): readonly string
   throw badUsage("config checkpoint [view NUMBER | diff NUMBER NUMBER | restore NUMBER]");
 }
 
-/** `--name`, wherever it stood, gave the name that is now the first word. */
+/** Old versions of pcs give the cluster's name as `--name`, anywhere; it becomes the first word. */
 function setupWords(rest: readonly string[]): readonly string[] {
   const at = rest.findIndex((word) => word === "--name" || word.startsWith("--name="));
   const option = rest[at];
@@ -113,7 +113,7 @@ function setupWords(rest: readonly string[]): readonly string[] {
   return name === undefined ? rest.toSpliced(at, 1) : [name, ...rest.toSpliced(at, 2)];
 }
 
-/** With `--node` these commands were about attributes of a node. */
+/** With `--node`, these commands of old pcs versions change node attributes. */
 function propertyWords(verb: "set" | "unset", rest: readonly string[]): readonly string[] {
   const at = rest.indexOf("--node");
   const node = rest[at + 1];
@@ -158,7 +158,7 @@ function groupOptions(words: readonly string[]): readonly string[] {
   ];
 }
 
-/** An option named what now precedes a resource: `with-rsc-role=Master`. */
+/** Turns options such as `with-rsc-role=Master` into a role or action before the resource. */
 function sideWords(
   rest: readonly string[],
   { between, names }: { readonly between: string; readonly names: readonly [string, string] },
@@ -187,7 +187,7 @@ function cloneWord(word: string): string {
   return word === "--master" ? "promotable" : word;
 }
 
-/** The id of the new clone stood in front of the resource that it is made of. */
+/** `resource master` has the clone's id before the resource's; `promotable` has it after. */
 function masterWords(rest: readonly string[]): readonly string[] {
   const isId = (word: string | undefined): boolean =>
     word !== undefined && !word.includes("=") && !word.startsWith("-") && word !== "meta";
@@ -196,7 +196,7 @@ function masterWords(rest: readonly string[]): readonly string[] {
   return [second, first, ...others];
 }
 
-/** Alone it lists where things run; with ids, in full or as JSON, how they are configured. */
+/** `resource show` alone lists where resources run; with ids or options, their configuration. */
 function showWords(rest: readonly string[]): readonly string[] {
   if (rest.includes("--groups")) return ["resource", "group", "list"];
   if (rest.length === 0) return ["resource", "status"];

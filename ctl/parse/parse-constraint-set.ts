@@ -1,4 +1,4 @@
-/** The words of constraints of sets: `set ID... [options] [set ...] [setoptions ...]`. */
+/** Parses set constraints: `set ID... [options] [set ...] [setoptions ...]`. */
 import { optionNames } from "../../agent/core/configuration/index.ts";
 import {
   type Change,

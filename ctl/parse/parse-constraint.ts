@@ -1,6 +1,4 @@
-/**
- * The words of `lbctl constraint …` to changes. Pure; throws `CtlError` on words that mean nothing.
- */
+/** Parses the words of `lbctl constraint …` into changes. Pure; throws `CtlError`. */
 import {
   optionNames,
   parseOptions,
@@ -135,7 +133,7 @@ function parseTarget(text: string): { readonly resource: string; readonly isPatt
   return kind === "regexp" ? { resource: rest, isPattern: true } : { resource: rest };
 }
 
-/** Nodes and the like, and the options of the constraint among them. */
+/** Separates the options of a location constraint from its other words. */
 function splitOptions(words: readonly string[]): {
   readonly plain: readonly string[];
   readonly options: ObjectOf<typeof CONSTRAINT_OPTIONS.location>;
@@ -214,7 +212,7 @@ export function parseOrder(words: readonly string[]): Change {
   };
 }
 
-/** The kind of an order and whether it counts for stopping too. */
+/** The kind of an order, and whether it also applies in reverse for stopping. */
 export function parseStrength(options: NameValues): {
   readonly strength: string;
   readonly isSymmetrical: boolean;

@@ -1,4 +1,4 @@
-/** The words of `resource defaults …` and `resource op defaults …`. Pure; throws `CtlError`. */
+/** Parses `resource defaults …` and `resource op defaults …`. Pure; throws `CtlError`. */
 import type { Change, Condition, DefaultsOwner } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
 import { parseRule } from "./parse-rule.ts";
@@ -30,7 +30,7 @@ function parseDefaultSet(owner: DefaultsOwner, words: readonly string[]): Change
 }
 
 function parseCreateSet(owner: DefaultsOwner, words: readonly string[]): Change {
-  // Everything after `rule` is the rule: its words may be those of the sections too.
+  // Everything after `rule` is the rule: it may itself contain the word `meta`.
   const at = words.indexOf("rule");
   const [before, expression] = at < 0 ? [words, null] : [words.slice(0, at), words.slice(at + 1)];
   const meta = before.indexOf("meta");

@@ -1,6 +1,4 @@
-/**
- * The words of `lbctl resource …` to changes. Pure; throws `CtlError` on words that mean nothing.
- */
+/** Parses the words of `lbctl resource …` into changes. Pure; throws `CtlError`. */
 import { isCloneAttribute, parseDuration } from "../../agent/core/configuration/index.ts";
 import type {
   Change,

@@ -1,6 +1,6 @@
 /**
- * Rules in the words of pcs: `#uname eq ip1 and date-spec hours=9-17`. `and` and `or` are read from
- * left to right, without precedence; parentheses group. Pure; throws `CtlError`.
+ * Parses rules in the syntax of pcs: `#uname eq ip1 and date-spec hours=9-17`. `and` and `or` are
+ * read from left to right, without precedence; parentheses group. Pure; throws `CtlError`.
  */
 import { parseDuration } from "../../agent/core/configuration/index.ts";
 import {
@@ -16,7 +16,7 @@ const TOKEN = /\s*(?:"((?:[^"\\]|\\.)*)"|([()])|([^\s()"]+))/y;
 
 interface Token {
   readonly text: string;
-  /** True for a text that stood in quotes: it is never a word of the grammar. */
+  /** True for a quoted text, which is never a keyword. */
   readonly isLiteral: boolean;
 }
 
@@ -26,13 +26,13 @@ interface Reader {
   position: number;
 }
 
-/** The rule of words of a command line. Its ids are empty: the cluster makes them. */
+/** Parses the words of a command line as a rule. Its ids are empty: the cluster assigns them. */
 export function parseRule(words: readonly string[]): Rule {
   const whole = words.join(" ");
   const tokens: Token[] = [];
   for (const word of words) {
     const isWhole = /\s/.test(word) && expectsValue(tokens) && !word.startsWith('"');
-    // A shell word after a comparison is its value, spaces and all; anywhere else it is a text.
+    // A shell word after a comparison is its value, spaces and all; elsewhere it is split.
     tokens.push(...(isWhole ? [{ text: word, isLiteral: true }] : readTokens(word, whole)));
   }
   const reader: Reader = { whole, tokens, position: 0 };

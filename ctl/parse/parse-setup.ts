@@ -1,4 +1,4 @@
-/** The words of `lbctl cluster setup` to the content of cluster.yaml, once names are resolved. */
+/** Parses the words of `lbctl cluster setup`, and builds the content of cluster.yaml. */
 import { type ClusterConfig, PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import {
   addressFamily,
@@ -31,10 +31,10 @@ const USAGE =
   "[--transport udpu|udp] [--profile fast|lan|vm] [--token MS] [--port N] " +
   "[--wait-for-all | --quorum-timeout MS] [--force]";
 
-/** Words that begin options behind the nodes, as with pcs. */
+/** Words that begin a section of options after the nodes, as with pcs. */
 const SECTIONS = ["transport", "totem", "quorum"];
 
-/** The cluster's name, its two nodes, and the options that stand behind them. */
+/** The cluster's name, its two nodes, and the options that follow them. */
 export function parseSetup(words: readonly string[]): {
   readonly clusterName: string;
   readonly nodes: readonly NamedNode[];

@@ -1,4 +1,4 @@
-/** The words of `lbctl tag …` and `lbctl stonith level …` to changes. Pure; throws `CtlError`. */
+/** Parses `lbctl tag …` and `lbctl stonith level …` into changes. Pure; throws `CtlError`. */
 import type { Change, FencingLevel } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
 

@@ -1,4 +1,4 @@
-/** Rules as one line, in the words of pcs that `parseRule` reads back. */
+/** Renders rules as one line, in the syntax of pcs that `parseRule` reads back. */
 import { renderDuration } from "../../agent/core/configuration/index.ts";
 import type { Condition, NameValues, Rule } from "../../agent/core/model/index.ts";
 import { quoteRuleWord } from "./rule-words.ts";
@@ -8,7 +8,7 @@ export function renderRule({ combine, conditions }: Rule): string {
   return conditions.map(renderTerm).join(` ${combine} `);
 }
 
-/** The same as people write it: without types where the values are compared that way anyway. */
+/** The rule as people write it: without the types that are the default for their comparison. */
 export function renderSimply(rule: Rule): string {
   return renderRule(withoutTypes(rule));
 }

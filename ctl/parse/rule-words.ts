@@ -1,13 +1,13 @@
-/** The words of rules that have a meaning, and the quotes for a text that is the same as one. */
+/** The keywords of rules, and quoting for texts that would be mistaken for one. */
 import { type Comparison, VALUE_TYPES } from "../../agent/core/model/index.ts";
 
 /** Comparisons of a node attribute with a value. */
 export const COMPARISONS = ["lt", "lte", "gt", "gte", "eq", "ne"] as const satisfies Comparison[];
 
-/** Questions for the name of a node attribute alone. */
+/** Tests of whether a node attribute exists. */
 export const PRESENCES = ["defined", "not_defined"] as const satisfies Comparison[];
 
-/** Kinds of things whose name a value may be. */
+/** Keywords that make a value the name of a parameter or of a meta attribute. */
 export const VALUE_SOURCES = ["param", "meta"] as const;
 
 const KEYWORDS: readonly string[] = [
@@ -24,7 +24,7 @@ const KEYWORDS: readonly string[] = [
   "op",
 ];
 
-/** The text as one word of a rule: in double quotes when it would mean something else without. */
+/** The text as one word of a rule: in double quotes if it would otherwise be misread. */
 export function quoteRuleWord(text: string): string {
   const isPlain = /^[^\s()"\\]+$/.test(text) && !KEYWORDS.includes(text);
   return isPlain ? text : `"${text.replace(/["\\]/g, "\\$&")}"`;

@@ -2,9 +2,9 @@ import { badUsage } from "../ctl-error.ts";
 import { firstWords } from "./old-words.ts";
 
 const OPTION = "-f";
-/** The command that has another `-f`. */
+/** The command in which `-f` has another meaning. */
 const MONITOR = "mon";
-/** Commands that take a file as their word, and only read it. */
+/** Commands that take a file as an argument, and only read it. */
 const READERS = ["verify", "cluster verify", "simulate"];
 
 /** Takes `-f FILE` out of a command line; as with pcs, it may stand before or after the command. */

@@ -19,7 +19,7 @@ import type { Session } from "../session.ts";
 import { renderJson } from "../shown-facts.ts";
 import type { Outputs, runForReport } from "./run-for-report.ts";
 
-/** The time that a report is about, wall-clock milliseconds. */
+/** The period that a report covers, in wall-clock milliseconds. */
 export interface Period {
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -29,7 +29,7 @@ const LOG_NAME = /^agent\d*\.log$/;
 const RECORDING_NAME = /^recording-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d+Z)\.rec$/;
 const TIME_OF_LINE = /^\{"at":"([^"]+)"/;
 
-/** Commands of `lbctl` and of the host; the file of one that is missing or fails says so. */
+/** Commands of `lbctl` and of the host; if one is missing or fails, its file says so. */
 const COMMANDS: Outputs = {
   "status.txt": ["lbctl", "status", "--full"],
   "configuration.txt": ["lbctl", "config"],
@@ -103,7 +103,7 @@ function copyLogs(from: string, folder: string, { sinceMs, untilMs }: Period): v
   }
 }
 
-/** The configuration on this disk, without its digests: with them, others could try passwords. */
+/** The configuration on this disk, without its digests: they would allow guessing passwords. */
 async function writeCib(lib: string, folder: string): Promise<void> {
   const record: unknown = JSON.parse(readFileSync(join(lib, "cib.json"), "utf8"));
   const isRecord = typeof record === "object" && record !== null && "content" in record;

@@ -7,7 +7,7 @@ import type { Period } from "./collect-host.ts";
 /** More parts than the largest archive that a node can produce. */
 const PARTS_MAX = 4000;
 
-/** Gets the archive that a node makes of itself, part by part. "": it is there, else the reason. */
+/** Fetches a node's own archive, part by part. Returns "" on success, otherwise the reason. */
 export async function fetchReport(
   agent: AgentClient,
   node: string,

@@ -9,7 +9,7 @@ const OUTPUT_MAX_BYTES = 32 * 1024 * 1024;
 /** Commands by the names of the files that get their output. */
 export type Outputs = Readonly<Record<string, readonly [string, ...string[]]>>;
 
-/** Runs them all at once. `lbctl` is this very program. */
+/** Runs all commands at once, each into its file. `lbctl` means the running program. */
 export async function runForReport(outputs: Outputs, folder: string): Promise<void> {
   const own = [...process.execArgv, process.argv[1] ?? ""];
   const runs = Object.entries(outputs).map(async ([name, [program, ...rest]]) => {
@@ -21,7 +21,7 @@ export async function runForReport(outputs: Outputs, folder: string): Promise<vo
   await Promise.all(runs);
 }
 
-/** All that it wrote, and why it failed where it has not said so itself. */
+/** A command's whole output, and the reason for a failure that it did not report itself. */
 async function outputOf(program: string, args: readonly string[]): Promise<string> {
   const { stdout, stderr, failed, timedOut, shortMessage } = await execa(program, args, {
     stdin: "ignore",

@@ -14,7 +14,7 @@ export function askPerson(
       resolve(/^\s*y(?:es)?\s*$/i.test(line));
       lines.close();
     });
-    // After a line this changes nothing any more.
+    // After a line was read, this has no effect.
     lines.once("close", () => resolve(false));
     output.write(question);
   });

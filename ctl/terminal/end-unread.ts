@@ -1,4 +1,4 @@
-/** Commands that keep printing until they are stopped, in a pipe whose reader has gone. */
+/** Ends a command that prints indefinitely when the reader of its pipe has gone. */
 import { spawn } from "node:child_process";
 import { fstatSync } from "node:fs";
 import { isClosedPipe } from "./finish-unread.ts";
@@ -8,8 +8,8 @@ const OUTPUT = 1;
 /**
  * Ends this process, as a write would, once its output has no reader: `lbctl timeline --follow |
  * head -3` has read enough long before there is something new to write. Returns at once. Node.js
- * cannot ask whether a pipe is read, and `tail` does: it ends by SIGPIPE then. Without it, the next
- * write ends the command.
+ * cannot check whether a pipe has a reader, but `tail` can: it then ends by SIGPIPE. Without
+ * `tail`, the next write ends the command.
  */
 export function endWhenUnread(): void {
   if (process.stdout.listeners("error").includes(endAtClosedPipe)) return;
@@ -22,7 +22,7 @@ export function endWhenUnread(): void {
     if (signal === "SIGPIPE") process.exit(0);
   });
   tail.unref();
-  // It holds the pipe open, too.
+  // `tail` would otherwise keep the pipe open.
   process.once("exit", () => tail.kill());
 }
 

@@ -1,9 +1,9 @@
-/** Commands that come to an end, in a pipe whose reader has gone. */
+/** Lets a command finish its work when the reader of its pipe has gone. */
 
 /**
  * Lets this process continue after its output has lost its reader: `lbctl cib import FILE | head`
- * prints most of its lines before it changes anything. Ends it where output is lost otherwise. Lost
- * lines of the standard error stop nothing, and leave the exit code as it is.
+ * prints most of its lines before it changes anything. Any other write error ends the process.
+ * Errors on standard error are ignored, and leave the exit code as it is.
  */
 export function finishWhenUnread(): void {
   process.stdout.on("error", (error: Error) => {

@@ -4,7 +4,7 @@ import { visibleText } from "../../agent/core/base/index.ts";
 import { type ShownLine, type Tone, wrapLine } from "../render/shown-line.ts";
 import type { Terminal } from "../session.ts";
 
-/** Columns that people have everywhere; longer lines are wrapped on a screen. */
+/** The width that every terminal has; longer lines are wrapped on a screen. */
 const COLUMNS_MAX = 80;
 /** Colours of lines that stand out. */
 export const TONE_COLOURS: Readonly<Record<Tone, "red" | "yellow" | "green">> = {
@@ -13,19 +13,19 @@ export const TONE_COLOURS: Readonly<Record<Tone, "red" | "yellow" | "green">> = 
   good: "green",
 };
 
-/** A standard stream, as far as it is needed. */
+/** The part of a standard stream that is used here. */
 export interface Outlet {
   /** True: a screen shows what is written. */
   readonly isTTY?: boolean;
   readonly columns?: number;
-  /** False where a screen has none, or `NO_COLOR` is set. */
+  /** False if the screen has no colours, or `NO_COLOR` is set. */
   hasColors?(): boolean;
   write(text: string): unknown;
 }
 
 /**
- * Writes lines for people and for programs. A pipe is no reason to trust a text: `ssh`, `watch` and
- * the reader of a log show it on a screen in the end.
+ * Writes lines for people and for programs. Text for people is escaped even in a pipe, because
+ * `ssh`, `watch` or a log viewer shows it on a screen in the end.
  */
 export function openTerminal(output: Outlet, errors: Outlet): Terminal {
   const isScreen = output.isTTY === true;
@@ -47,7 +47,7 @@ function screenOf(output: Outlet): Pick<Terminal, "isDrawable" | "page"> {
   };
 }
 
-/** Colours come last: whatever a text holds is shown as text. */
+/** Wraps and colours a line. Colours are added last, after control characters are escaped. */
 function onScreen(line: ShownLine, output: Outlet): readonly string[] {
   const { text, command, tone } = line;
   const seen = command === undefined ? {} : { command: visibleText(command) };

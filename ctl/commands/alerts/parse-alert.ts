@@ -1,4 +1,4 @@
-/** The words of `lbctl alert …` to changes. Pure; throws `CtlError`. */
+/** Parses the words of `lbctl alert …` into changes. Pure; throws `CtlError`. */
 import type { Change, NameValues } from "../../../agent/core/model/index.ts";
 import { badUsage, refused } from "../../ctl-error.ts";
 import { parseValues } from "../../parse/parse-values.ts";
@@ -55,7 +55,7 @@ interface Sections {
   readonly meta: NameValues;
 }
 
-/** Words before `options` and `meta` are of the alert itself, and have one of the known names. */
+/** Words before `options` and `meta` describe the alert or recipient, and need a known name. */
 function readSections(words: readonly string[], known: readonly string[]): Sections {
   const sections: Record<"main" | "options" | "meta", string[]> = {
     main: [],

@@ -37,7 +37,7 @@ import { nameOf, parseCibText, readCibFile, readTextFile, refusedIn } from "./re
 const SECRET_MODE = 0o600;
 const FORMATS = ["xml", "pcs", "json"] as const;
 
-/** Problems of a file that no cluster accepts, or that would set a placeholder for a password. */
+/** Codes of problems that no cluster accepts, or that would set a placeholder as a password. */
 const UNUSABLE: ReadonlySet<string> = new Set([
   "bad-id",
   "duplicate-id",
@@ -112,7 +112,7 @@ async function importCib(
   });
 }
 
-/** Throws when somebody has changed the configuration since it was written into this file. */
+/** Throws if the cluster's configuration differs from `cib`, which was read from `file`. */
 async function refuseIfChanged(agent: AgentClient, file: string, cib: Cib): Promise<void> {
   if (hasSameContent(cib, await agent.getCib())) return;
   throw refused(
@@ -121,7 +121,7 @@ async function refuseIfChanged(agent: AgentClient, file: string, cib: Cib): Prom
   );
 }
 
-/** The nodes of this host's cluster.yaml; null when it is in no cluster, which a dry run allows. */
+/** The nodes of this host's cluster.yaml; null without a cluster, which is fine for a dry run. */
 async function readOwnNodes({ paths }: Session): Promise<readonly NodeName[] | null> {
   if (!hasCluster(paths.etc)) return null;
   const { nodes } = await readClusterConfig(paths.etc);
@@ -129,8 +129,8 @@ async function readOwnNodes({ paths }: Session): Promise<readonly NodeName[] | n
 }
 
 /**
- * Prints a line for each thing and how many there were; throws when something must be fixed. Beside
- * a plan in JSON the lines go to standard error.
+ * Prints a line for each item, then the totals; throws if something must be fixed. With JSON output
+ * the lines go to standard error.
  */
 function report({ terminal }: Session, options: Options, { lines, problems }: ImportPlan): void {
   const print = isJson(options) ? terminal.err : terminal.out;
@@ -153,7 +153,7 @@ async function exportCib(session: Session, options: Options): Promise<void> {
   else replaceFile(to, `${text}\n`, SECRET_MODE);
 }
 
-/** Whole for root, who restores from it; a file that has lost something must not look whole. */
+/** The configuration to export: complete for root; for others without secrets, with a warning. */
 async function exported({ terminal }: Session, cib: Cib): Promise<Cib> {
   if (isRoot()) return cib;
   const shown = await hideParameterSecrets(cib);
@@ -175,8 +175,8 @@ async function render(cib: Cib, format: (typeof FORMATS)[number]): Promise<strin
 }
 
 /**
- * A configuration from a CIB file or from the JSON of an export, told apart by how it begins.
- * Things in a CIB file that are not carried over are listed on standard error.
+ * A configuration from a CIB file or from the JSON of an export, recognised by its first character.
+ * Items in a CIB file that are not carried over are listed on standard error.
  */
 async function readConfiguration({ terminal }: Session, file: string): Promise<Cib> {
   const text = readTextFile(file);

@@ -6,7 +6,7 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Problem } from "../../../agent/core/model/index.ts";
 
-/** Most things that a file may have; without `elements`, the usual limit of documents holds. */
+/** Limits for the contents of a file; without `elements`, the XML reader's default applies. */
 export interface FileLimits {
   readonly resources: number;
   readonly constraints: number;
@@ -19,24 +19,24 @@ export const CLUSTER_LIMITS: FileLimits = {
   constraints: CONSTRAINTS_MAX,
 };
 
-/** For a file that is only asked about, and may come from a larger cluster of Pacemaker. */
+/** For a file that is only analysed, and may come from a larger Pacemaker cluster. */
 export const QUESTION_LIMITS: FileLimits = {
   resources: 10_000,
   constraints: 25_000,
   elements: 200_000,
 };
 
-// The contents of a comment, which may have no end, do not count.
+// Comments, even unterminated ones, are matched first so that their contents do not count.
 const IN_XML =
   /<!--(?:[\s\S]*?-->|[\s\S]*)|<(primitive|rsc_location|rsc_colocation|rsc_order)[\s/>]/g;
 
-// A quote inside of a text has a backslash before it, so that only members of objects match.
+// Quotes inside a string are escaped, so only members of objects match.
 const IN_JSON =
   /"kind"\s*:\s*"(primitive|location|locationRules|colocation|colocationSets|order|orderSets)"/g;
 
 /**
- * A problem for each kind of thing of which a CIB file, or an export in JSON, has more than the
- * limits allow. Looks at the text alone, so that even very many are counted in milliseconds.
+ * A problem for each limit that a CIB file or a JSON export exceeds. It only scans the text, so
+ * even a huge file is counted in milliseconds.
  */
 export function checkCounts(text: string, limits = CLUSTER_LIMITS): readonly Problem[] {
   const counts = { resources: 0, constraints: 0 };

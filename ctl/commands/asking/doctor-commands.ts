@@ -1,4 +1,4 @@
-/** `lbctl doctor`: examines both hosts, also before there is a cluster. */
+/** `lbctl doctor`: examines both hosts, even before there is a cluster. */
 import type { Command } from "commander";
 import { addressFamily, CLUSTER_LIMITS, isMulticast } from "../../../agent/wire/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
@@ -53,7 +53,7 @@ export function addDoctorCommand(program: Command, session: Session): void {
 interface Request {
   readonly peers: readonly string[];
   readonly addresses: readonly string[];
-  /** Null: that of cluster.yaml. */
+  /** Null: the port in cluster.yaml. */
   readonly port: number | null;
   readonly patienceMs: number;
   readonly isAlone: boolean;
@@ -128,7 +128,7 @@ interface Known {
   readonly isAgentHere: boolean;
 }
 
-/** The other host, and all that lies between: by the agents, by a meeting, or not at all. */
+/** Examines the other host and the links: through the agents, or with a `doctor` running there. */
 async function examinePair(session: Session, known: Known): Promise<Beside> {
   const { own, request, port, typed, cluster, isAgentHere } = known;
   const { examineByAgent, examineByMeeting } = await import("../../doctor/examine-pair.ts");
@@ -154,7 +154,7 @@ async function examinePair(session: Session, known: Known): Promise<Beside> {
     terminal.err("lb-agent is not running here; to start it: lbctl cluster start");
   }
   terminal.err(`Waiting for ${first.peer}, at most ${limit}; run there: ${peerCommand}`);
-  // Both hosts have to try the same ways, and the other one may have no cluster.yaml.
+  // Both hosts have to try the same network paths, and the other one may have no cluster.yaml.
   const group = typed.length > 0 ? null : (cluster?.config.multicastGroup ?? null);
   const plan = {
     ways: waysOf(links, { port, group }, own.facts.nics),

@@ -12,7 +12,7 @@ import { inspectNodes } from "../resources/check-commands.ts";
 
 /** Files that are asked for at once. */
 const FILES_AT_ONCE = 8;
-/** Files that are shown; more of them mean another installation, not drift. */
+/** Most files that are shown; more than that means a different installation, not drift. */
 const FILES_MAX = 40;
 const LINES_MAX = 200;
 
@@ -92,7 +92,7 @@ async function compareTexts({
   const problems = [left, right].filter(({ problem }) => problem !== "");
   if (problems.length > 0) return problems.map(({ title, problem }) => `${title}: ${problem}`);
   if (left.text === right.text) return ["no longer different; to check again: lbctl drift --now"];
-  // Hidden after the comparison: that two passwords differ is worth knowing.
+  // Secrets are hidden after the comparison, so that it still shows when passwords differ.
   const { createTwoFilesPatch } = await import("diff");
   const patch = createTwoFilesPatch(left.title, right.title, left.text, right.text);
   const lines = patch.trimEnd().split("\n").slice(1).map(withoutAssignedSecrets);

@@ -1,6 +1,6 @@
 /**
- * The session in which commands change something: people are told what a change stops or moves
- * before it is made; with `--plan` only that is shown, and nothing changes.
+ * The session for commands that change something. Before a change, the user is told what it stops
+ * or moves. With `--plan` only that is shown, and nothing changes.
  */
 
 import { hideSecrets } from "../../../agent/core/base/index.ts";
@@ -30,7 +30,7 @@ import { confirmingAgent } from "../configuration/confirming-agent.ts";
 import { fileAgent } from "../configuration/file-agent.ts";
 import { readLiveInput } from "./read-facts.ts";
 
-/** A session, and what tells it whether the command that begins is only to be planned. */
+/** A session, and `begin`, which gives it the options of the command that is about to run. */
 interface PlanningSession {
   readonly session: Session;
   begin(options: Options): void;
@@ -60,7 +60,7 @@ export function planningSession(session: Session): PlanningSession {
   };
 }
 
-/** The terminal to tell people on, and whether they have agreed beforehand (`--yes`). */
+/** The terminal for forecasts, and whether the user has agreed beforehand (`--yes`). */
 export function audienceOf({ terminal }: Session, options: Options): Audience {
   return { terminal, isAgreed: isGiven(options, "yes") };
 }
@@ -96,7 +96,7 @@ function checkCommand(
 ): void {
   if (command.kind === "setTransientAttributes" && command.node !== localNode) {
     const { node } = command;
-    // The agent passes them on to a peer that is there.
+    // The agent passes them on to a peer that is online.
     if (nodes.some(({ name, isOnline }) => name === node && isOnline)) return;
     throw failed(`attributes of ${node}: set them on that node; this is ${localNode}`);
   }
@@ -117,7 +117,7 @@ interface PlanInQuestion {
   readonly present: SchedulerInput;
   readonly changed: SchedulerInput;
   readonly notes: readonly string[];
-  /** Corrects the effects by what only the command knows. */
+  /** Adjusts the effects with facts that only the command has. */
   readonly tell?: (effects: readonly Effect[]) => readonly Effect[];
 }
 

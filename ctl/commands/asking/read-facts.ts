@@ -1,4 +1,4 @@
-/** Facts for the asking commands: a CIB file, which needs no agent, or the live cluster. */
+/** Input of `simulate`, `explain` and `verify`: the cluster, or a CIB file (needs no agent). */
 import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import type { Note } from "../../cib-xml/index.ts";
@@ -12,7 +12,7 @@ export interface Facts {
   readonly input: SchedulerInput;
   /** Null: the live cluster. */
   readonly file: string | null;
-  /** Things in the file that were not understood. */
+  /** Items in the file that were not understood. */
   readonly notes: readonly Note[];
   /** The whole document; null: the live cluster. */
   readonly document: ReadDocument | null;

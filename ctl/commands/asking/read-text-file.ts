@@ -13,7 +13,7 @@ const CHUNK_BYTES = 1024 * 1024;
 /** Pause before a pipe that had nothing is read again. */
 const PIPE_WAIT_MS = 10;
 
-/** The word that stands for standard input in the place of a file, and its number. */
+/** The file name that means standard input, and its file descriptor. */
 const INPUT_WORD = "-";
 const INPUT_HANDLE = 0;
 
@@ -49,7 +49,7 @@ function decode(file: string, bytes: Buffer): string {
   }
 }
 
-/** All bytes of a file, or of a pipe, as the shell makes one for the output of a command. */
+/** All bytes of a file, or of a pipe such as the shell makes for `<(COMMAND)`. */
 function readBytes(file: string): Buffer {
   if (file === INPUT_WORD) return readToEnd(INPUT_HANDLE, file);
   const stats = statSync(file, { throwIfNoEntry: false });
@@ -94,7 +94,7 @@ export function nameOf(file: string): string {
   return file === INPUT_WORD ? "standard input" : file;
 }
 
-/** Number of bytes that came; null: none yet, and somebody has the pipe open for writing. */
+/** Number of bytes read; null: none yet, but a writer still has the pipe open. */
 function readSome(handle: number, chunk: Buffer): number | null {
   try {
     return readSync(handle, chunk, 0, chunk.length, null);
@@ -109,8 +109,8 @@ const CRMSH_LINE =
   /^(?:node|primitive|group|clone|ms|location|colocation|order|property|rsc_defaults)\s+[^\s<]/m;
 
 /**
- * The text of a CIB file. Throws for the JSON of an export, which has to be made one first, and for
- * a configuration in the words of crmsh.
+ * The text of a CIB file. Throws for a JSON export, which has to be converted first, and for a
+ * configuration in crmsh syntax.
  */
 export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
   const text = readTextFile(file, limits);
@@ -147,7 +147,7 @@ export async function parseCibText(
   return read;
 }
 
-/** Mistakes in a file, each with its name in front. */
+/** The refusal for problems in a file; each line begins with the file's name. */
 export function refusedIn(file: string, problems: readonly Problem[]): CtlError {
   const name = nameOf(file);
   return refusedBy(problems.map((problem) => ({ ...problem, path: `${name}: ${problem.path}` })));

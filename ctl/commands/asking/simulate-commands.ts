@@ -83,11 +83,11 @@ async function simulate(
     terminal.data(renderJson(await hideParameterSecrets(described)));
   }
   const unused = whatIf.explainUnused(simulation);
-  // A question that was not answered: a script must not take this for "nothing would happen".
+  // A `--fail` that never applied is an error: a script must not read it as "no effect".
   if (unused.length > 0) throw new CtlError(EXIT.failed, ...unused);
 }
 
-/** Quorum where a file says nothing about it and all nodes are supposed to be up; else null. */
+/** True if a file says nothing about quorum and all nodes are assumed to be up; else null. */
 async function supposeQuorum({ document }: Facts, { nodes }: Facts["input"]): Promise<true | null> {
   if (document === null || document.saysQuorum) return null;
   const { areAllUp } = await import("../../cib-xml/index.ts");
@@ -114,7 +114,7 @@ function readSuppositions(options: Options): readonly NodeSupposition[] {
   );
   for (const { kind, node } of all) {
     const other = all.find((each) => each.node === node && each.kind !== kind);
-    // A node in standby can be anything else besides.
+    // Standby can be combined with any other state.
     if (kind === "standby" || other === undefined || other.kind === "standby") continue;
     throw refused(`node '${node}' cannot be ${kind} and ${other.kind} at once`);
   }

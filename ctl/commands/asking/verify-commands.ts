@@ -38,12 +38,12 @@ async function verify(session: Session, words: readonly string[], options: Optio
     facts: { file: facts.file, errors, warnings, findings },
     render: () => pageOf(renderFindings(findings, { errors, warnings })),
   });
-  // Scripts use this to decide whether to continue: such a change would be refused with 2 as well.
+  // Scripts check the exit code. It is 2 for errors, as if the change itself had been refused.
   if (errors > 0) throw new CtlError(EXIT.refused);
   if (warnings > 0) throw new CtlError(EXIT.failed);
 }
 
-/** Takes a file as an import would: each thing that the import leaves out becomes a warning. */
+/** All findings. A file is read as an import would; each item left out becomes a warning. */
 async function findAll({ input, document, status }: Facts): Promise<readonly Finding[]> {
   const { verifyInput } = await import("../../what-if/index.ts");
   if (document === null) {
@@ -62,7 +62,7 @@ async function findAll({ input, document, status }: Facts): Promise<readonly Fin
   return [...verifyInput({ ...input, cib }, problems), ...leftOut];
 }
 
-/** Findings about the running cluster that the configuration has not already given. */
+/** Findings about the running cluster, except those already found in the configuration. */
 function findRunning(status: ClusterStatus, found: readonly Finding[]): readonly Finding[] {
   const codes = new Set(found.map(({ code }) => code));
   return findingsOf(status)

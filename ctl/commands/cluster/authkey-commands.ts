@@ -1,6 +1,7 @@
 /**
- * `lbctl cluster authkey …`: a new secret in three steps, each on both hosts and each followed by a
- * restart of the agent, which leaves all that runs. No step is refused by the one before it:
+ * `lbctl cluster authkey …`: replaces the secret in three steps. Each is run on both hosts and
+ * followed by a restart of the agent, which leaves resources running. Hosts that are one step apart
+ * still accept each other's packets:
  *
  *   old  --add-->  old, accepts new  --use-->  new, accepts old  --drop-->  new
  */
@@ -83,7 +84,7 @@ async function add(session: Session, words: readonly string[]): Promise<void> {
   }
 }
 
-/** The keys of the other host, which must be in the first step from the same secret. */
+/** The keys in the other host's token. That host must have run `add`, with the same old key. */
 async function fromToken(session: Session): Promise<Authkeys> {
   const here = readClusterTexts(session.paths.etc);
   const given = await readToken(session);
@@ -129,7 +130,7 @@ function readKeys({ paths }: Session): Authkeys {
   return requireAuthkeys(readClusterTexts(paths.etc).authkey, clusterFilePaths(paths.etc).authkey);
 }
 
-/** A step that the agent of this host does not know of must not be followed by another one. */
+/** Refuses the next step until this host's agent has been restarted with the last one. */
 function refuseBeforeRestart(session: Session): void {
   if (!isAgentOlder(session)) return;
   throw refused(
@@ -137,14 +138,14 @@ function refuseBeforeRestart(session: Session): void {
   );
 }
 
-/** True when the agent runs and read the file before it was written last. */
+/** True if the running agent was started before the key file was last written. */
 function isAgentOlder({ paths }: Session): boolean {
   if (readAgentPid(paths) === null) return false;
   const { authkey } = clusterFilePaths(paths.etc);
   return statSync(paths.pidFile).mtimeMs < statSync(authkey).mtimeMs;
 }
 
-/** Tells two keys apart and says nothing about either. */
+/** A short digest that distinguishes keys without revealing them. */
 function fingerprintOf(keyHex: string): string {
   const digest = createHash("sha256").update(`lb-cluster fingerprint ${keyHex}`).digest("hex");
   return digest.slice(0, FINGERPRINT_DIGITS);

@@ -1,4 +1,4 @@
-/** `lbctl cluster …`: the life of the cluster on this host. */
+/** `lbctl cluster …`: sets up, starts, stops and removes the cluster on this host. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
@@ -226,7 +226,7 @@ async function start(session: Session, options: Options): Promise<void> {
   });
 }
 
-/** False also where the agent ends while it is asked: then its end says why. */
+/** True once the agent has finished starting. If it exits meanwhile, the caller reports why. */
 async function isUp(session: Session): Promise<boolean> {
   const status = await orError(session.withAgent((agent) => agent.getStatus()));
   return !(status instanceof CtlError || status.isStarting);
@@ -258,13 +258,14 @@ async function stop(session: Session, options: Options): Promise<void> {
     terminal.out("lb-agent is not running");
     return;
   }
-  // A stop by systemd sends no request to the agent, so its effects are told here.
+  // A stop by systemd sends no request to the agent, so its effects are announced here.
   if (isByUnit && !isWholeCluster && state === "answers")
     await announceStop(session, false, options);
   terminal.out("Stopping Cluster...");
   const pid = readAgentPid(paths);
-  // Systemd would restart an agent that exits on its own, so it is told to stop the unit; that asks
-  // the agent in the same way. The peer hears of a stop of the whole cluster by the command.
+  // Systemd would restart an agent that exits on its own, so the unit is stopped instead, which has
+  // the same effect on the agent. Only a stop of the whole cluster needs the command, to reach the
+  // peer.
   if (!isByUnit || isWholeCluster) await askToStop(session, isWholeCluster);
   if (isByUnit) await systemctl("stop");
   if (pid !== null) await waitForEnd(pid, STOP_LIMIT_MS);
@@ -304,7 +305,7 @@ async function destroy(session: Session, options: Options): Promise<void> {
     if (isAnswering) await announceStop(session, true, options);
     await onPeer(session, "destroy");
   }
-  // With `--all` the whole cluster is to stop and the peer has gone: nothing more is asked.
+  // With `--all` the peer is already gone and the stop was announced: no further question.
   const how = isForAll ? { all: true } : isAgreed ? { yes: true } : {};
   if (isAnswering || isUnitActive()) await stop(session, how);
   if (hasUnit()) await systemctl("disable");

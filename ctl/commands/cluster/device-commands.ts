@@ -58,7 +58,7 @@ export function addDeviceCommands(quorum: Command, session: Session): void {
   });
 }
 
-/** The file names it before the agent has read it: that takes a restart. */
+/** Explains why the agent has no witness. It reads a new one from cluster.yaml only on restart. */
 async function whyNone(session: Session): Promise<string> {
   const { witness } = await readClusterConfig(session.paths.etc);
   if (witness === undefined) return NONE;
@@ -82,7 +82,7 @@ async function remove(session: Session): Promise<void> {
   writeClusterFile(session, config);
 }
 
-/** `model etcd host=… host=…`, in the words of pcs. */
+/** `model etcd host=… host=…`, in the syntax of pcs. */
 function parseWords(words: readonly string[]): WitnessConfig {
   const [word, model, ...rest] = words;
   if (word !== "model" || model === undefined || model.includes("=")) throw badUsage(USAGE);
@@ -114,7 +114,7 @@ function isField(name: string): boolean {
   return DEVICE_FIELDS.some((known) => known === name);
 }
 
-/** Refuses all files at once that this host cannot read. */
+/** Throws a line for each of the witness's files that this host cannot read. */
 function refuseMissingFiles({ caFile, certFile, keyFile, passwordFile }: WitnessConfig): void {
   const lines = [caFile, certFile, keyFile, passwordFile].flatMap((path) => {
     if (path === null) return [];

@@ -1,11 +1,11 @@
-/** Changes of the cluster.yaml of this host, which has to be the same on the other one. */
+/** Changes to this host's cluster.yaml, which has to be the same on both hosts. */
 import type { ClusterConfig } from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
 import { readClusterTexts } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
 import { writeTexts } from "./found-cluster.ts";
 
-/** Writes it, and says what is left to do: until both agents have read it, neither takes over. */
+/** Writes the file and prints the next steps. Until both agents read it, neither takes over. */
 export function writeClusterFile({ paths, terminal }: Session, config: ClusterConfig): void {
   const { authkey } = readClusterTexts(paths.etc);
   writeTexts(paths.etc, { config: encodeClusterFile(config), authkey });

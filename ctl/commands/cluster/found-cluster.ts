@@ -54,7 +54,7 @@ export async function setup(
   for (const line of describeKept(findInForce(paths.lib)?.cib)) terminal.out(line);
 }
 
-/** New files keep the configuration, which is how a cluster gets new links or a new name. */
+/** Reports the resources that a new setup keeps; that is how links or the name are changed. */
 function describeKept(cib: Cib | undefined): readonly string[] {
   const count = cib === undefined ? 0 : listPrimitives(cib).length;
   if (count === 0) return [];
@@ -82,13 +82,13 @@ export async function refuseWhileRunning({ paths }: Session): Promise<void> {
   throw refused('lb-agent is running here; stop it first with "lbctl cluster stop"');
 }
 
-/** Writes both files, or says that only root may. */
+/** Writes both cluster files; throws if the user may not. */
 export function writeTexts(folder: string, texts: ClusterTexts): void {
   refuseUnlessRoot(folder);
   writeClusterTexts(folder, texts);
 }
 
-/** Says that only root may write the files of the cluster. */
+/** Throws if a user other than root would write cluster files below /etc. */
 export function refuseUnlessRoot(folder: string): void {
   if (process.getuid?.() === 0 || !folder.startsWith("/etc/")) return;
   throw unreachable(`no permission to write ${folder}: run as root`);
@@ -103,7 +103,7 @@ export function renderNextSteps(
     readonly folder: string;
     /** The agent of this host is started right after. */
     readonly isStarted?: boolean;
-    /** It starts with this host. */
+    /** The agent starts at boot. */
     readonly isEnabled?: boolean;
   },
 ): string {
@@ -142,7 +142,7 @@ function renderAlone({ quorum }: ClusterConfig): string {
   return `node that starts alone: starts resources after ${aloneAfterMs} ms without its peer`;
 }
 
-/** The files of the token on standard input; throws when it is not a token. */
+/** The cluster files in the token on standard input; throws if the input is not a token. */
 export async function readToken({ terminal }: Session): Promise<ClusterTexts> {
   if (process.stdin.isTTY) {
     terminal.err('The line that "lbctl cluster token" printed (it is not shown here):');

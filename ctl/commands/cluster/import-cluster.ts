@@ -1,4 +1,4 @@
-/** `cluster import`: a pair from the files of cman, corosync and Pacemaker. */
+/** `cluster import`: creates a cluster from the files of cman, corosync and Pacemaker. */
 
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/model/index.ts";
@@ -29,7 +29,7 @@ const USAGE =
   "usage: lbctl cluster import FILE... [--dry-run] [--force] [--to FOLDER] " +
   "[--map OLD=NEW]... [--addr NODE=ADDRESS[,ADDRESS]]...";
 
-/** More files than there are kinds are a mistake. */
+/** Most files in one import: there are no more kinds of files than that. */
 const FILES_MAX = 8;
 
 /** All that an import would do. `config` is null while something has to be fixed. */
@@ -48,7 +48,7 @@ interface NodeOptions {
 
 /**
  * `cluster import FILE...`. Without a running agent it writes the two files of the cluster; with
- * one it replaces the configuration. Nothing is done unless all of it is right.
+ * one it replaces the configuration. Nothing is done unless everything is valid.
  */
 export async function importCluster(
   session: Session,
@@ -146,7 +146,7 @@ async function resolveAll(nodes: readonly Addressed[]): Promise<{
   return { nodes: found, problems };
 }
 
-/** Prints what became of each thing; throws when something must be fixed. */
+/** Prints what became of each item; throws when something must be fixed. */
 function report(
   { terminal }: Session,
   { parts, problems }: Pick<Plan, "parts" | "problems">,
@@ -216,8 +216,8 @@ async function writePair(
 }
 
 /**
- * The last step for people: it brings the resources into the cluster once that runs. `again` is the
- * command that does it.
+ * The user's last step, which imports the resources once the cluster runs. `again` is the command
+ * for it.
  */
 function renderLastStep({ cib }: Plan, again: string): string {
   if (cib === null) {

@@ -20,7 +20,7 @@ import { readToken, refuseUnlessRoot, refuseWhileRunning, writeTexts } from "./f
 
 const BACKUP_ENDING = ".backup";
 
-/** `cluster token`. Files that no host would take are refused here, where they can be fixed. */
+/** `cluster token`. Invalid files are refused on this host, where they can be fixed. */
 export async function printToken({ paths, terminal }: Session): Promise<void> {
   const texts = readClusterTexts(paths.etc);
   await parseConfigText(texts.config);
@@ -68,7 +68,7 @@ export async function join(
   if (left.length > 0) terminal.out(`Next: ${left.join(" and ")}`);
 }
 
-/** The secret is what makes two hosts one cluster: names are the same in many of them. */
+/** True if both belong to one cluster. Only the secret shows that: clusters may share names. */
 function hasCommonKey(present: ClusterTexts | null, texts: ClusterTexts): boolean {
   const here = keysOf(present);
   return keysOf(texts).some((key) => here.includes(key));
@@ -80,8 +80,8 @@ function keysOf(texts: ClusterTexts | null): readonly string[] {
 }
 
 /**
- * A configuration of another cluster could win against that of the node which serves, and end the
- * service. So it goes into a backup, and this host takes that of the other node.
+ * Moves this host's configuration into a backup. It belongs to another cluster, and could otherwise
+ * win against that of the serving node and end the service.
  */
 function leaveState({ paths, terminal }: Session, texts: ClusterTexts): void {
   const kept = findInForce(paths.lib);

@@ -24,7 +24,7 @@ export function readConfigText({ paths }: Session): string {
   return readFileSync(clusterFilePaths(paths.etc).config, "utf8");
 }
 
-/** Without names it is done `here`; with both, as with `--all`. */
+/** Runs a command on the named nodes. No name means this one; both names mean `--all`. */
 export async function onNodes(
   session: Session,
   names: readonly string[],

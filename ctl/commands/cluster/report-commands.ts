@@ -60,7 +60,7 @@ export function addReportCommand(program: Command, session: Session): void {
   });
 }
 
-/** Adds `cluster report`, with the words of pcs. */
+/** Adds `cluster report`, with the syntax of pcs. */
 export function addClusterReport(cluster: Command, session: Session): void {
   addCommand(cluster, {
     name: "report DEST",
@@ -90,7 +90,7 @@ function parsePcsRequest(words: readonly string[], options: Options): ReportRequ
 
 function parseTime(option: string, text: string): number {
   if (!TIME.test(text)) return parseMoment(option, text, Date.now());
-  // Without a time, the standard reads some forms of a date as one of UTC.
+  // Without a time, JavaScript reads some forms of a date as UTC.
   const time = Date.parse(text.includes(":") ? text : `${text} 00:00`);
   if (Number.isNaN(time) || !hasRealDay(text)) {
     throw refused(`${option} '${text}': expected a time such as '2026-12-23 13:00:00'`);
@@ -105,7 +105,7 @@ async function writeReport(
   if (!isRoot()) throw unreachable("no permission to read the files of a report: run as root");
   if (path === "") throw refused("--to: the file name is empty");
   if (existsSync(path)) throw refused(`${path}: already exists; choose another name`);
-  // Before the work, which takes a while.
+  // Checked first, because collecting takes a while.
   writing(path, () => accessSync(dirname(path), constants.W_OK));
   const folder = writing(tmpdir(), () => mkdtempSync(join(tmpdir(), "lb-cluster-")));
   // Files created from here on, the archive included, are readable by their owner only.
@@ -158,7 +158,7 @@ function writing<Result>(path: string, act: () => Result): Result {
   }
 }
 
-/** Names of the nodes from the files of the cluster; a host without them gives only its own. */
+/** Names of the nodes from the files of the cluster; without them, only this host's name. */
 async function findNames({ paths }: Session): Promise<{ local: string; peer: string | null }> {
   try {
     const config = await readClusterConfig(paths.etc);
@@ -174,7 +174,7 @@ interface Work extends Pick<ReportRequest, "period" | "isHere"> {
   readonly folder: string;
 }
 
-/** An agent that answers writes first what it still has in its memory. */
+/** Adds this host's part, through the agent if possible: it first writes out what is in memory. */
 async function addLocal(session: Session, local: string, work: Work): Promise<void> {
   const { folder, period, isHere } = work;
   if (!isHere && (await fetchAndUnpack(session, local, work)) === "") return;
@@ -190,8 +190,8 @@ async function addLocal(session: Session, local: string, work: Work): Promise<vo
 }
 
 /**
- * Adds the peer's part. "": it is there; otherwise a line that says what is missing, and what to do
- * about it.
+ * Adds the peer's part. Returns "" on success, otherwise a line that says what is missing and what
+ * to do about it.
  */
 async function addPeer(session: Session, peer: string | null, work: Work): Promise<string> {
   const there = "run 'lbctl report' there too";
@@ -201,7 +201,7 @@ async function addPeer(session: Session, peer: string | null, work: Work): Promi
   return why === "" ? "" : `${peer} is not in the report: ${why}; ${there}`;
 }
 
-/** Fetches a node's own report into the folder. "": it is there; otherwise the reason why not. */
+/** Fetches a node's own report into the folder. Returns "" on success, otherwise the reason. */
 async function fetchAndUnpack(
   session: Session,
   node: string,

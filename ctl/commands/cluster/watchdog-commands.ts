@@ -11,7 +11,7 @@ import { addCommand, addFamily, FORMAT, type Options, show } from "../command-ki
 import { writeClusterFile } from "./edit-cluster-file.ts";
 
 const DEVICE_DEFAULT = "/dev/watchdog";
-/** Pipe that `lb-watchdog.service` makes on a host without a device, or where systemd holds it. */
+/** Pipe that `lb-watchdog.service` makes where there is no device, or systemd holds it. */
 const PIPE = "/run/lb-watchdog/feed";
 const OPTIONS = { device: "device", timeout: "timeout_s" } as const;
 const NONE = "hosts do not reset themselves in this cluster";

@@ -1,4 +1,4 @@
-/** One file with all that makes the cluster: `cluster.yaml`, the secret, the configuration. */
+/** A backup of the cluster in one file: `cluster.yaml`, the secret, the configuration. */
 import { existsSync, linkSync, mkdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -82,7 +82,7 @@ export async function restoreBackup(session: Session, file: string): Promise<voi
   writeTexts(paths.etc, texts);
   const other = names.find((name) => name !== local.name);
   terminal.out(`This host is node ${local.name} of cluster '${config.clusterName}' again`);
-  // A node that serves has to go on: only one that has lost its files needs the backup.
+  // A node that is still serving must keep running: only one that lost its files is restored.
   terminal.out(
     `Next: "lbctl cluster start"; if ${other} was lost too, restore it the same way first`,
   );

@@ -1,7 +1,7 @@
 import type { Cib } from "../../../agent/core/model/index.ts";
 import { type ClusterFacts, renderConfig } from "../../render/configuration/render-config.ts";
 
-/** A configuration under the name that people know it by. */
+/** A configuration, and its name in the heading of a diff. */
 export interface Named {
   readonly name: string;
   readonly cib: Cib;

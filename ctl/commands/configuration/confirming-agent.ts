@@ -7,7 +7,7 @@ import { renderWallTime } from "../../render/wall-time.ts";
 const LEAST_MS = 10_000;
 const MOST_MS = 86_400_000;
 
-/** The agent that makes each change for that time only. */
+/** Wraps the agent so that each change is undone after the time in `text`, unless confirmed. */
 export function confirmingAgent(agent: AgentClient, text: string): AgentClient {
   const withinMs = parseDuration(text);
   if (withinMs === null || withinMs < LEAST_MS || withinMs > MOST_MS) {

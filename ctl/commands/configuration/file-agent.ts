@@ -1,6 +1,6 @@
 /**
- * `-f FILE`: commands that change a CIB file in place of the cluster. The agent of this host judges
- * each change, and completes it, as it would in the cluster.
+ * `-f FILE`: commands that change a CIB file in place of the cluster. The agent of this host checks
+ * and completes each change, as it would in the cluster.
  */
 import { statSync } from "node:fs";
 import { visibleLine } from "../../../agent/core/base/index.ts";
@@ -21,10 +21,10 @@ const ABOUT_HOSTS = new RegExp(
 );
 /** Families that show running resources when given no command. */
 const SHOWS_STATUS = /^(?:resource|stonith)(?: status)?$/;
-/** Options that only a change of the cluster has a use for. */
+/** Options that apply only to a change of the running cluster. */
 const ABOUT_CLUSTER = ["wait", "plan", "simulate", "confirmWithin"];
 
-/** Throws for a command that says or does nothing with a file. */
+/** Throws for a command or an option that cannot work on a file. */
 export function refuseForFile(file: string, command: string, options: Options): void {
   const isStatus = SHOWS_STATUS.test(command);
   if (isStatus || !FAMILIES.test(command) || ABOUT_HOSTS.test(command)) {
@@ -40,7 +40,7 @@ export function refuseForFile(file: string, command: string, options: Options): 
   }
 }
 
-/** The agent for one command line; every change is written into the file at once. */
+/** Wraps the agent so that it reads the file, and writes every change into it at once. */
 export function fileAgent(agent: AgentClient, file: string, terminal: Terminal): AgentClient {
   const read = async (): Promise<Cib> => readCib(file, (await agent.getStatus()).nodes, terminal);
   return {
@@ -52,7 +52,7 @@ export function fileAgent(agent: AgentClient, file: string, terminal: Terminal):
       const base = { kind: "replaceConfiguration", cib: await read() } as const;
       const changed = await agent.apply([base, ...changes], { ...how, isDryRun: true });
       if (how.isDryRun !== true && changed.input !== null) await writeCib(file, changed.input.cib);
-      // The first note is about `base`: in the file only what was asked for has changed.
+      // The first note is about `base`, which is not one of the user's changes.
       return { ...changed, notes: changed.notes.slice(1), decisions: [] };
     },
     runCommand: () => {

@@ -22,7 +22,7 @@ import { restoreBackup, writeBackup } from "./backup.ts";
 import { compareConfigurations } from "./compare-configurations.ts";
 import { findKept, type KeptConfiguration, readKept } from "./kept-configurations.ts";
 
-/** Adds them to `config`. */
+/** Adds these commands, and `backup`, to `config`. */
 export function addHistoryCommands(config: Command, session: Session): void {
   addCommand(config, {
     name: "history [NUMBER]",

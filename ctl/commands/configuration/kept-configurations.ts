@@ -21,7 +21,7 @@ export interface KeptConfiguration {
   readonly command: string;
 }
 
-/** The one in force, and those that it came out of, newest first. Throws `CtlError`. */
+/** The configuration in force and its ancestors, newest first. Throws `CtlError`. */
 export function readKept(
   folder: string,
 ): readonly [inForce: KeptConfiguration, ...before: KeptConfiguration[]] {
@@ -43,7 +43,7 @@ export function readKept(
   return [inForce, ...[...before.values()].toSorted((a, b) => b.number - a.number)];
 }
 
-/** The one in force; null where there is none that can be read. */
+/** The configuration in force; null if its file is missing or damaged. */
 export function findInForce(folder: string): KeptConfiguration | null {
   return readOne(folder, CIB_FILE);
 }

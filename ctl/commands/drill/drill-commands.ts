@@ -113,7 +113,7 @@ async function probe(session: Session, words: readonly string[], options: Option
   const intervalMs = parseTime("--interval", interval, INTERVAL_BOUNDS_MS);
   const given = optionText(options, "for");
   const forMs = given === undefined ? null : parseTime("--for", given, PROBE_BOUNDS_MS);
-  // Lines beside JSON are for people, who may watch while a program waits for the end.
+  // With JSON, progress goes to standard error: a person may watch while a program waits.
   const tell = isJson(options) ? session.terminal.err : session.terminal.out;
   const { probePage, shownPage } = await import("../../drill/probe-page.ts");
   const until = forMs === null ? "; Ctrl-C ends it" : "";
@@ -138,7 +138,7 @@ function untilInterrupted(forMs: number | null): Promise<void> {
   });
 }
 
-/** The address of a page; throws for anything else. */
+/** An HTTP or HTTPS URL; throws for anything else. */
 function parsePage(name: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url !== null && ["http:", "https:"].includes(url.protocol)) return url;

@@ -32,7 +32,7 @@ import { enableResources } from "../resources/manage-resources.ts";
 const PREFIX = "stonith:";
 const NONE = "NO stonith devices configured";
 
-/** Adds them to `stonith`. */
+/** Adds these commands to `stonith`. */
 export function addFenceDeviceCommands(stonith: Command, session: Session): void {
   addCommand(stonith, {
     name: "create ID AGENT [NAME=VALUE...] [op ACTION NAME=VALUE...] [meta NAME=VALUE...]",
@@ -142,7 +142,7 @@ function pickDevices<Device extends { readonly id: string }>(
   return devices.filter(({ id }) => ids.length === 0 || ids.includes(id));
 }
 
-/** A typo in an id must not delete the service. */
+/** Refuses resources other than fence devices: a typo in an id must not delete the service. */
 function refuseOthers(cib: Cib, ids: readonly string[]): void {
   const others = cib.resources
     .flatMap(withContents)

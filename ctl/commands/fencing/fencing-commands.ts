@@ -15,7 +15,7 @@ import {
   show,
 } from "../command-kit.ts";
 
-/** Adds them to `stonith`. */
+/** Adds these commands to `stonith`. */
 export function addFencingCommands(stonith: Command, session: Session): void {
   addCommand(stonith, {
     name: "fence NODE",

@@ -20,11 +20,11 @@ import { followAgent } from "../follow-agent.ts";
 import { parseMoment } from "./parse-moment.ts";
 
 const DAY_MS = 86_400_000;
-/** Time between two looks with `--follow`. */
+/** Time between two polls with `--follow`. */
 const FOLLOW_EVERY_MS = 1000;
-/** Spans in which an interruption is looked for, one after the other. */
+/** Ever longer periods that are searched for an outage. */
 const SEARCHED_DAYS = [1, 31, 1000];
-/** The cause of an interruption is no older than this, and its end no later. */
+/** Extra time read before a period, because the cause of an outage may precede it. */
 const AROUND_MS = 3_600_000;
 
 /** Adds `timeline`. */
@@ -85,7 +85,7 @@ async function openNews(session: Session, options: Options): Promise<(history: H
   };
 }
 
-/** Those whose keys are not known yet; from now on they are. */
+/** The items whose keys are not in `known` yet; adds their keys to it. */
 function takeNew<Each>(
   known: Set<string>,
   all: readonly Each[],
@@ -96,7 +96,7 @@ function takeNew<Each>(
   return news;
 }
 
-/** Events as programs read them, each with the id of the one behind it. */
+/** The history for JSON output: each event has the id of the event that caused it. */
 function withCauses({ events, outages }: History) {
   const causes = findCauses(events);
   return {
@@ -105,7 +105,7 @@ function withCauses({ events, outages }: History) {
   };
 }
 
-/** Explains the last interruption of the service, or with `--at` the last one that had begun. */
+/** Explains the last outage, or with `--at` the last one that had begun by then. */
 export function explainPast(session: Session, options: Options): Promise<void> {
   const now = Date.now();
   const given = optionText(options, "at");

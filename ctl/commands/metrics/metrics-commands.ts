@@ -23,7 +23,7 @@ export function addMetricsCommand(program: Command, session: Session): void {
   });
 }
 
-/** Without an agent there is one metric, which says so: old values would look like good ones. */
+/** Without an agent, writes a single metric that says so: old values would look like good ones. */
 async function runMetrics(session: Session, file: string | undefined): Promise<void> {
   if (file !== undefined && !file.endsWith(".prom")) {
     throw refused(
@@ -46,7 +46,7 @@ async function runMetrics(session: Session, file: string | undefined): Promise<v
   }
 }
 
-/** Without those that cannot be read: findings tell of them. */
+/** The expiry times of certificates. Unreadable ones are left out, because findings report them. */
 async function readCertificates({
   certificates = [],
 }: ClusterStatus): Promise<ClusterFacts["certificates"]> {

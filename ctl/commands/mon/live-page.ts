@@ -8,7 +8,7 @@ const NEWS_MS = 6_000;
 /** The contents of a page, apart from its highlights. */
 export type PageFacts = Omit<MonFacts, "news" | "newSinceWallMs" | "changedAtWallMs">;
 
-/** A page that takes the screen when there is something to show. */
+/** A full-screen page; it takes over the screen when there is first something to show. */
 export class LivePage {
   readonly #onQuit: () => void;
   #facts: PageFacts | null = null;
@@ -31,7 +31,7 @@ export class LivePage {
     return this.#facts;
   }
 
-  /** Does nothing once the page is closed. */
+  /** Draws these facts; does nothing once the page is closed. */
   show(facts: PageFacts): void {
     if (this.#isClosed) return;
     const now = Date.now();
@@ -51,7 +51,7 @@ export class LivePage {
     this.#draw();
   }
 
-  /** Gives the screen back. */
+  /** Restores the screen. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);

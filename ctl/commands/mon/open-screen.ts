@@ -1,4 +1,4 @@
-/** The whole screen. Whatever ends the process, the terminal is as it was before. */
+/** Full-screen output. The terminal is restored however the process ends. */
 import { emitKeypressEvents } from "node:readline";
 import { styleText } from "node:util";
 import type { Row, Size } from "../../render/mon/lay-out-mon.ts";
@@ -18,12 +18,12 @@ const USUAL_SIZE: Size = { columns: 80, rows: 24 };
 /** A screen that is open. */
 export interface Screen {
   size(): Size;
-  /** Takes as many rows as the screen has. */
+  /** `rows` has one entry for each row of the screen. */
   draw(rows: readonly Row[]): void;
   close(): void;
 }
 
-/** Takes the screen and the keys. `onResize` is called when the screen has another size. */
+/** Takes over the screen and the keyboard. `onResize` is called when the size changes. */
 export function openScreen(events: {
   readonly onKey: (key: Key) => void;
   readonly onResize: () => void;

@@ -4,19 +4,19 @@ import { listLines, type TimelineLine } from "../../render/history/render-timeli
 import { inLines } from "../../shown-facts.ts";
 
 const HOUR_MS = 3_600_000;
-/** Spans in which events are looked for, one after the other. */
+/** Ever longer periods that are searched for events. */
 const SPANS_MS = [HOUR_MS, 24 * HOUR_MS, 31 * 24 * HOUR_MS];
-/** More than a screen has. */
+/** Lines to read: more than a screen shows. */
 const ENOUGH = 100;
 
 /** The last lines of the timeline, oldest first. */
 export interface Latest {
   readonly lines: readonly TimelineLine[];
-  /** The moment from which the next look has to read. */
+  /** The time from which the next call has to read. */
   readonly sinceMs: number;
 }
 
-/** Reads the last lines; after the first time no more than what was shown before. */
+/** Reads the last lines; later calls go back no further than the first one did. */
 export async function readLatest(agent: AgentClient, before: Latest | null): Promise<Latest> {
   const nowMs = Date.now();
   const starts = before === null ? SPANS_MS.map((span) => nowMs - span) : [before.sinceMs];

@@ -1,4 +1,4 @@
-/** `lbctl mon` on a screen: drawn again when something has changed, and not before. */
+/** `lbctl mon` on a screen: redrawn only when something has changed. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { hideSecrets } from "../../../agent/core/base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
@@ -17,8 +17,8 @@ const RETRY_MS = 1_000;
 type Chosen = Omit<MonOptions, "thresholds">;
 
 /**
- * Shows the cluster until the user quits, also while the agent is gone. Throws `CtlError` when
- * there is none at the beginning.
+ * Shows the cluster until the user quits, even while the agent is gone. Throws `CtlError` if there
+ * is no agent at the start.
  */
 export async function showLive(session: Session, chosen: Chosen): Promise<void> {
   const quit = new AbortController();
@@ -42,7 +42,7 @@ export async function showLive(session: Session, chosen: Chosen): Promise<void> 
   }
 }
 
-/** Shows each status at once, and then what has to be read besides it. Ends with the agent. */
+/** Shows each status at once, then fetches thresholds and events. Ends with the agent. */
 async function follow(
   agent: AgentClient,
   page: LivePage,

@@ -16,7 +16,7 @@ import { addCommand, FORMAT, isGiven, type Options, show } from "../command-kit.
 const NO_DESCRIPTIONS = ["--nodesc", "only the names, which is quicker"] as const;
 const FULL = ["--full", "also show tracing and deprecated parameters"] as const;
 
-/** Adds the commands. They need no daemon: this host's folders are looked at. */
+/** Adds the commands. They read this host's folders, and need no daemon. */
 export function addResourceAgentCommands(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "standards",
@@ -149,7 +149,7 @@ async function describe(session: Session, asked: string, options: Options): Prom
   });
 }
 
-/** A type alone names an agent when only one has it. */
+/** The full name of the only agent with this type; throws if there are none or several. */
 async function guessName(
   session: Session,
   agents: KnownResourceAgents,

@@ -31,7 +31,7 @@ export function addCheckCommand(resource: Command, session: Session): void {
   });
 }
 
-/** Makes each online node check itself now. False: one has not, and standard error says why. */
+/** Makes each online node check itself now. False if one could not; a warning says why. */
 export async function inspectNodes(agent: AgentClient, terminal: Terminal): Promise<boolean> {
   const { nodes } = await agent.getStatus();
   const online = nodes.filter(({ isOnline }) => isOnline).map(({ name }) => name);
@@ -60,7 +60,7 @@ function check(session: Session, ids: readonly string[], options: Options): Prom
   });
 }
 
-/** The readiness of a node for some of the resources alone. */
+/** The readiness of a node for only the wanted resources. */
 function narrow(one: ReadinessStatus, wanted: ReadonlySet<string>): ReadinessStatus {
   const findings = one.findings.filter(({ resource }) => wanted.has(resource));
   const narrowed = { ...one, findings };
@@ -72,7 +72,7 @@ function isBlocked({ findings }: ReadinessStatus): boolean {
   return findings.some(({ severity }) => severity === "blocks");
 }
 
-/** Resources, and members of groups and clones, without numbers; null: all. */
+/** Ids of the named resources and their members, without instance numbers; null: all. */
 function namedResources(status: ClusterStatus, ids: readonly string[]): ReadonlySet<string> | null {
   if (ids.length === 0) return null;
   return new Set(expectResources(status, ids).map(({ id }) => withoutNumber(id)));

@@ -199,7 +199,8 @@ function isRemoval(words: readonly string[]): boolean {
 }
 
 /**
- * `location config resources|nodes NAME...`: a test for those that are meant; null: other words.
+ * `location config resources|nodes NAME...`: a test for the constraints to list; null for other
+ * words.
  */
 function chooseLocations(words: readonly string[]): ((each: Constraint) => boolean) | null {
   const [verb = "", by, ...names] = words;
@@ -209,7 +210,7 @@ function chooseLocations(words: readonly string[]): ((each: Constraint) => boole
     if (names.length === 0) return true;
     if (by === "resources") return resourcesNamedIn(each).some((id) => names.includes(id));
     if (each.kind === "location") return names.includes(each.node);
-    // Rules may hold for any node: they are shown with every one.
+    // Rules may apply to any node, so they are shown for each.
     if (each.kind !== "locationRules") return false;
     return each.nodes.kind === "rules" || names.includes(each.nodes.node);
   };

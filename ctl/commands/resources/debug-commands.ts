@@ -1,4 +1,4 @@
-/** `lbctl resource debug-start` and its like: an operation here, outside of the cluster. */
+/** `lbctl resource debug-start` and similar: runs an operation here, bypassing the cluster. */
 import type { Command } from "commander";
 import { OCF_STATUS, visibleLine } from "../../../agent/core/base/index.ts";
 import { findResource } from "../../../agent/core/configuration/index.ts";
@@ -35,7 +35,7 @@ const STATES: ReadonlySet<number> = new Set([
   OCF_STATUS.promoted,
 ]);
 
-/** Last lines of an operation's output that are shown: the cause of a failure stands there. */
+/** Last lines of an operation's output that are shown: they hold the cause of a failure. */
 const LINES_SHOWN = 10;
 
 /** Adds the commands. */
@@ -58,7 +58,7 @@ interface Asked {
   readonly options: Options;
 }
 
-/** All that is known before anything is done. */
+/** The cluster's state before the operation runs. */
 interface Facts {
   readonly cib: Cib;
   readonly status: ClusterStatus;
@@ -151,8 +151,8 @@ interface HandRun {
 }
 
 /**
- * Tells how the operation ended, why, and how long it took, with the last lines of its output, or
- * all of them when asked for.
+ * Describes how the operation ended, why, and how long it took, with the last lines of its output,
+ * or all of them when asked for.
  */
 export function renderHandResult(
   { operation, id, name, timeoutMs, isFull }: HandRun,

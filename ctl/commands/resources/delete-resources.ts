@@ -1,7 +1,7 @@
 /**
- * `lbctl resource delete`: as with pcs, it waits for the stop of what it deletes. A person who
- * deletes a failed resource must hear where something of it may still run, because the cluster no
- * longer looks after it.
+ * `lbctl resource delete`: as with pcs, it waits until the deleted resources have stopped. A user
+ * who deletes a failed resource must learn where it may still run, because the cluster no longer
+ * looks after it.
  */
 import { visibleLine } from "../../../agent/core/base/index.ts";
 import {
@@ -22,7 +22,7 @@ import { parseWait, waitAndReport } from "../wait-until-stable.ts";
 /** Longest wait for the stops unless `--wait` says otherwise. */
 const STOP_LIMIT_MS = 60_000;
 
-/** Deletes, and tells what was stopped, what had failed, and what may still run. */
+/** Deletes the resources, and reports what was stopped, what had failed, and what may still run. */
 export function deleteResources(
   session: Session,
   words: readonly string[],
@@ -51,7 +51,7 @@ export function deleteResources(
   });
 }
 
-/** Tells the failures of deleted resources, which go with them and cannot be found afterwards. */
+/** A line for each failure of the deleted resources, whose records are deleted with them. */
 function describeFailures(
   { failures }: ClusterStatus,
   own: readonly ResourceStatus[],
@@ -61,7 +61,7 @@ function describeFailures(
     .map((one) => `${one.resource} had failed: ${one.operation} on ${one.node} ${outcomeOf(one)}`);
 }
 
-/** One line for each place where something of what was deleted may still run. */
+/** One line for each place where a deleted resource may still run. */
 function describeLeftovers(
   own: readonly ResourceStatus[],
   { before, after }: Record<"before" | "after", ClusterStatus>,

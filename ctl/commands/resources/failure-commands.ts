@@ -139,7 +139,7 @@ function findRunning(
   );
 }
 
-/** Names the nodes on which a copy did not come back; one that moved is there. */
+/** Names the nodes on which a copy did not come back; a copy that moved does not count as lost. */
 function describeLost(
   { id, nodes }: ResourceStatus,
   asked: { readonly before: readonly ResourceStatus[]; readonly node: string | undefined },
@@ -152,7 +152,7 @@ function describeLost(
   return [`${id}: not running on ${without.join(", ")} after the restart`];
 }
 
-/** It is not managed, or a stop of it has failed. */
+/** True if the resource is unmanaged, or blocked by a failed stop. */
 function isLeftAlone({ isManaged, isBlocked }: ResourceStatus): boolean {
   return !isManaged || isBlocked;
 }

@@ -121,7 +121,7 @@ function isStopped(meta: NameValues): boolean {
   return /^stopped$/i.test(meta["target-role"] ?? "");
 }
 
-/** Of the resources around it, and of what it holds as a clone, the ones that are disabled. */
+/** The disabled ones among a resource, its group or clone, and its child if it is a clone. */
 function listDisabledWith(cib: Cib, id: ResourceId): readonly ResourceId[] {
   const resource = findResource(cib, id);
   const inner = resource?.kind === "clone" ? [resource.child] : [];
@@ -130,7 +130,7 @@ function listDisabledWith(cib: Cib, id: ResourceId): readonly ResourceId[] {
     .map((each) => each.id);
 }
 
-/** Of the resource and those inside it, the ones that say themselves whether they are managed. */
+/** The ones among a resource and its contents that set `is-managed` or `maintenance`. */
 function listUnmanagedIn(cib: Cib, id: ResourceId): readonly ResourceId[] {
   const resource = findResource(cib, id);
   return (resource === null ? [] : withContents(resource))
@@ -138,7 +138,7 @@ function listUnmanagedIn(cib: Cib, id: ResourceId): readonly ResourceId[] {
     .map((each) => each.id);
 }
 
-/** The resource and those that hold it. */
+/** The resource, and the group and clone that contain it. */
 function listAround(cib: Cib, id: ResourceId): readonly Resource[] {
   return listResources(cib).filter((each) => withContents(each).some((part) => part.id === id));
 }

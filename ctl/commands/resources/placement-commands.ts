@@ -118,7 +118,7 @@ function constrain(
     const role = isPromoted ? { isPromoted } : {};
     const end = lifetimeMs === null ? {} : { until: endAfter(lifetimeMs) };
     const changes: readonly Change[] = [{ kind, id, node, activeOn, ...role, ...end }];
-    // The node is only preferred: what runs may stay where it is, but it must not be left nowhere.
+    // The node is only preferred: a running resource may stay, but must still run somewhere.
     const isLeaving = kind === "moveResource" && !isPromoted && activeOn.length > 0;
     const targets = isLeaving ? status.nodes.map(({ name }) => name) : null;
     await checkMove(agent, status, { id, changes, targets, options });
@@ -141,7 +141,7 @@ interface PlannedMove {
   readonly options: Options;
 }
 
-/** Asks the scheduler for the effects of a move, and throws the reasons against it. */
+/** Asks the scheduler for the effects of a move, and throws if they are not acceptable. */
 async function checkMove(
   agent: AgentClient,
   status: ClusterStatus,
@@ -224,7 +224,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
   });
 }
 
-/** Ends a move that has failed. Its constraint could keep the resource from running anywhere. */
+/** Removes the constraint of a failed move, which could keep the resource from running at all. */
 async function undoMove(agent: AgentClient, id: string, why: string): Promise<never> {
   const changes: readonly Change[] = [{ kind: "clearResource", id, node: null }];
   const end = await agent.apply(changes, { isUndo: true }).then(

@@ -82,7 +82,7 @@ function renderMove({ id, from, to }: Misplaced): string {
   return `${id} runs on ${from}, and belongs on ${to}`;
 }
 
-/** Asks the scheduler where these resources, or all, would go if nothing kept them. */
+/** Asks the scheduler where these resources, or all, would run without stickiness. */
 async function listMisplaced(
   agent: AgentClient,
   words: readonly string[],
@@ -108,13 +108,13 @@ async function listMisplaced(
   return [...new Map(moves.map((move) => [move.id, move])).values()];
 }
 
-/** Moves everything as one change, by constraints that go when it has arrived. */
+/** Moves everything as one change, with constraints that are removed afterwards. */
 function run(session: Session, words: readonly string[], options: Options): Promise<void> {
   const { terminal } = session;
   return session.withAgent(async (agent) => {
     const moves = await listMisplaced(agent, words);
     if (moves.length === 0) return terminal.out("Everything runs where it belongs");
-    // A rule: another constraint for the same node would replace the one that is there.
+    // Rules are used, because a plain constraint would replace an existing one for that node.
     const constraints = moves.flatMap(({ id, to }) =>
       parseLocation([id, "rule", `constraint-id=${PREFIX}${id}`, "#uname", "eq", to]),
     );
