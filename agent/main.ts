@@ -1,10 +1,11 @@
 /** lb-agent: reads its files, opens the ports, and runs the core on them until it leaves. */
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { initialAgent } from "./core/agent/index.ts";
-import { digestText, messageOf, visibleLine } from "./core/base/index.ts";
+import type { AgentStart } from "./core/agent/index.ts";
+import { messageOf, visibleLine } from "./core/base/index.ts";
 import { firstCib, parseCib } from "./core/configuration/index.ts";
 import { type Cib, emptyCib, RELEASE, renderProblem } from "./core/model/index.ts";
+import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
@@ -18,19 +19,14 @@ const EXIT_REFUSED = 2;
 const EXIT_NO_PERMISSION = 3;
 
 /** Folders of the agent on this host; each can be moved by an environment variable. */
-interface Folders {
-  readonly etc: string;
-  readonly lib: string;
-  readonly run: string;
-  readonly log: string;
-}
+type Folders = Pick<NodeSettings, "configFolder" | "stateFolder" | "runFolder" | "logFolder">;
 
 function readFolders(environment: NodeJS.ProcessEnv): Folders {
   return {
-    etc: environment["LB_CLUSTER_ETC"] ?? "/etc/lb-cluster",
-    lib: environment["LB_CLUSTER_LIB"] ?? "/var/lib/lb-cluster",
-    run: environment["LB_CLUSTER_RUN"] ?? "/run/lb-cluster",
-    log: environment["LB_CLUSTER_LOG"] ?? "/var/log/lb-cluster",
+    configFolder: environment["LB_CLUSTER_ETC"] ?? "/etc/lb-cluster",
+    stateFolder: environment["LB_CLUSTER_LIB"] ?? "/var/lib/lb-cluster",
+    runFolder: environment["LB_CLUSTER_RUN"] ?? "/run/lb-cluster",
+    logFolder: environment["LB_CLUSTER_LOG"] ?? "/var/log/lb-cluster",
   };
 }
 
@@ -51,7 +47,7 @@ function main(): void {
     ]);
   }
   const folders = readFolders(process.env);
-  const read = readClusterFiles(folders.etc);
+  const read = readClusterFiles(folders.configFolder);
   if (read.kind === "refused") {
     end(
       EXIT_REFUSED,
@@ -59,33 +55,26 @@ function main(): void {
     );
   }
   const { files } = read;
-  const isUnderSystemd = isSupervised(process.env);
   const journal = openJournal({
-    folder: join(folders.lib, "journal"),
+    folder: join(folders.stateFolder, "journal"),
     node: files.localNode,
     log: (line) => log.write(line),
   });
   const events = openEvents(journal, files);
   const log: EventLog = openLog({
-    file: join(folders.log, "agent.log"),
-    standardError: isUnderSystemd ? "journal" : "none",
+    file: join(folders.logFolder, "agent.log"),
+    standardError: isSupervised(process.env) ? "journal" : "none",
     node: files.localNode,
     onWritten: (event) => events.note(event),
   });
   const { authkeyHex, otherAuthkeyHex } = files.authkeys;
   log.hide(authkeyHex);
   if (otherAuthkeyHex !== null) log.hide(otherAuthkeyHex);
-  const disk = openDiskOrEnd(folders.lib, log);
+  const disk = openDiskOrEnd(folders.stateFolder, log);
   const start = startOf(files, disk);
   const node = { start, files, log, events, disk, release: RELEASE, environment: process.env };
   const programFolder = dirname(realpathSync(process.argv[1] ?? "."));
-  const places = {
-    configFolder: folders.etc,
-    runFolder: folders.run,
-    stateFolder: folders.lib,
-    logFolder: folders.log,
-  };
-  runNode({ ...node, ...places, programFolder });
+  runNode({ ...node, ...folders, programFolder });
 }
 
 function openDiskOrEnd(folder: string, log: EventLog): OpenDisk {
@@ -100,7 +89,7 @@ function openDiskOrEnd(folder: string, log: EventLog): OpenDisk {
  * The input that the core starts from: the configuration on disk, or an empty one that any other
  * replaces.
  */
-function startOf(files: ClusterFiles, disk: OpenDisk): Parameters<typeof initialAgent>[0] {
+function startOf(files: ClusterFiles, disk: OpenDisk): AgentStart {
   const { config, localNode } = files;
   const { cib, problem } = readCib(
     disk,
@@ -110,7 +99,7 @@ function startOf(files: ClusterFiles, disk: OpenDisk): Parameters<typeof initial
     config,
     localNode,
     release: RELEASE,
-    configHash: digestText(files.configText),
+    configHash: files.configHash,
     cib,
     setAside: disk.listSetAside(),
     cibNotes: disk.readNotes(),

@@ -25,17 +25,12 @@ export function replayFile(words: readonly string[]): ReplayAnswer {
   try {
     text = readFileSync(path, "utf8");
   } catch (error) {
-    return {
-      status: 1,
-      lines: [],
-      problem: messageOf(error),
-    };
+    return { status: 1, lines: [], problem: messageOf(error) };
   }
   return describeReplay(path, replayRecording(text));
 }
 
-/** The result in words. */
-export function describeReplay(path: string, result: ReplayResult): ReplayAnswer {
+function describeReplay(path: string, result: ReplayResult): ReplayAnswer {
   if (result.kind === "damaged") {
     const { line, steps, problem } = result;
     const before = steps === 0 ? "" : `; the ${steps} steps before it led to the same decisions`;

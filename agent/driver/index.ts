@@ -1,7 +1,3 @@
-export { type Driver, type DriverPorts, EVENTS_MAX, openDriver } from "./driver.ts";
-export {
-  HeartbeatDriver,
-  type HeartbeatPorts,
-  type HeartbeatSettings,
-} from "./heartbeat-driver.ts";
+export { type Driver, openDriver } from "./driver.ts";
+export { HeartbeatDriver, type HeartbeatPorts } from "./heartbeat-driver.ts";
 export type { StepRecorder } from "./step-recorder.ts";

@@ -8,6 +8,7 @@ import {
   orderEvents,
 } from "../core/journal/index.ts";
 import type { ClusterEvent, Interruption, NodeName } from "../core/model/index.ts";
+import { withinMs } from "../shell/clock/index.ts";
 import type { Journal } from "../shell/journal/index.ts";
 
 /** The cause of an interruption is no older than this, and its end no later. */
@@ -63,11 +64,7 @@ export function openInterruptions(
         search = null;
       });
     }
-    if (search !== null) await Promise.race([search, patience()]);
+    if (search !== null) await withinMs(search, PATIENCE_MS);
     return known;
   };
-}
-
-function patience(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PATIENCE_MS).unref());
 }

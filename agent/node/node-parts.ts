@@ -5,7 +5,6 @@ import type { Driver } from "../driver/index.ts";
 import type { ApiServer } from "../shell/api/index.ts";
 import type { ClusterFiles } from "../shell/cluster-files/index.ts";
 import type { OpenDisk } from "../shell/disk/index.ts";
-import type { Executor } from "../shell/executor/index.ts";
 import type { Heartbeat } from "../shell/heartbeat-process/index.ts";
 import type { Hints } from "../shell/hints/index.ts";
 import type { Inspector } from "../shell/inspector/index.ts";
@@ -43,7 +42,6 @@ export interface NodeParts {
   recorder: OpenRecorder | null;
   heartbeat: Heartbeat | null;
   transport: OpenTransport | null;
-  executor: Executor | null;
   hints: Hints | null;
   inspector: Inspector | null;
   supervisor: Supervisor | null;

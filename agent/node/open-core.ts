@@ -181,7 +181,7 @@ function openStrays(parts: NodeParts, addresses: OpenAddressTable): StrayAddress
 }
 
 function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>): Executor {
-  parts.executor = openExecutor({
+  return openExecutor({
     ...ports,
     mayRepair: () => parts.driver === null || mayRepairHere(parts.driver.state()),
     report: (report) => {
@@ -190,10 +190,9 @@ function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>):
     },
     watch: (resource, watches) => {
       parts.hints?.watch(resource, watches);
-      for (const { kind, ...watch } of watches.filter((each) => each.kind === "address")) {
-        post(parts, { kind: "addressPlaced", resource, nic: watch.nic });
+      for (const { nic } of watches.filter((each) => each.kind === "address")) {
+        post(parts, { kind: "addressPlaced", resource, nic });
       }
     },
   });
-  return parts.executor;
 }

@@ -8,8 +8,8 @@ import {
   runsEverywhere,
   wayToPeer,
 } from "../core/agent/index.ts";
-import type { AgentEvent } from "../core/model/index.ts";
 import {
+  type AgentEvent,
   AUTHKEY_CHANGED,
   CLUSTER_FILE_CHANGED,
   renderCibVersion,

@@ -1,11 +1,12 @@
 /** Records what the agent does, in pieces of time that are free. */
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import type { AgentState } from "../core/agent/index.ts";
 import { type Instant, messageOf } from "../core/base/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { Recorder } from "../recording/index.ts";
+import { withinMs } from "../shell/clock/index.ts";
 import type { WriteLog } from "../shell/log/index.ts";
 import { openRecordingFiles, type RecordingFiles } from "../shell/recordings/index.ts";
 
@@ -89,7 +90,7 @@ class ProcessRecorder implements OpenRecorder {
 
   async close(hasFailed: boolean): Promise<void> {
     const maxMs = hasFailed ? FAILED_END_MAX_MS : END_MAX_MS;
-    await Promise.race([this.#end(maxMs), sleep(maxMs)]);
+    await withinMs(this.#end(maxMs), maxMs);
   }
 
   async #end(maxMs: number): Promise<void> {

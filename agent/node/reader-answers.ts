@@ -1,4 +1,3 @@
-import { setTimeout as wait } from "node:timers/promises";
 import {
   type ApiReply,
   type ApiRequest,
@@ -7,6 +6,7 @@ import {
 } from "../core/model/index.ts";
 import { hideReply } from "../recording/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
+import { withinMs } from "../shell/clock/index.ts";
 
 /** A client waits 5 s for its answer. After this time, names alone tell the secrets. */
 const METADATA_MAX_MS = 2_000;
@@ -40,13 +40,9 @@ export function openReaderAnswers(
   return async (request) => {
     const reply = await handle(request);
     const names = [...new Set(resourceAgentsIn(reply))];
-    const late = new AbortController();
     const secrets = await Promise.all(
-      names.map((name) =>
-        Promise.race([secretsOf(name), wait(METADATA_MAX_MS, [], { signal: late.signal })]),
-      ),
+      names.map(async (name) => (await withinMs(secretsOf(name), METADATA_MAX_MS)) ?? []),
     );
-    late.abort();
     return hideReply(reply, secrets.flat());
   };
 }

@@ -29,7 +29,6 @@ export function runNode(settings: NodeSettings): void {
     recorder: null,
     heartbeat: null,
     transport: null,
-    executor: null,
     hints: null,
     inspector: null,
     supervisor: null,

@@ -4,8 +4,7 @@ import type {
   KernelAddress,
 } from "../../../resource-agents/contract.ts";
 import { messageOf } from "../../core/base/index.ts";
-import type { ShownAddress } from "../hints/index.ts";
-import { canonicalIp } from "../hints/index.ts";
+import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
 import { IpBatch } from "./ip-batch.ts";

@@ -1,10 +1,9 @@
-import { networkInterfaces } from "node:os";
-
 import { canonicalIp } from "../hints/index.ts";
+import { listOwnAddresses } from "../host/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
 
 /** Shortest time between two questions, in milliseconds: the answers are of use for as long. */
-const ASKED_ANEW_AFTER_MS = 500;
+const ASK_AGAIN_AFTER_MS = 500;
 const EXPECTED_MAX = 64;
 
 /** Ports that the collection looks at. */
@@ -41,7 +40,7 @@ export class ExpectedAddresses {
   takeOthers(place: Place): readonly Place[] {
     this.note(place);
     const now = this.#ports.now();
-    if (now - this.#askedAt < ASKED_ANEW_AFTER_MS) return [];
+    if (now - this.#askedAt < ASK_AGAIN_AFTER_MS) return [];
     this.#askedAt = now;
     const own = this.#ports.ownAddresses();
     const others = [...this.#places].filter(([key]) => key !== placeKey(place));
@@ -51,6 +50,5 @@ export class ExpectedAddresses {
 }
 
 function ownAddresses(): ReadonlySet<string> {
-  const all = Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
-  return new Set(all.map(({ address }) => canonicalIp(address)));
+  return new Set(listOwnAddresses().map(canonicalIp));
 }

@@ -1,7 +1,4 @@
-export {
-  type AddressTablePorts,
-  type OpenAddressTable,
-  openAddressTable,
-} from "./address-table.ts";
+export { type OpenAddressTable, openAddressTable } from "./address-table.ts";
+export type { Asking } from "./ask-alone.ts";
 export { type LinkQuestions, openLinkQuestions } from "./ask-link.ts";
-export { type SeenAddress, StrayAddresses } from "./stray-addresses.ts";
+export { StrayAddresses } from "./stray-addresses.ts";

@@ -1,4 +1,5 @@
 import type { News, NewsLetter } from "../../core/model/index.ts";
+import { renderLocalTime } from "../clock/index.ts";
 
 /** The words of a message for people. */
 export interface MessageText {
@@ -10,7 +11,7 @@ export interface MessageText {
 export function composeText({ cluster, node, news, joined }: NewsLetter): MessageText {
   // For clients the end of an interruption matters most, then what began it.
   const main = news.find(({ code }) => code === "outage") ?? news[0];
-  const lines = news.map((each) => `${renderTime(each.atWallMs)}  ${sentenceOf(each)}`);
+  const lines = news.map((each) => `${renderLocalTime(each.atWallMs)}  ${sentenceOf(each)}`);
   const more =
     joined === 0 ? [] : [`${joined} earlier messages were left out: there were too many.`];
   return {
@@ -30,12 +31,4 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
 
 function sentenceOf({ node, code, text }: News): string {
   return code === "outage" ? text : `${node}: ${text}`;
-}
-
-/** `2026-12-24 03:50:37`. */
-function renderTime(atWallMs: number): string {
-  const at = new Date(atWallMs);
-  const two = (value: number): string => String(value).padStart(2, "0");
-  const day = [at.getFullYear(), at.getMonth() + 1, at.getDate()].map(two).join("-");
-  return `${day} ${[at.getHours(), at.getMinutes(), at.getSeconds()].map(two).join(":")}`;
 }

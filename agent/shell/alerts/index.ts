@@ -1,1 +1,1 @@
-export { type AlertEnd, type AlertPorts, runAlert } from "./run-alert.ts";
+export { type AlertPorts, runAlert } from "./run-alert.ts";

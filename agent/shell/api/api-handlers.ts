@@ -38,13 +38,14 @@ import {
   PROBLEMS_METADATA,
   PROTOCOL_METADATA,
 } from "../../wire/index.ts";
+import { renderLocalTime } from "../clock/index.ts";
 import { hideSecrets } from "../log/index.ts";
 import { metadataName, VALIDATE_TIMEOUT_MS } from "./agent-catalogue.ts";
 import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 import { checkResourceChanges } from "./check-resource.ts";
 import { checkWithResourceAgents } from "./check-with-agents.ts";
-import { isReading } from "./reading-calls.ts";
+import { isReading, listOf } from "./reading-calls.ts";
 import type { Refusals } from "./refusals.ts";
 import type { StatusWatch } from "./status-watch.ts";
 
@@ -68,7 +69,7 @@ type Served = ApiServerParts & {
   readonly refusals?: Refusals;
 };
 type Call = ServerUnaryCall<ApiMessage, ApiMessage>;
-type Handler = (message: ApiMessage) => Promise<Answer> | Answer;
+type Handler = (message: ApiMessage, parts: Served) => Promise<Answer> | Answer;
 
 /** The implementation of the service. */
 export function apiHandlers(
@@ -80,16 +81,16 @@ export function apiHandlers(
     getVersion: unary(() => version(parts), { parts, problemList, isChecked: false }),
     getStatus: checked(() => getStatus(parts)),
     getCib: checked(() => getCib(parts)),
-    apply: checked((message) => apply(message, parts)),
-    runCommand: checked((message) => runCommand(message, parts)),
-    readFiles: checked((message) => readFiles(message, parts)),
-    inspectNow: checked((message) => inspectNow(message, parts)),
-    drill: checked((message) => drill(message, parts)),
-    fence: checked((message) => fence(message, parts)),
-    listAgents: checked((message) => listResourceAgents(message, parts)),
-    describeAgent: checked((message) => describeResourceAgent(message, parts)),
-    listEvents: checked((message) => listEvents(message, parts)),
-    testAlerts: checked((message) => testAlerts(message, parts)),
+    apply: checked(apply),
+    runCommand: checked(runCommand),
+    readFiles: checked(readFiles),
+    inspectNow: checked(inspectNow),
+    drill: checked(drill),
+    fence: checked(fence),
+    listAgents: checked(listResourceAgents),
+    describeAgent: checked(describeResourceAgent),
+    listEvents: checked(listEvents),
+    testAlerts: checked(testAlerts),
     watchStatus: (call: ServerWritableStream<ApiMessage, ApiMessage>) => watchStatus(call, parts),
   };
 }
@@ -105,12 +106,12 @@ function unary(handler: Handler, { parts, problemList, isChecked }: CallSettings
     const refusal = isChecked ? refuseProtocol(call.metadata, parts) : null;
     const answer = async (): Promise<Answer> => {
       if (refusal !== null) return failedWith(refusal);
-      return isForbidden(call, parts) ? { kind: "forbidden" } : handler(call.request);
+      return isForbidden(call, parts) ? { kind: "forbidden" } : handler(call.request, parts);
     };
     answer().then(
       (ended) => respond(ended, callback, problemList),
       (error: unknown) => {
-        // A broken invariant ends the process; this lets it out of the promise.
+        // A broken invariant ends the process, so it is thrown outside of the promise.
         setImmediate(() => {
           throw error;
         });
@@ -217,7 +218,7 @@ async function isActive(
 }
 
 async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
-  const list: readonly unknown[] = Array.isArray(message["changes"]) ? message["changes"] : [];
+  const list = listOf(message["changes"]);
   if (list.length > CHANGES_MAX)
     return failedWith(`${list.length} changes, at most ${CHANGES_MAX}`);
   const changes = list.map(decodeChange);
@@ -270,7 +271,7 @@ async function runCommand(message: ApiMessage, parts: ApiServerParts): Promise<A
 }
 
 async function readFiles(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
-  const given: readonly unknown[] = Array.isArray(message["names"]) ? message["names"] : [];
+  const given = listOf(message["names"]);
   if (given.length > FILES_MAX) return failedWith(`${given.length} files, at most ${FILES_MAX}`);
   const names = given.map(textOf);
   const reply = await parts.handle({ kind: "readFiles", node: textOf(message["node"]), names });
@@ -361,7 +362,8 @@ async function readBase([first]: readonly Change[], parts: ApiServerParts): Prom
 
 function askedBy(command: string, message: ApiMessage): Asked {
   const terminal = textOf(message["terminal"]);
-  return { command, at: timeOfDay(new Date()), ...(terminal === "" ? {} : { terminal }) };
+  const at = renderLocalTime(Date.now()).slice(0, -":ss".length);
+  return { command, at, ...(terminal === "" ? {} : { terminal }) };
 }
 
 function watchStatus(call: ServerWritableStream<ApiMessage, ApiMessage>, parts: Served): void {
@@ -381,13 +383,6 @@ function failedWith(text: string): Answer {
 function unexpected(reply: ApiReply): Answer {
   if (reply.kind === "refused" || reply.kind === "failed") return reply;
   return failedWith(`the agent gave an unexpected reply, "${reply.kind}"`);
-}
-
-/** Local time, for people: `2026-11-20 20:24`. */
-function timeOfDay(now: Date): string {
-  const two = (value: number): string => String(value).padStart(2, "0");
-  const day = [now.getFullYear(), now.getMonth() + 1, now.getDate()].map(two).join("-");
-  return `${day} ${two(now.getHours())}:${two(now.getMinutes())}`;
 }
 
 function textOf(value: unknown): string {

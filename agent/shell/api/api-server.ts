@@ -45,37 +45,36 @@ export async function openApiServer(parts: ApiServerParts): Promise<ApiServer | 
   const served = { watch: new StatusWatch(), ...parts, refused };
   const handlersOf = (how: Parameters<typeof apiHandlers>[0]) =>
     apiHandlers(how, definition.problemList);
-  const doors = [{ path: socketPath, group: CHANGING_GROUP, handlers: handlersOf(served) }];
+  const endpoints = [{ path: socketPath, group: CHANGING_GROUP, handlers: handlersOf(served) }];
   if (readers !== undefined) {
     const refusals = new Refusals(readers.log, () => performance.now());
     const handlers = handlersOf({ ...served, handle: readers.handle, refusals });
-    doors.push({ path: readingSocket(socketPath), group: READING_GROUP, handlers });
+    endpoints.push({ path: readingSocket(socketPath), group: READING_GROUP, handlers });
   }
   const open: ApiServer[] = [];
-  for (const door of doors) {
-    const opened = await openDoor(door, definition, refused);
+  const closeAll = async (): Promise<void> => {
+    await Promise.all(open.map((each) => each.close()));
+  };
+  for (const endpoint of endpoints) {
+    const opened = await openEndpoint(endpoint, definition, refused);
     if (typeof opened === "string") {
-      await Promise.all(open.map((each) => each.close()));
+      await closeAll();
       return opened;
     }
     open.push(opened);
   }
-  return {
-    close: async () => {
-      await Promise.all(open.map((each) => each.close()));
-    },
-  };
+  return { close: closeAll };
 }
 
 /** A socket, and the answers that are given on it. */
-interface Door {
+interface Endpoint {
   readonly path: string;
   readonly group: string;
   readonly handlers: UntypedServiceImplementation;
 }
 
-async function openDoor(
-  { path, group, handlers }: Door,
+async function openEndpoint(
+  { path, group, handlers }: Endpoint,
   { service }: ApiDefinition,
   refused: CallTally,
 ): Promise<ApiServer | string> {

@@ -4,6 +4,7 @@
  */
 import { isPortTaken } from "../../../resource-agents/host-checks/index.ts";
 import type { MonitorTrial, Problem } from "../../core/model/index.ts";
+import { withinMs } from "../clock/index.ts";
 import { READINESS_MAX_MS } from "../monitor-trials/index.ts";
 import type { MonitorCheckPorts } from "./check-monitors.ts";
 
@@ -29,11 +30,6 @@ export async function checkArrivals(
     const expected = `${problem} (--yes moves it anyway)`;
     problems.push({ code: "target-not-ready", path, found: `cannot start on ${node}`, expected });
   });
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, READINESS_MAX_MS + ANSWER_MAX_MS);
-  });
-  await Promise.race([Promise.all(answers), late]);
-  clearTimeout(timer);
+  await withinMs(Promise.all(answers), READINESS_MAX_MS + ANSWER_MAX_MS);
   return [...problems];
 }

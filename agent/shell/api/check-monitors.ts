@@ -16,6 +16,7 @@ import {
   type Problem,
   renderResourceAgentName,
 } from "../../core/model/index.ts";
+import { withinMs } from "../clock/index.ts";
 import { TRIAL_MAX_MS } from "../monitor-trials/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 
@@ -121,15 +122,7 @@ async function tryInTime(
   { handle, answerMaxMs = ANSWER_MAX_MS }: MonitorCheckPorts,
 ): Promise<readonly Problem[]> {
   const limitMs = Math.min(trial.order.timeoutMs, TRIAL_MAX_MS) + answerMaxMs;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<readonly Problem[]>((resolve) => {
-    timer = setTimeout(() => resolve([]), limitMs);
-  });
-  try {
-    return await Promise.race([tryOnce(trial, handle), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return (await withinMs(tryOnce(trial, handle), limitMs)) ?? [];
 }
 
 async function tryOnce(

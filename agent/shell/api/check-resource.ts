@@ -123,7 +123,7 @@ async function checkChange(change: Change, check: ResourceCheck): Promise<Checke
 async function checkCreate(given: CreateResource, check: ResourceCheck): Promise<CheckedChange> {
   const completed = await completeResourceAgentName(given, check.agents);
   if ("code" in completed) return { change: given, problems: [completed] };
-  const { agents, isForced, withoutDefaultOperations } = check;
+  const { agents, withoutDefaultOperations } = check;
   const name = renderResourceAgentName(completed.agent);
   const agent = await agents.find(name);
   if (typeof agent === "string") {
@@ -132,21 +132,18 @@ async function checkCreate(given: CreateResource, check: ResourceCheck): Promise
     return { change: { ...completed, defaultOperations }, problems };
   }
   const { id, parameters } = completed;
-  const syntax = checkParameters(agent, { resource: id, parameters, changed: parameters });
   const starts = !/^stopped$/i.test(completed.meta["target-role"] ?? "");
-  const wish = { id, agent: completed.agent, parameters, changed: parameters, starts };
-  const problems = syntax.length > 0 || isForced ? syntax : await checkHere(agent, wish, check);
+  const proposal = { id, agent: completed.agent, parameters, changed: parameters, starts };
   // As with pcs, a resource is monitored anyway.
   const defaultOperations = recommendedOperations(agent, id).filter(
     ({ name: operation }) => !withoutDefaultOperations || operation === "monitor",
   );
-  const secrets = secretValues(parameters, agent.metadata.parameters);
-  const obstacles = problems.length > 0 ? [] : await findObstacles(agent, wish, agents);
-  return { change: { ...completed, defaultOperations }, problems, obstacles, secrets };
+  const change = { ...completed, defaultOperations };
+  return { change, ...(await checkProposal(agent, proposal, check)) };
 }
 
 async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promise<CheckedChange> {
-  const { agents, readCib, isForced } = check;
+  const { agents, readCib } = check;
   const unchecked = { change, problems: [] };
   if (Object.keys(change.parameters).length === 0) return unchecked;
   const cib = await readCib();
@@ -158,15 +155,25 @@ async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promis
   const parameters = assign(found.parameters, change.parameters);
   const { id, agent: agentName, parameters: former } = found;
   const starts = !isSameValue(parameters["ip"] ?? "", former["ip"] ?? "");
-  const wish = { id, agent: agentName, parameters, changed: change.parameters, starts };
-  const syntax = checkParameters(agent, { resource: change.id, parameters, changed: wish.changed });
-  const problems = syntax.length > 0 || isForced ? syntax : await checkHere(agent, wish, check);
-  const secrets = secretValues(change.parameters, agent.metadata.parameters);
-  const obstacles = problems.length > 0 ? [] : await findObstacles(agent, wish, agents);
-  return { change, problems, obstacles, secrets };
+  const proposal = { id, agent: agentName, parameters, changed: change.parameters, starts };
+  return { change, ...(await checkProposal(agent, proposal, check)) };
 }
 
-interface WishedParameters {
+/** Checks the parameters by the metadata, and then on this node unless the change is forced. */
+async function checkProposal(
+  agent: ResourceAgent,
+  proposal: Proposal,
+  check: ResourceCheck,
+): Promise<Omit<CheckedChange, "change">> {
+  const syntax = checkParameters(agent, proposal);
+  const problems =
+    syntax.length > 0 || check.isForced ? syntax : await checkHere(agent, proposal, check);
+  const secrets = secretValues(proposal.changed, agent.metadata.parameters);
+  const obstacles = problems.length > 0 ? [] : await findObstacles(agent, proposal, check.agents);
+  return { problems, obstacles, secrets };
+}
+
+interface Proposal {
   readonly id: string;
   readonly agent: ResourceAgentName;
   readonly parameters: NameValues;
@@ -180,17 +187,17 @@ interface WishedParameters {
  */
 async function checkHere(
   agent: ResourceAgent,
-  wish: WishedParameters,
+  proposal: Proposal,
   check: ResourceCheck,
 ): Promise<readonly Problem[]> {
   const inUse = [
-    ...(await checkUnique(agent, wish, check.readCib)),
-    ...(await checkNotOfNode(wish, check.readNodeAddresses)),
+    ...(await checkUnique(agent, proposal, check.readCib)),
+    ...(await checkNotOfNode(proposal, check.readNodeAddresses)),
   ];
   if (inUse.length > 0) return inUse;
-  const call = { resource: wish.id, parameters: wish.parameters };
+  const call = { resource: proposal.id, parameters: proposal.parameters };
   const refused = await askResourceAgent(agent, call, check.agents);
-  return refused.length > 0 ? refused : checkIsFree(agent, wish, check);
+  return refused.length > 0 ? refused : checkIsFree(agent, proposal, check);
 }
 
 /**
@@ -200,13 +207,13 @@ async function checkHere(
  */
 async function checkIsFree(
   agent: ResourceAgent,
-  wish: WishedParameters,
+  proposal: Proposal,
   { agents, isActive }: ResourceCheck,
 ): Promise<readonly Problem[]> {
-  if (!wish.starts) return [];
-  const { id: resource, parameters } = wish;
+  if (!proposal.starts) return [];
+  const { id: resource, parameters } = proposal;
   const refused = await askResourceAgent(agent, { resource, parameters, mustBeFree: true }, agents);
-  return refused.length > 0 && (await isActive(wish)) ? [] : refused;
+  return refused.length > 0 && (await isActive(proposal)) ? [] : refused;
 }
 
 /**
@@ -214,7 +221,7 @@ async function checkIsFree(
  * would lose its network.
  */
 async function checkNotOfNode(
-  { id, changed }: WishedParameters,
+  { id, changed }: Proposal,
   readNodeAddresses: ResourceCheck["readNodeAddresses"],
 ): Promise<readonly Problem[]> {
   const ip = changed["ip"] ?? "";
@@ -270,24 +277,17 @@ function typeOf(name: string): string {
   return name.split(":").at(-1) ?? name;
 }
 
-function checkParameters(
-  agent: ResourceAgent,
-  about: {
-    readonly resource: string;
-    readonly parameters: NameValues;
-    readonly changed: NameValues;
-  },
-): readonly Problem[] {
+function checkParameters(agent: ResourceAgent, proposal: Proposal): readonly Problem[] {
   const { metadata } = agent;
-  const path = `resource "${about.resource}"`;
+  const path = `resource "${proposal.id}"`;
   // An agent without declared parameters (a systemd unit) takes none, so all are unknown.
-  const unknown = Object.keys(about.changed)
+  const unknown = Object.keys(proposal.changed)
     .filter((name) => !metadata.parameters.some((known) => known.name === name))
     .map((name) => unknownParameter(agent, path, name));
   const missing = metadata.parameters
     .filter(({ isRequired }) => isRequired)
     .filter(({ name, formerName = name }) =>
-      [name, formerName].every((each) => (about.parameters[each] ?? "") === ""),
+      [name, formerName].every((each) => (proposal.parameters[each] ?? "") === ""),
     )
     .map(({ name }) => ({
       code: "missing-parameter",
@@ -296,7 +296,7 @@ function checkParameters(
       expected: `is required by ${metadataName(metadata)}`,
     }));
   const mistyped = metadata.parameters.flatMap((parameter) =>
-    checkType(path, parameter, about.changed[parameter.name] ?? ""),
+    checkType(path, parameter, proposal.changed[parameter.name] ?? ""),
   );
   return [...unknown, ...missing, ...mistyped];
 }
@@ -307,7 +307,7 @@ function checkParameters(
  */
 async function checkUnique(
   { metadata }: ResourceAgent,
-  { id, changed, parameters }: WishedParameters,
+  { id, changed, parameters }: Proposal,
   readCib: ResourceCheck["readCib"],
 ): Promise<readonly Problem[]> {
   const unique = metadata.parameters.filter(
@@ -395,7 +395,7 @@ async function askResourceAgent(
 /** Files and ports of this node may still change before the start, so these refuse nothing. */
 async function findObstacles(
   agent: ResourceAgent,
-  { id: resource, parameters }: WishedParameters,
+  { id: resource, parameters }: Proposal,
   agents: ResourceAgentCatalogue,
 ): Promise<readonly Problem[]> {
   // The check of its parameters has just asked the network for an address.

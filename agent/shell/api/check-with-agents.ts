@@ -14,7 +14,7 @@ import { checkClones } from "./check-clones.ts";
 import { checkMonitors, type MonitorCheckPorts } from "./check-monitors.ts";
 
 /** Choices that are made before the agents are asked. */
-export interface Settled {
+export interface CheckOptions {
   /** Accepts changes that the agents refuse. */
   readonly isForced: boolean;
   /** Allows running resources to move to a node that is not ready. */
@@ -25,7 +25,7 @@ export interface Settled {
 export async function checkWithResourceAgents(
   changes: readonly Change[],
   ports: MonitorCheckPorts,
-  { isForced, mayMove }: Settled = { isForced: false, mayMove: false },
+  { isForced, mayMove }: CheckOptions = { isForced: false, mayMove: false },
 ): Promise<readonly Problem[]> {
   const isForThem = !isForced && changes.some(isForResourceAgents);
   if (!isForThem && mayMove) return [];

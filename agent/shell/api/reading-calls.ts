@@ -30,7 +30,8 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   TestAlerts: "change",
 };
 
-function listOf(value: unknown): readonly unknown[] {
+/** A repeated field of a message; anything else counts as empty. */
+export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 

@@ -1,3 +1,4 @@
 export { untilBeatMs } from "./beat.ts";
+export { renderLocalTime } from "./local-time.ts";
 export { openClock } from "./monotonic-clock.ts";
-export { untilAborted, withTimeLimit } from "./time-limits.ts";
+export { untilAborted, withinMs, withTimeLimit } from "./time-limits.ts";

@@ -28,3 +28,19 @@ export async function untilAborted<Result>(
     signal.removeEventListener("abort", giveUp);
   }
 }
+
+/** The result of the work; null if it takes longer than `maxMs`. */
+export async function withinMs<Result>(
+  work: Promise<Result>,
+  maxMs: number,
+): Promise<Result | null> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<null>((resolve) => {
+    timer = setTimeout(resolve, maxMs, null);
+  });
+  try {
+    return await Promise.race([work, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,6 +1,1 @@
-export {
-  type ClusterFiles,
-  type ReadClusterFiles,
-  readClusterFiles,
-  readHostIdentity,
-} from "./read-cluster-files.ts";
+export { type ClusterFiles, readClusterFiles } from "./read-cluster-files.ts";

@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
+import { digestText } from "../../core/base/index.ts";
 import { encodeClusterFile, parseClusterFile } from "../../wire/index.ts";
 import { readClusterFiles } from "./read-cluster-files.ts";
 
@@ -42,7 +43,7 @@ suite("the two files of a cluster", () => {
       authkeyHex: "0f".repeat(32),
       otherAuthkeyHex: null,
     });
-    assert.equal(read.files.configText, text);
+    assert.equal(read.files.configHash, digestText(text));
     assert.equal(read.files.config.quorum.aloneAfterMs, 5000);
     assert.match(read.files.configHash, /^[0-9a-f]{14}$/);
   });

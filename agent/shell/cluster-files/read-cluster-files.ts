@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import { hostname, networkInterfaces } from "node:os";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { digestText } from "../../core/base/index.ts";
@@ -13,6 +13,7 @@ import {
   parseClusterFile,
   readYaml,
 } from "../../wire/index.ts";
+import { codeOf, listOwnAddresses } from "../host/index.ts";
 
 /** A larger file cannot be a cluster.yaml. */
 const FILE_MAX_BYTES = 64 * 1024;
@@ -22,8 +23,7 @@ const MISSING = "does not exist";
 /** The two files of this host, checked. */
 export interface ClusterFiles {
   readonly config: ClusterConfig;
-  /** The bytes of cluster.yaml as text, which have to be the same on both hosts. */
-  readonly configText: string;
+  /** Digest of the text of cluster.yaml, which has to be the same on both hosts. */
   readonly configHash: string;
   readonly authkeys: Authkeys;
   /** The name of the node that this host is. */
@@ -38,7 +38,7 @@ export type ReadClusterFiles =
 /** Reads and checks both files of a folder such as /etc/lb-cluster. */
 export function readClusterFiles(
   folder: string,
-  host: HostIdentity = readHostIdentity(),
+  host: HostIdentity = { hostName: hostname(), addresses: listOwnAddresses() },
 ): ReadClusterFiles {
   const configPath = join(folder, CLUSTER_FILE_NAMES.config);
   const keyPath = join(folder, CLUSTER_FILE_NAMES.authkey);
@@ -69,15 +69,7 @@ export function readClusterFiles(
   const { config } = parsed;
   const configHash = digestText(text);
   const localNode = local.name;
-  return { kind: "files", files: { config, configText: text, configHash, authkeys, localNode } };
-}
-
-/** The name and the addresses of this host. */
-export function readHostIdentity(): HostIdentity {
-  const addresses = Object.values(networkInterfaces())
-    .flatMap((entries) => entries ?? [])
-    .map(({ address }) => address);
-  return { hostName: hostname(), addresses };
+  return { kind: "files", files: { config, configHash, authkeys, localNode } };
 }
 
 function readText(path: string): string | Problem {
@@ -89,12 +81,13 @@ function readText(path: string): string | Problem {
     }
     return readFileSync(path, "utf8");
   } catch (error) {
-    if (!(error instanceof Error) || !("code" in error)) throw error;
-    const isMissing = error.code === "ENOENT";
+    const code = codeOf(error);
+    if (code === "") throw error;
+    const isMissing = code === "ENOENT";
     const expected = isMissing
       ? 'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other'
       : "must be readable by the agent";
-    const found = isMissing ? MISSING : String(error.code);
+    const found = isMissing ? MISSING : code;
     return { code: "no-cluster-file", path, found, expected };
   }
 }

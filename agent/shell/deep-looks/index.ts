@@ -1,2 +1,2 @@
 /** Deep checks of a server that fail on this host, for the other node, which asks. */
-export { type DeepLookPorts, openDeepLooks } from "./deep-looks.ts";
+export { openDeepLooks } from "./deep-looks.ts";

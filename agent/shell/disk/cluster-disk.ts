@@ -22,8 +22,9 @@ import {
   sealCopy,
   sealRecord,
 } from "../../wire/index.ts";
+import { codeOf } from "../host/index.ts";
 import type { WriteLog } from "../log/index.ts";
-import { codeOf, createFile, replaceFile, TEMPORARY_SUFFIX } from "./durable-files.ts";
+import { createFile, replaceFile, TEMPORARY_SUFFIX } from "./durable-files.ts";
 import { type CibOnDisk, moveAside, readCibFiles } from "./read-cib.ts";
 import { readUnshared, sealUnshared, UNSHARED_FILE } from "./unshared-record.ts";
 import { WriteQueue } from "./write-queue.ts";
@@ -34,9 +35,6 @@ const FOLDER_MODE = 0o750;
 const LABEL_MAX_CHARACTERS = 64;
 /** Copies of one version and label with different contents. */
 const SAME_LABEL_MAX = 100;
-
-/** Default folder of the CIB. */
-export const DISK_FOLDER = "/var/lib/lb-cluster";
 
 /** The highest ring sequence number that was kept. `damaged`: it is not known. */
 export type RingSeqOnDisk =
@@ -75,29 +73,16 @@ export function openDisk(ports: DiskPorts): OpenDisk {
   try {
     mkdirSync(ports.folder, { recursive: true, mode: FOLDER_MODE });
     cleanLeftovers(ports);
-    const disk = new ClusterDisk(ports);
-    return {
-      writeCib: (noted, done) => disk.writeCib(noted, done),
-      writeUnshared: (changes, done) => disk.writeUnshared(changes, done),
-      setAside: (copy, label, done) => disk.setAside({ ...copy, label }, done),
-      dropSetAside: (name, done) => disk.dropSetAside(name, done),
-      writeRingSeq: (seq, done) => disk.writeRingSeq(seq, done),
-      readCib: () => disk.cibAtStart,
-      readNotes: () => disk.notesAtStart,
-      readRingSeq: () => disk.ringSeqAtStart,
-      readUnshared: () => readUnshared(ports.folder),
-      listSetAside: () => disk.listSetAside(),
-      close: () => disk.close(),
-    };
+    return new ClusterDisk(ports);
   } catch (error) {
     throw new Error(`folder "${ports.folder}": ${messageOf(error)}`, { cause: error });
   }
 }
 
-class ClusterDisk {
-  readonly cibAtStart: CibOnDisk;
-  readonly notesAtStart: CibNotes;
-  readonly ringSeqAtStart: RingSeqOnDisk;
+class ClusterDisk implements OpenDisk {
+  readonly #cibAtStart: CibOnDisk;
+  readonly #notesAtStart: CibNotes;
+  readonly #ringSeqAtStart: RingSeqOnDisk;
   readonly #folder: string;
   readonly #log: WriteLog;
   #ringSeq: number;
@@ -116,15 +101,31 @@ class ClusterDisk {
   constructor({ folder, log }: DiskPorts) {
     this.#folder = folder;
     this.#log = log;
-    this.cibAtStart = readCibFiles(folder);
-    this.notesAtStart = readNotes(folder, this.cibAtStart);
-    this.#isCurrentGood = this.cibAtStart.kind === "found";
-    this.ringSeqAtStart = readRingSeq(folder);
-    this.#ringSeq = this.ringSeqAtStart.kind === "found" ? this.ringSeqAtStart.seq : -1;
-    if (this.cibAtStart.kind === "damaged") {
-      const fields = { problem: this.cibAtStart.problem, recoveredFrom: this.cibAtStart.from };
+    this.#cibAtStart = readCibFiles(folder);
+    this.#notesAtStart = readNotes(folder, this.#cibAtStart);
+    this.#isCurrentGood = this.#cibAtStart.kind === "found";
+    this.#ringSeqAtStart = readRingSeq(folder);
+    this.#ringSeq = this.#ringSeqAtStart.kind === "found" ? this.#ringSeqAtStart.seq : -1;
+    if (this.#cibAtStart.kind === "damaged") {
+      const fields = { problem: this.#cibAtStart.problem, recoveredFrom: this.#cibAtStart.from };
       log({ level: "error", event: "cibDamaged", fields });
     }
+  }
+
+  readCib(): CibOnDisk {
+    return this.#cibAtStart;
+  }
+
+  readNotes(): CibNotes {
+    return this.#notesAtStart;
+  }
+
+  readRingSeq(): RingSeqOnDisk {
+    return this.#ringSeqAtStart;
+  }
+
+  readUnshared(): readonly UnsharedChange[] {
+    return readUnshared(this.#folder);
   }
 
   writeCib({ cib, notes }: NotedCib, done: (problem: string | null) => void): void {
@@ -142,16 +143,13 @@ class ClusterDisk {
   writeUnshared(changes: readonly UnsharedChange[], done: (problem: string | null) => void): void {
     const place = { folder: this.#folder, name: UNSHARED_FILE };
     const write = async (): Promise<void> => {
-      if (changes.length > 0) await replaceFile(place, sealUnshared(changes), async () => {});
+      if (changes.length > 0) await replaceFile(place, sealUnshared(changes));
       else await unlink(join(place.folder, place.name)).catch(ignoreMissing);
     };
     this.#writes.add({ what: UNSHARED_FILE, write, afterFailure: "latest" }, done);
   }
 
-  setAside(
-    { cib, lost, label }: LostCib & { readonly label: string },
-    done: (problem: string | null) => void,
-  ): void {
+  setAside({ cib, lost }: LostCib, label: string, done: (problem: string | null) => void): void {
     const text = sealCopy(cib, lost);
     const words = label.replace(/[^A-Za-z0-9._-]+/g, "-").slice(0, LABEL_MAX_CHARACTERS);
     const version = renderCibVersion(cib.version);
@@ -165,9 +163,8 @@ class ClusterDisk {
   }
 
   dropSetAside(name: string, done: (problem: string | null) => void): void {
-    const write = () => {
-      return unlink(join(this.#folder, this.#written.get(name) ?? name)).catch(ignoreMissing);
-    };
+    const write = () =>
+      unlink(join(this.#folder, this.#written.get(name) ?? name)).catch(ignoreMissing);
     this.#writes.add({ what: name, write, afterFailure: "drop" }, done);
   }
 
@@ -192,9 +189,7 @@ class ClusterDisk {
     this.#copies = names
       .filter((name) => SET_ASIDE_NAME.test(name))
       .sort()
-      .map((name) => {
-        return known.get(name) ?? { name, lost: this.#readLost(name) };
-      });
+      .map((name) => known.get(name) ?? { name, lost: this.#readLost(name) });
     return [...this.#copies, ...this.#unwritten.values()];
   }
 
@@ -210,7 +205,7 @@ class ClusterDisk {
     const write = async (): Promise<void> => {
       if (seq <= this.#ringSeq) return; // The highest one is remembered, whoever asks last.
       const place = { folder: this.#folder, name: RING_FILE };
-      await replaceFile(place, sealRecord(RING_KIND, { seq }), async () => {});
+      await replaceFile(place, sealRecord(RING_KIND, { seq }));
       this.#ringSeq = seq;
     };
     this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);
@@ -234,7 +229,7 @@ class ClusterDisk {
     const path = (name: string): string => join(this.#folder, name);
     if (!this.#isCurrentGood) {
       // A damaged file that could not be moved at the start must not be written over either.
-      if (this.cibAtStart.kind === "damaged" && hasFile(this.#folder, CIB_FILE)) {
+      if (this.#cibAtStart.kind === "damaged" && hasFile(this.#folder, CIB_FILE)) {
         const said = moveAside(this.#folder, CIB_FILE);
         if (hasFile(this.#folder, CIB_FILE)) throw new Error(`the damaged file was ${said}`);
       }

@@ -1,5 +1,6 @@
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { codeOf } from "../host/index.ts";
 
 /** Names of files in writing end so; after a crash they are leftovers. */
 export const TEMPORARY_SUFFIX = ".writing";
@@ -12,11 +13,11 @@ const FILE_MODE = 0o600;
 export async function replaceFile(
   place: { readonly folder: string; readonly name: string },
   text: string,
-  beforeRename: () => Promise<void>,
+  beforeRename?: () => Promise<void>,
 ): Promise<void> {
   const temporary = await writeTemporary(place, text);
   try {
-    await beforeRename();
+    await beforeRename?.();
     await rename(temporary, join(place.folder, place.name));
   } catch (error) {
     await unlink(temporary).catch(() => {}); // The first failure is the one to tell.
@@ -44,18 +45,13 @@ export async function createFile(
 }
 
 /** Makes renames, links and removals in the folder durable. */
-export async function syncFolder(folder: string): Promise<void> {
+async function syncFolder(folder: string): Promise<void> {
   const handle = await open(folder, "r");
   try {
     await handle.sync();
   } finally {
     await handle.close();
   }
-}
-
-/** The code of a failed system call, such as `ENOSPC`; "" for anything else. */
-export function codeOf(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "";
 }
 
 async function writeTemporary(

@@ -1,8 +1,2 @@
-export {
-  DISK_FOLDER,
-  type DiskPorts,
-  type OpenDisk,
-  openDisk,
-  type RingSeqOnDisk,
-} from "./cluster-disk.ts";
-export { type CibOnDisk, openCibCheck } from "./read-cib.ts";
+export { type OpenDisk, openDisk } from "./cluster-disk.ts";
+export { openCibCheck } from "./read-cib.ts";

@@ -2,7 +2,7 @@ import { linkSync, readdirSync, readFileSync, statSync, unlinkSync } from "node:
 import { join } from "node:path";
 import { messageOf } from "../../core/base/index.ts";
 import { CIB_FILE, GENERATIONS_MAX, generationName, openCib } from "../../wire/index.ts";
-import { codeOf } from "./durable-files.ts";
+import { codeOf } from "../host/index.ts";
 
 const DAMAGED_MAX = 1000;
 

@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import type { CommandResult } from "../../../resource-agents/contract.ts";
+import type { runCommand } from "../../../resource-agents/index.ts";
 import type { DrillFaults } from "../../ports/index.ts";
+import { childrenOf } from "../host/index.ts";
 
 /** Time for the answer to whoever asked, and for the log, before this process or host is gone. */
 const LAST_WORDS_MS = 500;
@@ -11,11 +11,7 @@ const RESET_MAX_MS = 60_000;
 export interface DrillFaultPorts {
   /** Knows the processes of servers, without their workers; null: not yet. */
   readonly hints: () => { readonly processesOf: (resource: string) => readonly number[] } | null;
-  readonly runCommand: (
-    command: string,
-    args: readonly string[],
-    options: { readonly timeoutMs: number },
-  ) => Promise<CommandResult>;
+  readonly runCommand: typeof runCommand;
 }
 
 /** Lets servers, this agent or its host fail as they would at the worst moment. */
@@ -54,11 +50,5 @@ function killAll(parents: readonly number[]): void {
 }
 
 function withChildren(pid: number): readonly number[] {
-  try {
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim();
-    const pids = children === "" ? [] : children.split(" ").map(Number);
-    return [pid, ...pids.flatMap(withChildren)];
-  } catch {
-    return [pid];
-  }
+  return [pid, ...childrenOf(pid).flatMap(withChildren)];
 }

@@ -1,8 +1,4 @@
-export {
-  type Executor,
-  type ExecutorPorts,
-  openExecutor,
-} from "./executor.ts";
+export { type Executor, openExecutor } from "./executor.ts";
 export {
   type ActionPorts,
   findAction,

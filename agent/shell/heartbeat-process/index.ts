@@ -1,7 +1,2 @@
 export { markWatchdog, stopLeftWatchdog } from "./left-watchdog.ts";
-export {
-  type Heartbeat,
-  type HeartbeatOptions,
-  heartbeatCommand,
-  startHeartbeat,
-} from "./start-heartbeat.ts";
+export { type Heartbeat, heartbeatCommand, startHeartbeat } from "./start-heartbeat.ts";

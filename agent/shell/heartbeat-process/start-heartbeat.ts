@@ -35,8 +35,6 @@ export interface HeartbeatOptions {
    * is left out.
    */
   readonly silenceMaxMs?: number;
-  /** The process has ended, whatever the reason: the last that is heard of it. */
-  onExit?(): void;
 }
 
 /** The agent's end of its heartbeat process. */
@@ -143,12 +141,10 @@ function startClient(options: HeartbeatOptions): Client {
     child.once("close", () => resolve());
     child.once("error", () => resolve());
   });
-  const flags = { isLeaving: false, hasEnded: false, hasFailed: false };
-  const requests = new Map<number, (problem: string | null) => void>();
   const client: Client = {
     child,
     options,
-    requests,
+    requests: new Map(),
     ended,
     silentLooks: 0,
     watch: null,
@@ -157,7 +153,9 @@ function startClient(options: HeartbeatOptions): Client {
     errors: "",
     nextRequestId: 1,
     rings: NO_LEASE_RINGS,
-    ...flags,
+    isLeaving: false,
+    hasEnded: false,
+    hasFailed: false,
   };
   child.stdin.on("error", () => {}); // It has ended: `close` follows.
   child.stderr.on("data", (bytes: Buffer) => {
@@ -166,7 +164,6 @@ function startClient(options: HeartbeatOptions): Client {
   splitLines(child.stdout, HEARTBEAT_LINE_MAX, {
     onLine: (line) => takeLine(client, line),
     onTooLong: () => child.kill("SIGKILL"),
-    onEnd: () => {},
   });
   child.once("error", (error) => end(client, `heartbeat process: ${error.message}`));
   child.once("close", (status, signal) => {
@@ -270,5 +267,4 @@ function end(client: Client, text: string): void {
   for (const resolve of client.requests.values()) resolve("the heartbeat process has ended");
   client.requests.clear();
   if (!client.isLeaving && !client.hasFailed) client.options.onReport({ kind: "fatal", text });
-  client.options.onExit?.();
 }

@@ -1,8 +1,6 @@
 /** The time of day on this host `agoMs` ago, as people read it: `10:41:07`. */
 export function timeOfDay(agoMs: number): string {
-  const date = new Date(Date.now() - agoMs);
-  const parts = [date.getHours(), date.getMinutes(), date.getSeconds()];
-  return parts.map((part) => String(part).padStart(2, "0")).join(":");
+  return new Date(Date.now() - agoMs).toTimeString().slice(0, 8);
 }
 
 /**

@@ -5,7 +5,7 @@ export interface LinePipeEvents {
   onLine(line: string): void;
   /** A line longer than allowed: nothing after it can be trusted. */
   onTooLong(): void;
-  onEnd(): void;
+  onEnd?(): void;
 }
 
 /** Splits what a stream brings into lines of at most `lineMax` characters. */
@@ -24,7 +24,7 @@ export function splitLines(
   });
   // An error of a pipe is its end: `close` follows.
   stream.on("error", () => {});
-  stream.on("close", () => events.onEnd());
+  stream.on("close", () => events.onEnd?.());
 }
 
 /** Opens standard output so that a reader who stands still never blocks this process. */

@@ -19,9 +19,8 @@ export const REALTIME_COMMAND: readonly string[] = ["chrt", "-r", PRIORITY];
  */
 export function requestRealtime(): Scheduling {
   const refusal = runChrt();
-  if (refusal === null) return { isRealtime: true, text: "realtime" };
   // In a cgroup v1 cpu group without realtime budget even root is refused; the root group has one.
-  if (existsSync(ROOT_CPU_GROUP) && moveToRootGroup() && runChrt() === null) {
+  if (refusal === null || (existsSync(ROOT_CPU_GROUP) && moveToRootGroup() && runChrt() === null)) {
     return { isRealtime: true, text: "realtime" };
   }
   return { isRealtime: false, text: refusal };

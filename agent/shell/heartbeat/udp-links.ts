@@ -46,7 +46,11 @@ export function openUdpLinks(options: UdpOptions): UdpLinks {
   const onSettled = (name: string): void => {
     if (unsettled.delete(name) && unsettled.size === 0) options.onOpened();
   };
-  const keep = (name: string, open: () => Socket, onOpen: (socket: Socket) => void): void => {
+  const keep = (
+    name: string,
+    open: () => Socket,
+    onOpen: KeptSocket["onOpen"] = () => {},
+  ): void => {
     unsettled.add(name);
     keepOpen({
       name,
@@ -73,11 +77,7 @@ export function openUdpLinks(options: UdpOptions): UdpLinks {
   });
   const group = options.multicastGroup;
   if (group !== null) {
-    keep(
-      "group",
-      () => bindSocket(group, options.port),
-      () => {},
-    );
+    keep("group", () => bindSocket(group, options.port));
     timers.add(setInterval(() => joinGroup(sockets.get("group"), group, options), RETRY_MS));
   }
   return {

@@ -4,6 +4,7 @@ import { runCommand } from "../../../resource-agents/child-process.ts";
 import { messageOf } from "../../core/base/index.ts";
 import type { WatchdogConfig, WatchdogFacts } from "../../core/model/index.ts";
 import type { Watchdog } from "../../ports/index.ts";
+import { codeOf } from "../host/index.ts";
 import { isDevice, readWatchdog } from "./read-watchdog.ts";
 
 const FEEDING = "1";
@@ -81,8 +82,7 @@ export class WatchdogFeeder implements Watchdog {
     }
     const [program = "cat", ...words] = [...this.#ports.launcher, "cat"];
     // A terminal's signals are not for it: an agent that leaves needs it until the end.
-    const options = { detached: true, stdio: ["pipe", opened, "ignore"] } as const;
-    const child = spawn(program, words, { ...options, stdio: [...options.stdio] });
+    const child = spawn(program, words, { detached: true, stdio: ["pipe", opened, "ignore"] });
     closeSync(opened);
     child.stdin?.on("error", () => {}); // Its end is told by `close`.
     child.on("error", (error) => this.#noteEnd(child, `${device}: ${error.message}`));
@@ -140,8 +140,7 @@ async function setTimeoutOf({ device, timeoutMs: wantedMs }: WatchdogConfig): Pr
 }
 
 function explainRefusal(device: string, error: unknown): string {
-  const code = error instanceof Error && "code" in error ? error.code : "";
-  switch (code) {
+  switch (codeOf(error)) {
     case "EBUSY":
       return (
         `${device}: another program has it open, such as systemd (RuntimeWatchdogSec) or sbd; ` +

@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { socketsOf } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
+import { childrenOf } from "../host/index.ts";
 import { ConnectionCount } from "./connection-count.ts";
 import { ListenTable } from "./listen-table.ts";
 
@@ -141,14 +141,5 @@ export class AcceptQueues {
     for (const [owner, { isTold, emptyAtMs }] of waiting) {
       if (isTold) this.#tell(owner, Math.round(performance.now() - emptyAtMs));
     }
-  }
-}
-
-function childrenOf(pid: number): readonly number[] {
-  try {
-    const text = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
-    return text.split(" ").filter(Boolean).map(Number);
-  } catch {
-    return []; // It has ended, or the kernel does not tell.
   }
 }

@@ -38,18 +38,12 @@ export interface Hints {
 
 /** Starts watching: one `ip monitor` child, timers of one beat while processes are watched. */
 export function openHints(ports: HintsPorts): Hints {
-  const watcher = new Watcher(ports);
-  return {
-    watch: (owner, watches) => watcher.watch(owner, watches),
-    processesOf: (owner) => watcher.processesOf(owner),
-    close: () => watcher.close(),
-    monitorPid: () => watcher.monitorPid,
-  };
+  return new Watcher(ports);
 }
 
 type AddressWatch = Extract<Watch, { kind: "address" }>;
 
-class Watcher {
+class Watcher implements Hints {
   readonly #ports: HintsPorts;
   readonly #monitor: KernelMonitor;
   readonly #processes = new ProcessWatch();
@@ -73,7 +67,7 @@ class Watcher {
     });
   }
 
-  get monitorPid(): number | null {
+  monitorPid(): number | null {
     return this.#monitor.pid;
   }
 

@@ -1,2 +1,2 @@
-export { type Hints, type HintsPorts, openHints } from "./hints.ts";
+export { type Hints, openHints } from "./hints.ts";
 export { type AddedAddress, canonicalIp, type ShownAddress } from "./kernel-lines.ts";

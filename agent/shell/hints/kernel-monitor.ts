@@ -63,7 +63,6 @@ export class KernelMonitor {
     splitLines(child.stdout, LINE_MAX, {
       onLine: this.#ports.onLine,
       onTooLong: () => child.kill("SIGKILL"),
-      onEnd: () => {},
     });
     // The kernel dropped events (the socket's buffer was full), or something else was lost.
     child.stderr.on("data", () => this.#ports.onDoubt());

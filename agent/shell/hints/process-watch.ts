@@ -1,6 +1,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 
 import { untilBeatMs } from "../clock/index.ts";
+import { codeOf } from "../host/index.ts";
 import { ProcessWaiter } from "./process-waiter.ts";
 
 /** Time between two looks at processes that no waiter in the kernel is known to wait for. */
@@ -157,7 +158,7 @@ function openStat(pid: number): number | "gone" | null {
   try {
     return openSync(`/proc/${pid}/stat`, "r");
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : "";
+    const code = codeOf(error);
     return code === "ENOENT" || code === "ESRCH" ? "gone" : null;
   }
 }

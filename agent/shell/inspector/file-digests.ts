@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
+import { messageOf } from "../../core/base/index.ts";
+import { codeOf } from "../host/index.ts";
 
 const DIGESTED_MAX_BYTES = 8 * 1024 * 1024;
 const REMEMBERED_MAX = 5000;
@@ -30,12 +32,8 @@ export class FileDigests {
       return digest;
     } catch (error) {
       this.#known.delete(path);
-      return codeOf(error) === "ENOENT" ? "" : `cannot be read: ${codeOf(error)}`;
+      const code = codeOf(error);
+      return code === "ENOENT" ? "" : `cannot be read: ${code || messageOf(error)}`;
     }
   }
-}
-
-function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return "code" in error ? String(error.code) : error.message;
 }

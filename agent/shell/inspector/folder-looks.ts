@@ -5,6 +5,7 @@ import {
   type DiskSpace,
   readDiskSpace,
 } from "../../../resource-agents/host-checks/index.ts";
+import { withinMs } from "../clock/index.ts";
 
 /** A disk that answers later than this hangs: a busy one takes milliseconds. */
 const ANSWER_MAX_MS = 5000;
@@ -54,7 +55,7 @@ export class FolderLooks {
   async look(): Promise<readonly FolderLook[]> {
     const isNew = this.#round === null;
     const round = this.#round ?? this.#begin();
-    if (isNew) await this.#waitFor(round);
+    if (isNew) await withinMs(round.end, this.#answerMaxMs);
     const { done } = round;
     const [hanging, unknown] = [this.#describeHanging(done.length), { trouble: "", space: null }];
     return this.#folders.map(
@@ -71,15 +72,6 @@ export class FolderLooks {
     const round = { done, end: askAll() };
     this.#round = round;
     return round;
-  }
-
-  async #waitFor({ end }: Round): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, this.#answerMaxMs);
-    });
-    await Promise.race([end, late]);
-    clearTimeout(timer);
   }
 
   #describeHanging(index: number): FolderLook {

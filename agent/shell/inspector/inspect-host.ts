@@ -1,8 +1,8 @@
 /** Looks at the host for the needs of every node: a state folder, and names that mean nodes. */
-import { networkInterfaces } from "node:os";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { type HostsLine, readHostsLines } from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
+import { listOwnAddresses } from "../host/index.ts";
 import { type FolderLook, type FolderLookPorts, FolderLooks } from "./folder-looks.ts";
 
 /** The parts of a host that are looked at. */
@@ -61,10 +61,7 @@ export function openHostLooks(
 /** Node.js leaves out an interface whose cable is out, so it is asked only if `ip` fails. */
 async function listAddresses(table?: Pick<AddressTable, "list">): Promise<readonly string[]> {
   const shown = await table?.list().catch(() => undefined);
-  if (shown !== undefined) return shown.map(({ ip }) => ip).sort();
-  return Object.values(networkInterfaces())
-    .flatMap((each = []) => each.map(({ address }) => address))
-    .sort();
+  return (shown?.map(({ ip }) => ip) ?? listOwnAddresses()).sort();
 }
 
 /** Folders of one file system are one disk. */

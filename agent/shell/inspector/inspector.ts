@@ -81,7 +81,7 @@ export interface Inspector {
 export function openInspector(ports: InspectorPorts): Inspector {
   const running = new RunningInspector(ports);
   running.start();
-  return { inspectNow: (askId) => running.inspectNow(askId), close: () => running.close() };
+  return running;
 }
 
 /** The reasons for one look at everything. */
@@ -92,7 +92,7 @@ interface WholeLook {
   readonly isRoutine: boolean;
 }
 
-class RunningInspector {
+class RunningInspector implements Inspector {
   readonly #ports: InspectorPorts;
   readonly #digests = new FileDigests();
   readonly #abort = new AbortController();
@@ -249,22 +249,20 @@ class RunningInspector {
     // A resource that cannot be looked at is compared by its last facts, or all would seem to be
     // gone.
     const facts = before?.facts ?? [];
-    const without = (finding: ReadinessFinding): ResourceInspection => {
-      return { resource, findings: [finding], facts };
-    };
+    const only = (finding: ReadinessFinding) => ({ resource, findings: [finding], facts });
     const maxMs = this.#ports.resourceMaxMs ?? RESOURCE_MAX_MS;
-    const late = without(warning(`the check did not end within ${maxMs / 1000} s`));
+    const late = only(warning(`the check did not end within ${maxMs / 1000} s`));
     if (this.#hanging.has(resource)) return late;
     if (this.#hanging.size >= HANGING_MAX) {
       const others = [...this.#hanging].join(" and ");
-      return without(warning(`not checked: the checks of ${others} do not end`));
+      return only(warning(`not checked: the checks of ${others} do not end`));
     }
     const signal = withTimeLimit(this.#abort.signal, maxMs);
     try {
       const agent = await this.#findResourceAgent(renderResourceAgentName(order.agent));
       if (typeof agent === "string") {
         this.#last.delete(key);
-        return { ...without(blocker(agent)), facts: [] };
+        return { ...only(blocker(agent)), facts: [] };
       }
       const context = {
         ...questionContext(order, this.#ports, signal),
@@ -275,7 +273,7 @@ class RunningInspector {
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.
       const reason = reasonLine(messageOf(error));
-      return without(warning(`the check failed unexpectedly: ${reason}`));
+      return only(warning(`the check failed unexpectedly: ${reason}`));
     }
   }
 

@@ -6,6 +6,7 @@ import {
   type ShownFile,
 } from "../../core/model/index.ts";
 import type { FileReader } from "../../ports/index.ts";
+import { codeOf } from "../host/index.ts";
 import type { ReadReportPart } from "../reports/index.ts";
 
 const SHOWN_MAX_BYTES = 64 * 1024;
@@ -47,7 +48,6 @@ async function readShown(name: string): Promise<ShownFile> {
     const text = await readFile(name, "utf8");
     return text.includes("\0") ? without("not a text file") : { name, text, problem: "" };
   } catch (error) {
-    const isAbsent = error instanceof Error && "code" in error && error.code === "ENOENT";
-    return without(isAbsent ? "is not there" : String(error));
+    return without(codeOf(error) === "ENOENT" ? "is not there" : String(error));
   }
 }

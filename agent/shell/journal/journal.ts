@@ -9,6 +9,7 @@ import {
   isEventCode,
   type NodeName,
 } from "../../core/model/index.ts";
+import { withinMs } from "../clock/index.ts";
 import type { LogEvent, WriteLog } from "../log/index.ts";
 import { EventFiles, type EventPage, type EventQuery } from "./event-files.ts";
 
@@ -140,8 +141,7 @@ class DiskJournal implements Journal {
   }
 
   async close(): Promise<void> {
-    const late = new Promise((resolve) => setTimeout(resolve, CLOSE_MAX_MS).unref());
-    await Promise.race([this.#write(), late]);
+    await withinMs(this.#write(), CLOSE_MAX_MS);
   }
 
   #writeWhenQuiet(sinceMs: number): void {
@@ -221,10 +221,4 @@ function noted(code: EventCode, fields: LogEvent["fields"]): Noted {
     atMonotonicMs: Number(process.hrtime.bigint() / 1_000_000n),
     fields: Object.fromEntries(texts),
   };
-}
-
-/** The number of the last of these events, or the one that was known before. */
-export function lastOf(events: readonly ClusterEvent[], before: number): number {
-  const last = events.at(-1);
-  return last === undefined ? before : eventNumber(last);
 }

@@ -7,12 +7,13 @@ import {
   type ApiReply,
   type ApiRequest,
   type ClusterEvent,
+  eventNumber,
   eventsFileName,
   type NodeName,
   type ShownFile,
 } from "../../core/model/index.ts";
 import { decodeEvent, encodeEvent } from "../../wire/index.ts";
-import { type Journal, lastOf } from "./journal.ts";
+import type { Journal } from "./journal.ts";
 
 /** Time for which a question waits for an event: less than the asking node waits for an answer. */
 const WAIT_MAX_MS = 60_000;
@@ -43,31 +44,23 @@ export function openEventTeller(
     const askedAt = performance.now();
     const query = { after, sinceMs: 0, countMax: EVENTS_AT_ONCE };
     const read = async () => (await journal.read(node, query)).events;
-    const written = waitFor(waiting);
+    let wake = (): void => {};
+    const written = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    // Listens before it reads, so that an event written in between is not missed.
+    const timer = setTimeout(wake, WAIT_MAX_MS).unref();
+    waiting.add(wake);
     const known = await read();
-    if (known.length === 0) await written.promise;
-    written.end();
+    if (known.length === 0) await written;
+    clearTimeout(timer);
+    waiting.delete(wake);
     const events = known.length === 0 ? await read() : known;
     const answeredAtWallMs = readClock();
     const askedAtWallMs = answeredAtWallMs - Math.round(performance.now() - askedAt);
     const times: AnswerTimes = { askedAtWallMs, answeredAtWallMs };
     return { name, text: [JSON.stringify(times), ...linesOf(events)].join("\n"), problem: "" };
   };
-}
-
-/** Resolves when somebody calls what it adds to the set, or after a while. */
-function waitFor(waiting: Set<() => void>): { readonly promise: Promise<void>; end: () => void } {
-  let end = (): void => {};
-  const promise = new Promise<void>((resolve) => {
-    const timer = setTimeout(() => end(), WAIT_MAX_MS).unref();
-    end = () => {
-      clearTimeout(timer);
-      waiting.delete(end);
-      resolve();
-    };
-    waiting.add(end);
-  });
-  return { promise, end: () => end() };
 }
 
 function linesOf(events: readonly ClusterEvent[]): readonly string[] {
@@ -104,7 +97,8 @@ export function openPeerEvents(
       const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
       if (events === null) return;
       await journal.keep(peer, events);
-      after = lastOf(events, after);
+      const last = events.at(-1);
+      if (last !== undefined) after = eventNumber(last);
     }
   };
   return {

@@ -68,20 +68,16 @@ export function openLog(options: LogOptions): EventLog {
 }
 
 class BoundedLog {
-  readonly #node: string;
   readonly #options: LogOptions;
   #sinks: readonly Sink[];
   #lookedAtMs = performance.now();
   readonly #limit = new RateLimit();
-  readonly #onWritten: LogOptions["onWritten"];
   readonly #secrets: string[] = [];
   #droppedTimer: NodeJS.Timeout | null = null;
   #isClosed = false;
 
   constructor(options: LogOptions) {
     this.#options = options;
-    this.#node = options.node;
-    this.#onWritten = options.onWritten;
     // One logger a target: a journal that hangs must not keep lines from the file.
     this.#sinks = [fileSink(options), standardErrorSink(options)].flatMap((sink) => sink ?? []);
   }
@@ -93,8 +89,8 @@ class BoundedLog {
     if (nowMs - this.#lookedAtMs >= lookEveryMs) this.#lookForFile(nowMs);
     if (this.#limit.allows(event, nowMs)) {
       const shown = redactFields(fields, this.#secrets);
-      this.#send(level, event, { node: this.#node, ...shown });
-      this.#onWritten?.({ level, event, fields: shown });
+      this.#send(level, event, { node: this.#options.node, ...shown });
+      this.#options.onWritten?.({ level, event, fields: shown });
     } else {
       this.#sayDroppedLater();
     }
@@ -121,7 +117,7 @@ class BoundedLog {
       if (error?.code !== "ENOENT" || this.#isClosed) return;
       const [gone, ...others] = this.#sinks;
       const made = fileSink(this.#options);
-      if (gone?.isFile !== true || made === null) return;
+      if (gone?.stream !== null || made === null) return;
       this.#sinks = [made, ...others];
       void endOf(gone);
     });
@@ -129,7 +125,7 @@ class BoundedLog {
 
   #send(level: LogLevel, event: EventName, fields: LogEvent["fields"]): void {
     for (const sink of this.#sinks) {
-      if (waitingOf(sink) < 1) {
+      if (!isFull(sink)) {
         sink.unsent.count += 1;
         // Fields stand below a name of their own: `level` and `message` are winston's.
         sink.logger.log({ level, message: event, fields, atWallMs: Date.now() });
@@ -147,7 +143,7 @@ class BoundedLog {
   #sayDropped(): void {
     this.#droppedTimer = null;
     for (const { event, count } of this.#limit.takeDropped()) {
-      this.#send("warning", "linesDropped", { node: this.#node, of: event, count });
+      this.#send("warning", "linesDropped", { node: this.#options.node, of: event, count });
     }
   }
 }
@@ -156,15 +152,12 @@ class BoundedLog {
 interface Sink {
   readonly logger: Logger;
   readonly stream: Writable | null;
-  readonly isFile: boolean;
   /** Lines given to the logger that its transport has not yet taken. */
   readonly unsent: { count: number };
 }
 
-/** Fill level of a sink, by the lines that it has taken and not yet handed on: 1 is full. */
-function waitingOf({ stream, unsent }: Sink): number {
-  const bytes = stream?.writableLength ?? 0;
-  return Math.max(unsent.count / LINES_WAITING_MAX, bytes / BYTES_WAITING_MAX);
+function isFull({ stream, unsent }: Sink): boolean {
+  return unsent.count >= LINES_WAITING_MAX || (stream?.writableLength ?? 0) >= BYTES_WAITING_MAX;
 }
 
 function fileSink({ file, fileMaxBytes }: LogOptions): Sink | null {
@@ -210,7 +203,7 @@ function sinkOf(
   transport.on("logged", () => {
     unsent.count -= 1;
   });
-  return { logger, stream, isFile: stream === null, unsent };
+  return { logger, stream, unsent };
 }
 
 function lineFormat(hasPriority: boolean): ReturnType<typeof format.printf> {

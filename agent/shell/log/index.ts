@@ -1,10 +1,3 @@
-export { type EventLog, type LogOptions, openLog } from "./event-log.ts";
-export type {
-  EventName,
-  LogEvent,
-  LogFields,
-  LogLevel,
-  ShellEventName,
-  WriteLog,
-} from "./event-names.ts";
+export { type EventLog, openLog } from "./event-log.ts";
+export type { LogEvent, WriteLog } from "./event-names.ts";
 export { hideSecrets } from "./redact-fields.ts";

@@ -28,18 +28,17 @@ export function redactFields(fields: LogFields, secrets: readonly string[]): Log
 export function hideSecrets(command: string, secrets: readonly string[] = []): string {
   // As they are, and as a command line quotes them.
   const written = secrets.flatMap((secret) => [secret, secret.replaceAll("'", "'\\''")]);
-  const hidden = redactText(withoutSecrets(command, written), []);
-  const isLong = hidden.length > COMMAND_MAX_CHARACTERS;
-  return isLong ? `${hidden.slice(0, COMMAND_MAX_CHARACTERS)}…` : hidden;
+  return cut(redactText(withoutSecrets(command, written), []), COMMAND_MAX_CHARACTERS);
 }
 
 function redactText(text: string, secrets: readonly string[]): string {
   const known = secrets
     .reduce((left, secret) => left.replaceAll(secret, HIDDEN), text)
     .replace(LONG_HEXADECIMAL, HIDDEN);
-  const hidden = withoutAssignedSecrets(known);
   // Cut last: half of a secret would no longer be recognised.
-  return hidden.length > VALUE_MAX_CHARACTERS
-    ? `${hidden.slice(0, VALUE_MAX_CHARACTERS)}…`
-    : hidden;
+  return cut(withoutAssignedSecrets(known), VALUE_MAX_CHARACTERS);
+}
+
+function cut(text: string, charactersMax: number): string {
+  return text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
 }

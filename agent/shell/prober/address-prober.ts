@@ -3,6 +3,7 @@ import { BlockList, isIPv6 } from "node:net";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import type { ProbeAnswer, ProbeTarget } from "../../core/model/index.ts";
 import type { AddressProber } from "../../ports/index.ts";
+import type { Asking } from "../addresses/index.ts";
 import { askHost } from "./ask-host.ts";
 
 /** Ports that the prober needs. */
@@ -14,11 +15,6 @@ export interface ProberPorts {
    */
   readonly ask: (place: ProbeTarget, how: Asking) => Promise<string | null>;
   readonly onProbed: (probeId: number, answers: readonly ProbeAnswer[]) => void;
-}
-
-interface Asking {
-  readonly waitMs: number;
-  readonly questions: number;
 }
 
 /** Makes the prober; all targets of one probe are asked at once. */

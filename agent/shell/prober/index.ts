@@ -1,1 +1,1 @@
-export { openProber, type ProberPorts } from "./address-prober.ts";
+export { openProber } from "./address-prober.ts";

@@ -25,32 +25,16 @@ export interface RecordingFiles {
   close(): Promise<void>;
 }
 
-/** Opens the folder when something is written first. */
-export function openRecordingFiles(ports: {
+/** The folder of the recordings, its size limit, and the log for failures. */
+export interface RecordingPorts {
   readonly folder: string;
   readonly log: WriteLog;
   readonly bytesMax?: number;
-}): RecordingFiles {
-  const files = new Files(ports.folder, ports.bytesMax ?? BYTES_MAX);
-  let hasFailed = false;
-  return {
-    beginFile: () => files.beginFile(),
-    write: (lines) => files.write(lines),
-    close: () => files.close(),
-    flush: async () => {
-      try {
-        await files.flush();
-        hasFailed = false;
-        return true;
-      } catch (error) {
-        const problem = messageOf(error);
-        const fields = { problem: `recording in ${ports.folder}: not written: ${problem}` };
-        if (!hasFailed) ports.log({ level: "warning", event: "recordingFailed", fields });
-        hasFailed = true;
-        return false;
-      }
-    },
-  };
+}
+
+/** Opens the files. Their folder is made at the first write. */
+export function openRecordingFiles(ports: RecordingPorts): RecordingFiles {
+  return new Files(ports);
 }
 
 /** Lines for one file. */
@@ -59,9 +43,11 @@ interface Batch {
   readonly lines: string[];
 }
 
-class Files {
+class Files implements RecordingFiles {
   readonly #folder: string;
   readonly #bytesMax: number;
+  readonly #log: WriteLog;
+  #hasFailed = false;
   #batches: Batch[] = [];
   #file: FileHandle | null = null;
   /** The time in the name of the latest file. */
@@ -69,7 +55,8 @@ class Files {
   /** Bytes of whole lines in it. */
   #size = 0;
 
-  constructor(folder: string, bytesMax: number) {
+  constructor({ folder, log, bytesMax = BYTES_MAX }: RecordingPorts) {
+    this.#log = log;
     this.#folder = folder;
     this.#bytesMax = bytesMax;
   }
@@ -84,13 +71,21 @@ class Files {
     else last.lines.push(lines);
   }
 
-  async flush(): Promise<void> {
+  async flush(): Promise<boolean> {
     const batches = this.#batches;
     this.#batches = [];
-    for (const { isNew, lines } of batches) {
-      if (isNew) await this.#openNext();
-      await this.#append(Buffer.from(lines.join("")));
+    try {
+      for (const { isNew, lines } of batches) {
+        if (isNew) await this.#openNext();
+        await this.#append(Buffer.from(lines.join("")));
+      }
+      this.#hasFailed = false;
+    } catch (error) {
+      const fields = { problem: `recording in ${this.#folder}: not written: ${messageOf(error)}` };
+      if (!this.#hasFailed) this.#log({ level: "warning", event: "recordingFailed", fields });
+      this.#hasFailed = true;
     }
+    return !this.#hasFailed;
   }
 
   async #append(bytes: Buffer): Promise<void> {

@@ -1,6 +1,7 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CommandResult } from "../../../resource-agents/contract.ts";
+import type { runCommand } from "../../../resource-agents/index.ts";
 import { messageOf } from "../../core/base/index.ts";
 import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../../core/model/index.ts";
 
@@ -22,11 +23,7 @@ export interface ReportPorts {
   readonly programFolder: string;
   /** Brings to disk what a report should have. */
   readonly flush: () => Promise<void>;
-  readonly runCommand: (
-    command: string,
-    args: readonly string[],
-    options: { readonly timeoutMs: number },
-  ) => Promise<CommandResult>;
+  readonly runCommand: typeof runCommand;
 }
 
 /**
@@ -50,9 +47,7 @@ export function openReportParts(ports: ReportPorts): ReadReportPart {
 
 async function examine(name: string, ports: ReportPorts): Promise<ShownFile> {
   const words = ["doctor", "--here", "--output-format", "json"];
-  const program = join(ports.programFolder, "lbctl.cjs");
-  const timeoutMs = MAKE_MAX_MS;
-  const made = await ports.runCommand("nice", [process.execPath, program, ...words], { timeoutMs });
+  const made = await runLbctl(words, ports);
   if (made.kind === "notSpawned") return { name, text: "", problem: made.reason };
   const problem = made.stdout === "" ? made.stderr.slice(0, LINE_MAX_CHARACTERS) || made.kind : "";
   return { name, text: made.stdout, problem };
@@ -62,19 +57,21 @@ async function examine(name: string, ports: ReportPorts): Promise<ShownFile> {
 async function make(path: string, part: ReportPart, ports: ReportPorts): Promise<string> {
   await rm(path, { force: true });
   await ports.flush();
-  const program = join(ports.programFolder, "lbctl.cjs");
-  const words = [process.execPath, program, "report", "--here", "--to", path];
   const times = [
     ...(part.sinceMs === 0 ? [] : ["--since", new Date(part.sinceMs).toISOString()]),
     ...(part.untilMs === 0 ? [] : ["--until", new Date(part.untilMs).toISOString()]),
   ];
-  const timeoutMs = MAKE_MAX_MS;
-  const made = await ports.runCommand("nice", [...words, ...times], { timeoutMs });
+  const made = await runLbctl(["report", "--here", "--to", path, ...times], ports);
   if (made.kind === "notSpawned") return made.reason;
   if (made.kind === "timedOut") return `not made within ${MAKE_MAX_MS / 1000} s`;
   const [line = ""] = made.stderr.split("\n").filter((each) => each.startsWith("Error: "));
   if (made.status === 0) return "";
   return line.replace("Error: ", "").slice(0, LINE_MAX_CHARACTERS) || `status ${made.status}`;
+}
+
+function runLbctl(words: readonly string[], ports: ReportPorts): Promise<CommandResult> {
+  const program = [process.execPath, join(ports.programFolder, "lbctl.cjs")];
+  return ports.runCommand("nice", [...program, ...words], { timeoutMs: MAKE_MAX_MS });
 }
 
 async function readPart(path: string, number: number): Promise<string> {

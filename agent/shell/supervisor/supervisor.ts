@@ -20,7 +20,6 @@ export interface SupervisorPorts {
 
 /** The line to systemd; without systemd all calls do nothing. */
 export interface Supervisor {
-  readonly isSupervised: boolean;
   /** The agent serves; signs of life begin. */
   readonly ready: (status: string) => void;
   /** One line that `systemctl status` shows; the same one again is not sent. */
@@ -48,17 +47,10 @@ export function watchdogIntervalMs(environment: SupervisorEnvironment, pid: numb
 
 /** Opens the line to systemd. It is told by `systemd-notify`: the unit needs NotifyAccess=all. */
 export function openSupervisor(ports: SupervisorPorts): Supervisor {
-  const line = new NotifyLine(ports);
-  return {
-    isSupervised: isSupervised(ports.environment),
-    ready: (status) => line.ready(status),
-    status: (text) => line.status(text),
-    stopping: (status = "stopping") => line.send(["STOPPING=1", `STATUS=${status}`]),
-    close: () => line.close(),
-  };
+  return new NotifyLine(ports);
 }
 
-class NotifyLine {
+class NotifyLine implements Supervisor {
   readonly #ports: SupervisorPorts;
   readonly #socket: string;
   #last: Promise<void> = Promise.resolve();
@@ -74,12 +66,12 @@ class NotifyLine {
 
   ready(status: string): void {
     this.#told = statusLine(status);
-    this.#send(["READY=1", `STATUS=${this.#told}`]);
+    void this.#send(["READY=1", `STATUS=${this.#told}`]);
     const intervalMs = watchdogIntervalMs(this.#ports.environment, process.pid);
     if (intervalMs === null || this.#timer !== null) return;
     this.#timer = setInterval(() => {
       // A sign of life that is sent without looking would prove nothing.
-      if (this.#ports.isWell()) this.#send(["WATCHDOG=1"]);
+      if (this.#ports.isWell()) void this.#send(["WATCHDOG=1"]);
     }, intervalMs);
   }
 
@@ -87,7 +79,11 @@ class NotifyLine {
     const line = statusLine(text);
     if (line === this.#told) return;
     this.#told = line;
-    this.#send([`STATUS=${line}`]);
+    void this.#send([`STATUS=${line}`]);
+  }
+
+  stopping(status = "stopping"): Promise<void> {
+    return this.#send(["STOPPING=1", `STATUS=${status}`]);
   }
 
   close(): void {
@@ -96,7 +92,7 @@ class NotifyLine {
   }
 
   /** Resolves when the message has left or has failed. One child at a time, so in order. */
-  send(words: readonly string[]): Promise<void> {
+  #send(words: readonly string[]): Promise<void> {
     if (this.#socket === "") return Promise.resolve();
     if (this.#waiting >= MESSAGES_WAITING_MAX) {
       this.#logFailure(`${MESSAGES_WAITING_MAX} messages are already waiting`);
@@ -110,12 +106,6 @@ class NotifyLine {
       else this.#logFailure(problem);
     });
     return this.#last;
-  }
-
-  #send(words: readonly string[]): void {
-    this.send(words).catch((error: unknown) => {
-      throw error; // Failures of the child are values: only a broken invariant comes here.
-    });
   }
 
   #logFailure(reason: string): void {

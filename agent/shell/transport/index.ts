@@ -1,1 +1,1 @@
-export { type OpenTransport, openTransport, type TransportSettings } from "./message-transport.ts";
+export { type OpenTransport, openTransport } from "./message-transport.ts";

@@ -46,17 +46,11 @@ export function openTransport(settings: TransportSettings): OpenTransport {
   const { config, authkeys, incarnation, local } = settings;
   const sender = { incarnation, nodeId: local.id };
   const codec = createMessageCodec({ ...authkeys, clusterName: config.clusterName }, sender);
-  const transport = new MessageTransport(settings, codec);
-  return {
-    send: (packet) => transport.send(packet),
-    noteLink: (link, isUp) => transport.noteLink(link, isUp),
-    refused: () => transport.refused,
-    close: () => transport.close(),
-  };
+  return new MessageTransport(settings, codec);
 }
 
-class MessageTransport {
-  readonly refused: Partial<Record<RefusalCause, number>> = {};
+class MessageTransport implements OpenTransport {
+  readonly #refused: Partial<Record<RefusalCause, number>> = {};
   readonly #settings: TransportSettings;
   readonly #codec: MessageCodec;
   readonly #sockets = new Map<number, Socket>();
@@ -89,6 +83,10 @@ class MessageTransport {
     else this.#upLinks.delete(link);
   }
 
+  refused(): Partial<Record<RefusalCause, number>> {
+    return this.#refused;
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#retries) clearTimeout(timer);
@@ -104,7 +102,7 @@ class MessageTransport {
     const address = this.#settings.local.addresses[link];
     if (address === undefined || this.#isClosed) return;
     const socket = createSocket(isIPv6(address) ? "udp6" : "udp4");
-    socket.on("error", (error: NodeJS.ErrnoException) => this.#fail({ link, socket, error }));
+    socket.on("error", (error: NodeJS.ErrnoException) => this.#fail(link, socket, error));
     socket.on("message", (bytes) => this.#receive(bytes));
     socket.bind({ address, port: this.#port(), exclusive: true }, () => {
       this.#sockets.set(link, socket);
@@ -125,15 +123,10 @@ class MessageTransport {
   }
 
   #refuse(cause: RefusalCause): void {
-    this.refused[cause] = (this.refused[cause] ?? 0) + 1;
+    this.#refused[cause] = (this.#refused[cause] ?? 0) + 1;
   }
 
-  #fail(failure: {
-    readonly link: number;
-    readonly socket: Socket;
-    readonly error: NodeJS.ErrnoException;
-  }): void {
-    const { link, socket, error } = failure;
+  #fail(link: number, socket: Socket, error: NodeJS.ErrnoException): void {
     this.#sockets.delete(link);
     socket.close();
     if (error.code === "EADDRINUSE") {

@@ -9,6 +9,7 @@ import {
   readEtcdToken,
   type WitnessKeys,
 } from "../../wire/index.ts";
+import { codeOf } from "../host/index.ts";
 
 /** Answers are a few hundred bytes; a server that sends more is not etcd. */
 const ANSWER_BYTES_MAX = 64 * 1024;
@@ -154,8 +155,9 @@ function readSecret(path: string): string {
       throw new Error(`${path}: longer than ${FILE_MAX_BYTES} bytes`);
     return text;
   } catch (error) {
-    if (!(error instanceof Error) || !("code" in error)) throw error;
-    const found = error.code === "ENOENT" ? "does not exist" : `cannot be read (${error.code})`;
+    const code = codeOf(error);
+    if (code === "") throw error;
+    const found = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
     throw new Error(`${path} ${found} on this host`, { cause: error });
   }
 }

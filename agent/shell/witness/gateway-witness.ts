@@ -63,7 +63,6 @@ function keepPinging(start: () => ChildProcess, onReply: () => void): void {
       if (REPLY.test(line)) onReply();
     },
     onTooLong: () => child.kill(),
-    onEnd: () => {},
   });
 }
 
