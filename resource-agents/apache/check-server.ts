@@ -7,6 +7,7 @@ import {
   fetchOptions,
   fetchPage,
   findDeepHere,
+  portOf,
   REQUEST_TIMEOUT_MAX_MS,
   readWebChecks,
   runChecksUntil,
@@ -16,7 +17,6 @@ import {
 import { describeServer, findParent, type Server } from "./server.ts";
 import { adviseOnStatus, findStatusPlace } from "./status-page.ts";
 
-const PORT_DEFAULT = 80;
 const STATUS_REFUSED: readonly number[] = [401, 403, 404];
 const HTML_END = /<\/ *html *>/i;
 const HTML_END_OR_AUTO = /<\/ *html *>|BusyWorkers/i;
@@ -39,9 +39,14 @@ export async function explainStatus(server: Server): Promise<string | null> {
   const page = await fetchPage(url, options);
   if (page.kind === "answered") return null;
   // The kernel accepts connections for a server that hangs.
-  if (page.isLate) return `port ${url.port || PORT_DEFAULT}: ${page.reason}`;
+  if (page.isLate) return explainPort(url, page.reason);
   const refusal = await tryConnect(url, options);
-  return refusal === null ? null : `port ${url.port || PORT_DEFAULT}: ${refusal}`;
+  return refusal === null ? null : explainPort(url, refusal);
+}
+
+/** The message for a port that gave no answer. */
+export function explainPort(url: URL, reason: string): string {
+  return `port ${portOf(url)}: ${reason}`;
 }
 
 /**
