@@ -40,10 +40,12 @@ export async function loadExternalResourceAgent(
   const { ocfRoot = OCF_ROOT_DEFAULT, initFolder = INIT_FOLDER_DEFAULT } = folders;
   const [standard = "", ...parts] = name.split(":");
   const rest = parts.join(":");
-  if (standard === "systemd" && isUnitName(rest)) {
-    return rest.endsWith("@") || rest.includes("@.")
-      ? unavailable(`agent "${name}": a template, expected an instance such as ${rest}1`)
-      : { kind: "loaded", agent: systemdAgent(rest) };
+  if (standard === "systemd") {
+    const template = /^(.+@)(?:\.|$)/.exec(rest)?.[1];
+    if (template !== undefined) {
+      return unavailable(`agent "${name}": a template, expected an instance such as ${template}1`);
+    }
+    if (isUnitName(rest)) return { kind: "loaded", agent: systemdAgent(rest) };
   }
   if (standard === "lsb" && isScriptName(rest)) {
     return loadLsbScript(rest, { folder: initFolder, standard });
