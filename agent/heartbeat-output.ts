@@ -3,19 +3,19 @@ import type { HeartbeatReport } from "./core/model/index.ts";
 import { openOutput } from "./shell/heartbeat/index.ts";
 import { encodeHeartbeatLine } from "./wire/index.ts";
 
-/** Output that the agent has not read: beyond it reports that repeat themselves are left out. */
+/** Limit of unread output. Beyond it, periodic reports are dropped. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 
 const output = openOutput();
 
-/** Tells the agent; what repeats itself is left out while the agent does not read. */
+/** Sends a report. Periodic reports are dropped while the agent is not reading. */
 export function report(line: HeartbeatReport): void {
   const isDispensable = ["counters", "peerFacts", "packetsRefused"].includes(line.kind);
   if (isDispensable && output.writableLength > OUTPUT_BYTES_MAX) return;
   output.write(encodeHeartbeatLine(line));
 }
 
-/** The process cannot go on: the agent hears why, and it ends. */
+/** Reports a fatal error to the agent, and ends the process. */
 export function fatal(text: string): void {
   report({ kind: "fatal", text });
   exitAfterReports(1);

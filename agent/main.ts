@@ -86,8 +86,8 @@ function openDiskOrEnd(folder: string, log: EventLog): OpenDisk {
 }
 
 /**
- * The input that the core starts from: the configuration on disk, or an empty one that any other
- * replaces.
+ * The core's initial input. Its configuration is the one on disk, or else an empty one that any
+ * other configuration replaces.
  */
 function startOf(files: ClusterFiles, disk: OpenDisk): AgentStart {
   const { config, localNode } = files;

@@ -9,12 +9,12 @@ export interface ReplayAnswer {
   readonly status: 0 | 1 | 2;
   /** Lines about the replay, for standard output. */
   readonly lines: readonly string[];
-  /** Reason why there is no replay, or not a whole one. */
+  /** Reason why the replay is missing or incomplete. */
   readonly problem?: string;
 }
 
 /**
- * Status 0: this release decides the same. 1: not the same, or the file is not a whole recording.
+ * Status 0: this release decides the same. 1: it decides differently, or the recording is damaged.
  */
 export function replayFile(words: readonly string[]): ReplayAnswer {
   const [path] = words;

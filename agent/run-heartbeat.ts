@@ -1,6 +1,6 @@
 /**
- * The parts of the running heartbeat process: the two machines of the driver make the decisions,
- * and their sockets, pipes and timer are here.
+ * Sockets, pipes and timer of the running heartbeat process. The two state machines of the driver
+ * make the decisions.
  */
 import { randomBytes } from "node:crypto";
 import { ADDRESSES_OF_SECOND } from "./core/guard/index.ts";
@@ -46,7 +46,9 @@ interface Running {
   readonly driver: HeartbeatDriver;
 }
 
-/** Opens sockets and machines; null: that cannot be done, and the process ends. */
+/**
+ * Opens the sockets and starts the driver. Null: the configuration is bad, and the process ends.
+ */
 export function runHeartbeat(configure: Configure, scheduling: Scheduling): HeartbeatDriver | null {
   const { config, localNode } = configure;
   const local = config.nodes.find(({ name }) => name === localNode);
@@ -171,7 +173,7 @@ function withMeasures(line: HeartbeatReport, driver: HeartbeatDriver): Heartbeat
   return { ...line, counters: { ...line.counters, ...driver.measures() } };
 }
 
-/** The one timer for all that waits for time to pass. */
+/** The single timer that serves all deadlines. */
 function openTimer(wake: () => void): HeartbeatPorts["wakeAt"] {
   let timer: NodeJS.Timeout | null = null;
   let wakesAt: number | null = null;
@@ -188,7 +190,7 @@ function openTimer(wake: () => void): HeartbeatPorts["wakeAt"] {
 }
 
 function finish({ links, batch }: Running): void {
-  // The last packets are on their way before the sockets close.
+  // The delay lets the last packets leave before the sockets close.
   setTimeout(() => {
     links.close();
     batch.close();

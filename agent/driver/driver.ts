@@ -26,7 +26,7 @@ import type {
 } from "../ports/index.ts";
 import type { StepRecorder } from "./step-recorder.ts";
 
-/** Everything that the agent needs of the world. */
+/** The agent's ports to the outside world. */
 export interface DriverPorts {
   readonly clock: Clock;
   readonly heartbeat: Heartbeat;
@@ -55,7 +55,7 @@ export const EVENTS_MAX = 10_000;
 export interface Driver {
   /** Takes an event; it is stepped at once, or after the one that is being stepped. */
   post(event: AgentEvent): void;
-  /** The state as it is between two steps, for checks. */
+  /** The state between two steps, for checks. */
   state(): AgentState;
 }
 

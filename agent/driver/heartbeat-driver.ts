@@ -42,14 +42,14 @@ import type {
 } from "../core/model/index.ts";
 import type { KernelAddresses, Watchdog } from "../ports/index.ts";
 
-/** Everything that the process needs of the world. */
+/** The process's ports to the outside world. */
 export interface HeartbeatPorts {
   readonly now: () => Instant;
   /** Calls `wake` once at this instant; replaces what was set before. Null: no call. */
   readonly wakeAt: (at: Instant | null) => void;
-  /** An instant of the host's monotonic clock on the clock of this process. */
+  /** Converts a time on the host's monotonic clock to the clock of this process. */
   readonly instantOf: (hostMonotonicMs: number) => Instant;
-  /** Calls back once all that waits in pipes and sockets has been read. */
+  /** Calls back once all pending input of pipes and sockets has been read. */
   readonly afterInput: (then: () => void) => void;
   readonly sendToken: (token: Token) => void;
   readonly noteRefused: (cause: "stale" | "malformed") => void;
@@ -57,7 +57,7 @@ export interface HeartbeatPorts {
   readonly placeOf: (ip: string, nic: string) => AddressPlace;
   readonly kernel: KernelAddresses;
   readonly watchdog: Watchdog;
-  /** The farewell begins: if it cannot be sent the process ends anyway. */
+  /** Called when the farewell begins. The process must end even if the farewell cannot be sent. */
   readonly beginFarewell: () => void;
   /** The last farewell was sent. */
   readonly finish: () => void;
@@ -82,7 +82,7 @@ export class HeartbeatDriver {
   #membership: Membership;
   #guard: Guard;
   #isStepping = false;
-  /** Until then all tokens are lost, as a drill wants it. */
+  /** All tokens are dropped until this instant, for a drill. */
   #mutedUntil: Instant = 0;
   #wakesAt: Instant | null = null;
   #delays = NO_PEAK;
@@ -121,7 +121,7 @@ export class HeartbeatDriver {
     };
   }
 
-  /** A sealed token of another process came. */
+  /** Takes an authenticated token from another process. */
   receive(token: Token): void {
     if (this.#isMuted()) return;
     const now = this.#ports.now();
@@ -163,12 +163,12 @@ export class HeartbeatDriver {
         this.#post({ to: "membership", event: { ...command, kind: "factsAdvertised" } });
         break;
       case "peerSilent":
-        // A token that waits in the sockets may say otherwise.
+        // A token that is still unread may show that the peer is alive.
         this.#ports.afterInput(() => this.#post({ to: "membership", event: command }));
         break;
       case "holdLease":
       case "releaseLease":
-        // After a stall the pipe is read before the sockets, which say what has happened meanwhile.
+        // After a stall the pipe is read first, but the sockets may hold news that matters.
         this.#ports.afterInput(() => this.#performLease(command));
         break;
       case "keepAddresses": {
@@ -323,7 +323,7 @@ export class HeartbeatDriver {
     });
   }
 
-  /** One timer for all: each further one would wake the process at times of its own. */
+  /** Both machines share one timer: each further timer would cost wake-ups of its own. */
   #arm(): void {
     const deadline = nextDeadline(this.#membership);
     this.#wakesAt = deadline === null ? null : earlier(deadline, guardDeadline(this.#guard));

@@ -14,7 +14,7 @@ export function openAnswers(
 ): (request: ApiRequest) => Promise<ApiReply> {
   return async (request) => {
     if (request.kind === "getStatus") {
-      // Somebody may have settled a configuration that was set aside, by removing its file.
+      // An operator may have removed the file of a configuration that was set aside.
       post(parts, { kind: "setAsideListed", copies: parts.settings.disk.listSetAside() });
     }
     const reply = await parts.requests.handle(request);

@@ -10,7 +10,7 @@ import type { NodeParts } from "./node-parts.ts";
 const EXIT_MAX_MS = 5000;
 
 /**
- * Time for which the addresses outlive an agent that is being restarted. The new agent is there in
+ * Time for which the addresses outlive an agent that is being restarted. The new agent is up in
  * half a second, on a slow machine in a few; if none comes, the peer takes the service over after
  * this time.
  */
@@ -19,7 +19,7 @@ const RESTART_HOLD_SEC = 10;
 /** A port or the socket is taken, or the heartbeat process cannot run: a restart would not help. */
 export const EXIT_UNUSABLE_HOST = 3;
 
-/** A signal: a stop, or under systemd perhaps the first half of a restart. */
+/** Handles a signal: a stop or, under systemd, perhaps the first half of a restart. */
 export function endNode(parts: NodeParts): void {
   endsInRestart({
     environment: parts.settings.environment,
@@ -44,7 +44,7 @@ function leave(parts: NodeParts): void {
   void parts.requests.handle({ kind: "command", command, by, atWallMs: Date.now() });
 }
 
-/** Something is broken that the agent cannot go on with: one clear line, and the process ends. */
+/** Ends the process after a fatal error, with one clear line. */
 export function failNode(parts: NodeParts, line: string, status = 1): void {
   if (parts.isEnding) return;
   process.stderr.write(`lb-agent: ${visibleLine(line)}\n`);
@@ -54,8 +54,8 @@ export function failNode(parts: NodeParts, line: string, status = 1): void {
 }
 
 /**
- * Closes the ports one after the other, and ends the process. After a failure the heartbeat
- * process loses its pipe with this process, and lets go itself.
+ * Closes the ports one after the other, and ends the process. After a failure the pipe to the
+ * heartbeat process is cut, and that process releases the addresses by itself.
  */
 export async function closeNode(
   parts: NodeParts,
@@ -64,7 +64,7 @@ export async function closeNode(
 ): Promise<void> {
   if (parts.isEnding) return;
   parts.isEnding = true;
-  // A node without a core keeps no address: nothing is waited for before that.
+  // A node whose core has failed must not keep addresses, so this comes before any waiting.
   if (status !== 0) parts.heartbeat?.abandon();
   setTimeout(() => process.exit(status), EXIT_MAX_MS).unref();
   await parts.supervisor?.stopping(describeEnd(parts, status, holdForSec));

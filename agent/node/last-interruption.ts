@@ -11,17 +11,17 @@ import type { ClusterEvent, Interruption, NodeName } from "../core/model/index.t
 import { withinMs } from "../shell/clock/index.ts";
 import type { Journal } from "../shell/journal/index.ts";
 
-/** The cause of an interruption is no older than this, and its end no later. */
+/** A search reaches back this much further, so that it includes the cause of an interruption. */
 const AROUND_MS = 3_600_000;
-/** The newest events of each node that are judged: months of a quiet pair. */
+/** Most events of each node that are searched: months of a quiet pair. */
 const EVENTS_MAX = 3000;
-/** A status waits for a search no longer than this, and then tells what was known before. */
+/** A status waits for a search no longer than this, and then shows the previous result. */
 const PATIENCE_MS = 100;
 
-/** Tells the last interruption; null: none is known. Never rejects. */
+/** Finds the last interruption; null: none is known. Never rejects. */
 export type TellInterruption = (facts: OutageFacts) => Promise<Interruption | null>;
 
-/** Looks at new events only when somebody asks: an idle node does nothing. */
+/** Searches new events only on request: an idle node does nothing. */
 export function openInterruptions(
   journal: Journal,
   nodes: readonly NodeName[],

@@ -51,14 +51,14 @@ export interface NodeParts {
   readonly noteChanges: (state: AgentState) => void;
   /** Ports that are neither open yet nor known to wait for an address. */
   readonly unopened: Set<"tokens" | "messages">;
-  /** True once the supervisor was told that this node has joined, or is alone. */
+  /** True once the supervisor was notified that this node has joined, or is alone. */
   isReady: boolean;
-  /** Time of the last look at the line for the supervisor, and the line as it was then. */
+  /** Time at which the supervisor's status line was last computed, and its text then. */
   lookedAt: number;
   statusSeen: string;
-  /** Number of times that the core's loop came to its end. */
+  /** Number of completed turns of the core's loop. */
   coreTurns: number;
-  /** Number of operations that have ended, or have ended differently from the last time. */
+  /** Number of operation reports. A recurring monitor reports only when it has news. */
   operationsEnded: number;
   isEnding: boolean;
 }

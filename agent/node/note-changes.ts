@@ -2,8 +2,8 @@ import { type AgentState, looksTheSame } from "../core/agent/index.ts";
 import type { StatusWatch } from "../shell/api/index.ts";
 
 /**
- * Tells clients that watch the status when to look again. To be called at the end of each turn of
- * the core: it comes once a second even while nothing happens, and then it finds new events.
+ * Wakes the clients that watch the status when it may have changed. Call it at the end of each turn
+ * of the core. A turn comes once a second even on an idle node, so new events are noticed too.
  */
 export function openChangeNotes(
   watch: Pick<StatusWatch, "isWatched" | "noteChange">,

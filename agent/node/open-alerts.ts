@@ -1,4 +1,4 @@
-/** Calls alert agents for what happens, aside from everything that the cluster does. */
+/** Calls alert agents for events, independently of the cluster's own work. */
 import { join } from "node:path";
 import {
   type AlertsEvent,
@@ -37,7 +37,7 @@ interface AlertParts {
   readonly isEnding: boolean;
 }
 
-/** Begins to listen to what happens. */
+/** Subscribes to the events of the journal. */
 export function openAlerts(parts: AlertParts): OpenAlerts {
   const { start, events, programFolder, log } = parts.settings;
   const ports: AlertPorts = {

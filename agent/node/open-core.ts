@@ -57,7 +57,7 @@ interface CoreParts {
   readonly link: LinkQuestions;
 }
 
-/** Opens the driver of the core, and all that it needs. */
+/** Opens the driver of the core, and its ports. */
 export function openCore(parts: NodeParts, { addresses, agents, link }: CoreParts): void {
   const { settings, requests } = parts;
   const log = settings.log.write;
@@ -124,13 +124,13 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
     operationsEnded: () => parts.operationsEnded,
     onInspected: (event) => {
       post(parts, event);
-      // An address that came while the node was busy was not taken for a stray then.
+      // An address that appeared while the node was busy has not been checked for being a stray.
       strays.look();
     },
   });
 }
 
-/** The driver arms its timer at the end of each turn of its loop: others act on the state then. */
+/** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */
 function withTurnEnds(
   clock: Clock,
   { parts, strays }: { readonly parts: NodeParts; readonly strays: StrayAddresses },

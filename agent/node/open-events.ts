@@ -1,4 +1,4 @@
-/** Connects the journal of this node with the core: questions of clients, and of the other node. */
+/** Connects this node's journal with the core, with clients and with the other node. */
 import { type AgentStart, type AgentState, isWorkUnderWay } from "../core/agent/index.ts";
 import { outageFacts } from "../core/journal/index.ts";
 import type { ClusterStatus, Interruption, ShownFile } from "../core/model/index.ts";
@@ -21,23 +21,23 @@ export interface OpenEvents {
     readonly handle: OpenRequests["handle"];
     readonly state: () => AgentState | undefined;
   }) => void;
-  /** For clients. */
+  /** Reads events for clients. */
   readonly read: Journal["read"];
   readonly onKept: Journal["onKept"];
   readonly count: Journal["keptCount"];
-  /** For a status that has these resources; null: none is known. Never rejects. */
+  /** The last interruption of these resources; null: none is known. Never rejects. */
   readonly lastInterruption: (
     resources: ClusterStatus["resources"],
   ) => Promise<Interruption | null>;
-  /** For the other node; see `openEventTeller`. */
+  /** Answers the other node's queries; see `openEventTeller`. */
   readonly tell: (name: string, after: number) => Promise<ShownFile>;
   /** True while there is work that nothing may delay. */
   readonly isBusy: () => boolean;
-  /** Writes what waits. Never rejects. */
+  /** Writes the pending events. Never rejects. */
   readonly close: () => Promise<void>;
 }
 
-/** The events around this journal. Until `connect` they are only kept. */
+/** Wraps the journal. Until `connect` is called, events are only stored. */
 export function openEvents(
   journal: Journal,
   { config, localNode }: Pick<AgentStart, "config" | "localNode">,

@@ -13,7 +13,7 @@ import { type OpenTransport, openTransport } from "../shell/transport/index.ts";
 import { EXIT_UNUSABLE_HOST, failNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
 
-/** Starts the heartbeat process and tells it what it has to know. */
+/** Starts the heartbeat process and configures it. */
 export function openHeartbeat(parts: NodeParts): Heartbeat {
   const { start, files, disk, programFolder, runFolder, environment } = parts.settings;
   stopLeftWatchdog(runFolder, start.config);
@@ -41,7 +41,7 @@ export function openHeartbeat(parts: NodeParts): Heartbeat {
   return heartbeat;
 }
 
-/** True when the core's loop takes an event and comes to its end: this is what a ping asks. */
+/** True when the core's loop completes a turn for an event, which is what a ping checks. */
 function turnsCore(parts: NodeParts): boolean {
   const turns = parts.coreTurns;
   parts.signs.noteHeard();

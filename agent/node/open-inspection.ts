@@ -29,12 +29,12 @@ import {
 
 type InUse = Pick<ClusterFiles, "configHash" | "authkeys">;
 
-/** The parts that a node's looks at itself need. */
+/** The parts of a node that its inspections need. */
 export interface InspectionParts {
   readonly settings: Pick<InspectorPorts["host"], "stateFolder" | "logFolder"> & {
     readonly start: AgentStart;
     readonly configFolder: string;
-    /** Those that the agent was started with. */
+    /** The files as they were when the agent started. */
     readonly files: InUse;
   };
   /** The ports that resource agents are given, and the way to find agents. */
@@ -55,7 +55,7 @@ export interface InspectionParts {
   readonly onInspected: (event: AgentEvent) => void;
 }
 
-/** Call it only once the node is there: the checks at its start must not delay it. */
+/** Starts the inspections. Call it after the core is running, so that they do not delay it. */
 export function openInspection(parts: InspectionParts): Inspector {
   const { settings, ports, driver, operationsEnded, onInspected } = parts;
   const { configFolder, stateFolder, logFolder, start, files } = settings;
@@ -89,7 +89,7 @@ export function openInspection(parts: InspectionParts): Inspector {
     occasion: () => {
       const state = driver.state();
       const changed = stamps.of(listDifferingFiles(state));
-      // The other node learns of a clock that was set by what comes of a look.
+      // An inspection's result is how the other node learns that the clock was set.
       const { cib, wallAheadMs } = state;
       return `${renderCibVersion(cib.version)} ${operationsEnded()} ${wallAheadMs} ${changed}`;
     },

@@ -1,4 +1,4 @@
-/** Records what the agent does, in pieces of time that are free. */
+/** Records what the agent does, in short slices of spare time. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import type { AgentState } from "../core/agent/index.ts";
@@ -16,19 +16,18 @@ const TURN_MAX_MS = 1;
 const REST_AFTER_FAILURE_MS = 300_000;
 /** Longest time that the last writes may take at the end of the process. */
 const END_MAX_MS = 1000;
-/** Longest end of an agent that has failed: the next one has to be back before its lease ends. */
+/** The same after a failure: the next agent has to be running before the lease ends. */
 const FAILED_END_MAX_MS = 100;
 
 /** The recorder of this process. */
 export interface OpenRecorder extends StepRecorder {
   /**
-   * The process ends because of a failure; if that was in a step, its event is kept with the
-   * reason.
+   * Notes a fatal failure. If it happened in a step, that step's event is recorded with the reason.
    */
   fail(reason: string): void;
-  /** Writes all that has happened so far, for somebody who reads the files. Never rejects. */
+  /** Writes all steps so far, so that the files can be read. Never rejects. */
   flush(): Promise<void>;
-  /** Writes what is left, as far as there is time. Never rejects. */
+  /** Writes the remaining steps, as far as time allows. Never rejects. */
   close(hasFailed: boolean): Promise<void>;
 }
 
@@ -40,8 +39,8 @@ export interface RecorderPorts {
 }
 
 /**
- * Opens the recorder. It has no timer: it looks whether there is something to write after a step,
- * and an agent has one at least each second.
+ * Opens the recorder. It has no timer: it checks for pending work after each step, and an agent
+ * steps at least once a second.
  */
 export function openRecorder(ports: RecorderPorts): OpenRecorder {
   return new ProcessRecorder(ports);
@@ -126,13 +125,13 @@ class ProcessRecorder implements OpenRecorder {
     if (!(await this.#files.flush())) this.#rest();
   }
 
-  /** Gives up the steps that wait. The next file begins with the state after them. */
+  /** Drops the pending steps. The next file begins with the state after them. */
   #rest(): void {
     this.#recorder.drop();
     this.#restsUntil = this.#now + REST_AFTER_FAILURE_MS;
   }
 
-  /** Some agents call a password `login`: their metadata say what it is. */
+  /** Some agents call a password `login`: only their metadata mark it as a secret. */
   async #askResourceAgents(): Promise<void> {
     for (const name of this.#recorder.unknownResourceAgents()) {
       const agent = await this.#findResourceAgent(name);

@@ -17,7 +17,7 @@ export interface OperationSurroundings {
   readonly addresses: AddressTable;
   readonly agents: ResourceAgentCatalogue;
   readonly requests: OpenRequests;
-  /** Hardware addresses of the other node; none: it has not told them. */
+  /** Hardware addresses of the other node; empty until it has reported them. */
   readonly peerMacs: () => readonly string[];
 }
 

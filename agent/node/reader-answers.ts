@@ -8,14 +8,14 @@ import { hideReply } from "../recording/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 
-/** A client waits 5 s for its answer. After this time, names alone tell the secrets. */
+/** A client waits only 5 s. After this time, secrets are recognised by their names alone. */
 const METADATA_MAX_MS = 2_000;
 
 type Handle = (request: ApiRequest) => Promise<ApiReply>;
 
 /**
- * Answers for clients that may read and not change: those of `handle`, without secrets. An agent is
- * asked once which of its parameters are secrets.
+ * Answers for read-only clients: the answers of `handle`, without secrets. An agent is asked once
+ * which of its parameters are secrets.
  */
 export function openReaderAnswers(
   handle: Handle,

@@ -1,6 +1,7 @@
 /**
  * Milliseconds count in a takeover, and a standby may not have seen one for months: its code would
- * be compiled just then. The core is pure, so the loss of the peer can be stepped through before.
+ * be compiled just then. The core is pure, so the loss of the peer can be stepped through in
+ * advance.
  */
 import { type AgentState, isWorkUnderWay, stepAgent } from "../core/agent/index.ts";
 import { type Instant, messageOf } from "../core/base/index.ts";
@@ -16,9 +17,9 @@ import type { Driver } from "../driver/index.ts";
 import { untilBeatMs } from "../shell/clock/index.ts";
 import type { WriteLog } from "../shell/log/index.ts";
 
-/** V8 forgets the code of what has not run for some minutes. */
+/** V8 discards compiled code that has not run for some minutes. */
 const REHEARSE_EVERY_MS = 10_000;
-/** More of them run the same code, and hold up this process: 200 for a third of a second. */
+/** More resources would run the same code, and block this process: 200 take a third of a second. */
 const RESOURCES_MAX = 4;
 
 /** Rehearses for as long as the process runs; a failure in a rehearsal is only logged. */
@@ -27,7 +28,7 @@ export function openRehearsals(driver: Driver, log: WriteLog): void {
     try {
       rehearseTakeover(driver.state(), Math.floor(performance.now()));
     } catch (error) {
-      // Even a broken invariant: it broke a state that is thrown away, and not that of this node.
+      // Even a broken invariant: it affects a throwaway state, not the state of this node.
       const reason = messageOf(error);
       log({ level: "error", event: "rehearsalFailed", fields: { reason } });
     }
@@ -54,7 +55,7 @@ export function rehearseTakeover(state: AgentState, now: Instant): readonly Agen
   return stepAgent(withFewResources(state), { kind: "heartbeat", report }, now).effects;
 }
 
-/** As if the cluster had only the first of its resources, and of the members of each group. */
+/** Reduces the state to the first few resources, and the first few members of each group. */
 function withFewResources(state: AgentState): AgentState {
   const { cib, localHistory, peerHistory } = state;
   const few = cib.resources.slice(0, RESOURCES_MAX).map((resource): Resource => {

@@ -1,7 +1,7 @@
 /**
  * The composition of a node: the core, its driver and all real ports. The ports find the driver
  * through `post`. They are opened before it, and report from later turns of the event loop only, so
- * that no event comes before the driver is there.
+ * no event arrives before the driver exists.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -88,5 +88,5 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     isWell: () => parts.signs.isWell(),
     log: log.write,
   });
-  await raisePriority(); // Last: a restarted agent has addresses to renew before.
+  await raisePriority(); // Last: a restarted agent must renew its addresses first.
 }

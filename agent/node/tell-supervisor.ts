@@ -1,8 +1,8 @@
-/** Tells the supervisor when the node is ready, and how it is. */
+/** Reports the node's readiness and status to the supervisor. */
 import { describeNode, isSettled } from "../core/agent/index.ts";
 import type { NodeParts } from "./node-parts.ts";
 
-/** Time between two looks at the line that this node has for the supervisor. */
+/** Interval at which the supervisor's status line is computed. */
 const STATUS_EVERY_MS = 500;
 
 /** The first turn after which this node is settled makes the unit ready. */
@@ -18,8 +18,7 @@ export function noteTurn(parts: NodeParts, now: number): void {
   }
   if (now - lookedAt < STATUS_EVERY_MS) return;
   const text = describeNode(driver.state(), now);
-  // A line that changes all the time is not told: a process is started for each line, and a
-  // takeover has no time for that.
+  // Only a stable line is sent: each line costs a process, and a takeover has no time for that.
   if (text === parts.statusSeen) supervisor.status(text);
   parts.lookedAt = now;
   parts.statusSeen = text;

@@ -6,7 +6,7 @@ export interface Place {
   readonly nic: string;
 }
 
-/** Names a place: the same however the address is written. */
+/** A key for the place that is the same for all spellings of the address. */
 export function placeKey({ ip, nic }: Place): string {
   return `${nic} ${canonicalIp(ip)}`;
 }

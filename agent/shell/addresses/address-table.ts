@@ -25,7 +25,7 @@ export interface AddressTablePorts {
   readonly log: WriteLog;
 }
 
-/** The table, and its end. */
+/** The table, with the calls that only the daemon uses. */
 export interface OpenAddressTable extends AddressTable {
   /** True for an address whose renewal this agent has asked for. */
   readonly isLeased: (place: Place) => boolean;
@@ -36,8 +36,8 @@ export interface OpenAddressTable extends AddressTable {
 }
 
 /**
- * The daemon's `AddressTable`: reads and changes through one warm `ip` child, so that a look at the
- * addresses forks nothing. `list` and `nics` reject when `ip` does not answer.
+ * The daemon's `AddressTable`: reads and changes through one warm `ip` child, so that reading the
+ * addresses costs no fork. `list` and `nics` reject when `ip` does not answer.
  */
 export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
   const batch = new IpBatch(ports.log);
@@ -67,7 +67,7 @@ class Table {
   readonly #batch: IpBatch;
   /** Addresses whose renewal was asked for and not surely ended, as `nic ip`. */
   readonly #leased = new Set<string>();
-  /** Reads the addresses. Each of hundreds of operations asks, and each answer has them all. */
+  /** Reads all addresses. Readings are shared, because hundreds of operations may ask at once. */
   readonly show = shareReadings(() => this.#show());
 
   constructor(ports: AddressTablePorts, batch: IpBatch) {
@@ -92,7 +92,7 @@ class Table {
   async holdForGood(request: AddressRequest): Promise<string | null> {
     const badWord = findBadWord(request);
     if (badWord !== null) return badWord;
-    // A renewal that goes on would give the permanent address a lifetime again.
+    // A continued renewal would give the permanent address a lifetime again.
     const leaseProblem = await this.#endLease(request);
     if (leaseProblem !== null) return leaseProblem;
     const { shown, problem } = await this.#batch.ask(replaceLine(request));
@@ -101,12 +101,12 @@ class Table {
       ({ prefixLength, remainingMs }) =>
         prefixLength === request.prefixLength && remainingMs === null,
     );
-    // The addresses that the kernel shows decide, not the words of `ip`.
+    // The addresses that the kernel shows decide, not the messages of `ip`.
     return isHeld ? null : `${nameOf(request)}: ${problem === "" ? "not there" : problem}`;
   }
 
   isLeased(place: Place): boolean {
-    // The kernel tells of each renewal, in the spelling of the keys.
+    // Fast path: the kernel reports every renewal, and already spells the address as the keys do.
     return this.#leased.has(`${place.nic} ${place.ip}`) || this.#leased.has(placeKey(place));
   }
 
@@ -114,8 +114,8 @@ class Table {
     const leaseProblem = await this.#endLease(address);
     let left = findAll(await this.show(), address);
     let problem = "";
-    // Removed with every prefix length that it has: stopped means that this host does not answer
-    // for it.
+    // The address is removed with every prefix length: "stopped" means that this host no longer
+    // answers for it.
     for (const each of left) {
       const answer = await this.#batch.ask(deleteLine(each));
       problem = answer.problem;
@@ -125,7 +125,7 @@ class Table {
     return leaseProblem;
   }
 
-  /** The lease counts as going on until the heartbeat process has said that it ended. */
+  /** The lease counts as active until the heartbeat process confirms its end. */
   async #endLease(address: Place): Promise<string | null> {
     const key = placeKey(address);
     if (!this.#leased.has(key)) return null;
@@ -143,7 +143,7 @@ function read(text: string, problem: string): Shown {
 
 function findAll(shown: Shown, place: Place): readonly KernelAddress[] {
   const ip = canonicalIp(place.ip);
-  // The kernel writes each in one way.
+  // The kernel's spelling is canonical already.
   return shown.addresses.filter((each) => each.ip === ip && each.nic === place.nic);
 }
 

@@ -26,12 +26,12 @@ export async function askAlone(
   const gapMs = how.waitMs / how.questions;
   let hasAnswered = false;
   for (let left = how.questions; left > 0 && !hasAnswered; left--) {
-    // A question goes out at once only where the kernel remembers nothing.
+    // The kernel sends a request at once only if it has no cached entry.
     await neighbours.forget(place.ip, place.nic);
     await neighbours.ask(place, mac);
     hasAnswered = await isConfirmed(place, { mac, gapMs, neighbours });
   }
-  // Packets from here must not go on to a machine that is silent.
+  // Packets from here must not keep going to a silent machine.
   if (!hasAnswered) await neighbours.forget(place.ip, place.nic);
   return hasAnswered;
 }

@@ -29,25 +29,25 @@ const WITHOUT_NEIGHBOURS = 0x8 | 0x10 | 0x80;
 const MAC = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/;
 
 /**
- * States of neighbours that have answered. Of many that are asked for hardly any has: the others
- * need not be read each time.
+ * States of neighbours that have answered. Few of the probed addresses ever answer, so the other
+ * entries need not be read each time.
  */
 const ANSWERED = "nud reachable nud stale nud delay nud probe nud permanent";
 
-/** Time for which one reading serves all who wait for an answer. */
+/** Time for which one reading is shared by all waiting callers. */
 const LIST_FRESH_MS = 2;
 
 /**
- * Asking the link who has an address, and telling it: the parts that leave this host. Where a third
- * machine has answered beside the other node, that node alone is asked.
+ * The address operations that use the network: asking who has an address, and announcing one. If a
+ * third machine has answered as well as the other node, only that node is asked.
  */
 export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce"> {
   /**
-   * The same as `whoHas`, but always asks, and so many times; its silences spare the next `whoHas`
-   * its waiting.
+   * Like `whoHas`, but always sends the given number of questions. If they go unanswered, the next
+   * `whoHas` need not wait.
    */
   readonly askAgain: (place: Place, how: Asking) => Promise<string | null>;
-  /** Notes the hardware addresses of all that have answered one question. */
+  /** Notes the hardware addresses of all hosts that answered one question. */
   readonly noteOwners: (place: Place, macs: readonly string[]) => void;
   /** Notes an address that is asked for together with the next one. */
   readonly expect: (place: Place) => void;
@@ -55,7 +55,7 @@ export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce">
   readonly close: () => void;
 }
 
-/** Opens the warm children with which the link is asked and told without a fork. */
+/** Starts the long-lived children that probe and announce addresses without a fork. */
 export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions {
   const batch = new IpBatch(log);
   // Started now: when a peer falls silent there is no time for a fork.
@@ -91,7 +91,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
   return {
     whoHas: async (ip, nic, waitMs) => {
       if (silences.take({ ip, nic }, waitMs)) return null;
-      // Addresses of the same group follow: they are asked for meanwhile.
+      // Other addresses of the group will start next, so they are probed at the same time.
       for (const place of expected.takeOthers({ ip, nic })) {
         askAgain(place, { waitMs, questions: 1 }).catch((error: unknown) => say(String(error)));
       }
@@ -103,7 +103,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
     announce: (request, { count, intervalMs }) => {
       announceAddress(request, { count, intervalMs, announcer, neighbours, log: say });
       const { ip, nic } = request;
-      // Later: other addresses may wait to be announced.
+      // Logged later: other addresses may be waiting to be announced.
       setImmediate(() => log({ level: "info", event: "addressAnnounced", fields: { ip, nic } }));
     },
     close: () => {
@@ -129,7 +129,7 @@ function batchedNeighbours(batch: IpBatch): AskableNeighbours {
       const { shown, problem } = await batch.ask(line, show);
       if (!/device/i.test(problem)) return shown;
     } catch {
-      // The child ended: the next one is asked, by a fork.
+      // The child ended: a new process is forked for this request.
     }
     const input = `${line ?? show}\n`;
     const words = ["-json", "-force", "-batch", "-"];
@@ -151,8 +151,8 @@ function batchedNeighbours(batch: IpBatch): AskableNeighbours {
   return {
     forget: async (ip, nic) => {
       if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !hasNeighbours(nic)) return;
-      // The kernel asks again for one that has failed. `del` would end the whole `ip` when there is
-      // none, and all who wait for it with it; `flush` reads the whole table for each.
+      // The kernel probes a failed entry again. `del` of a missing entry would end the `ip` child
+      // and fail all pending requests; `flush` reads the whole table each time.
       await change(`neigh replace ${ip} dev ${nic} nud failed`);
     },
     ask: async ({ ip, nic }, mac) => {
@@ -166,8 +166,8 @@ function batchedNeighbours(batch: IpBatch): AskableNeighbours {
 }
 
 /**
- * False for a loopback and the like: all that is sent there shares one entry of the kernel, and a
- * change of that would cut the interface off.
+ * False for a loopback and the like: all its traffic shares one neighbour entry, and changing that
+ * entry would cut the interface off.
  */
 function hasNeighbours(nic: string): boolean {
   try {

@@ -2,11 +2,11 @@ import { canonicalIp } from "../hints/index.ts";
 import { listOwnAddresses } from "../host/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
 
-/** Shortest time between two questions, in milliseconds: the answers are of use for as long. */
+/** Shortest time between two questions, in milliseconds: the answers stay valid that long. */
 const ASK_AGAIN_AFTER_MS = 500;
 const EXPECTED_MAX = 64;
 
-/** Ports that the collection looks at. */
+/** Ports that the list reads. */
 export interface ExpectedPorts {
   /** A monotonic clock in milliseconds. */
   readonly now: () => number;
@@ -15,8 +15,9 @@ export interface ExpectedPorts {
 }
 
 /**
- * Addresses that may have to be held here. Those that move together are started one after the
- * other, and each start waits for an answer of another owner: they are asked for with the first.
+ * Addresses that may have to be held here. Addresses that move together are started one after the
+ * other, and each start waits to see whether another host answers. So all of them are probed with
+ * the first.
  */
 export class ExpectedAddresses {
   readonly #ports: ExpectedPorts;
@@ -36,7 +37,10 @@ export class ExpectedAddresses {
     this.#places.set(key, { ip: place.ip, nic: place.nic });
   }
 
-  /** The others that are not on this host, at most once in a while; notes this one, too. */
+  /**
+   * Notes this address, and returns the others that are not on this host. Returns none if they were
+   * returned a moment ago.
+   */
   takeOthers(place: Place): readonly Place[] {
     this.note(place);
     const now = this.#ports.now();
@@ -44,7 +48,7 @@ export class ExpectedAddresses {
     this.#askedAt = now;
     const own = this.#ports.ownAddresses();
     const others = [...this.#places].filter(([key]) => key !== placeKey(place));
-    // The own address never answers: its silence would say nothing.
+    // A local address never answers, so its silence would prove nothing.
     return others.map(([, other]) => other).filter(({ ip }) => !own.has(canonicalIp(ip)));
   }
 }

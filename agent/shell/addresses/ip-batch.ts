@@ -10,7 +10,7 @@ const REQUESTS_WAITING_MAX = 256;
 const ERROR_LINES_MAX = 8;
 const OUTPUT_MAX_CHARACTERS = 16 * 1024 * 1024;
 
-/** The kernel's answer after the change, and the complaints of `ip` about it. */
+/** The kernel's answer after the change, and the error messages of `ip`. */
 export interface BatchAnswer {
   /** One line of JSON: the answer to the question; "" when the question itself failed. */
   readonly shown: string;
@@ -22,7 +22,7 @@ interface Waiting {
   readonly line: string | null;
   readonly show: string;
   readonly isRepeated: boolean;
-  /** The question, counted among all lines that the child was given. */
+  /** Line number of the question, among all lines that the child was given. */
   readonly lastLine: number;
   readonly errors: string[];
   readonly settle: (answer: BatchAnswer | Error) => void;
@@ -32,7 +32,7 @@ interface Waiting {
 const SHOW_ADDRESSES = "address show";
 
 /**
- * A warm `ip -json -force -batch -` child: no fork a request, 0.1 ms each. Every request is a
+ * A warm `ip -json -force -batch -` child: a request takes 0.1 ms and no fork. Every request is a
  * change (or none) followed by a question, whose one line of JSON ends the request. The child is
  * started when it is first needed, and again after it has ended; it ends with this process, because
  * its input closes.
@@ -51,9 +51,9 @@ export class IpBatch {
   }
 
   /**
-   * Carries out the line, or several with line ends between them (null: none), and shows, by
-   * default all addresses. `show` must be a question that `ip -json` answers by one line, or
-   * refuses. Rejects when `ip` cannot be run or is silent.
+   * Runs `line`, which may be several lines or null for none, and then the query `show` (by
+   * default: all addresses). `ip -json` must answer `show` with one line, or refuse it. Rejects
+   * when `ip` cannot be run or does not answer.
    */
   ask(line: string | null, show = SHOW_ADDRESSES): Promise<BatchAnswer> {
     return new Promise((resolve, reject) => {
@@ -85,7 +85,7 @@ export class IpBatch {
   }
 
   #start(): ChildProcess {
-    // The shell only joins the two outputs, which then wake this process once; it becomes ip.
+    // The shell merges stdout and stderr, so that they wake this process once, and then execs ip.
     const child = spawn("/bin/sh", ["-c", "exec ip -json -force -batch - 2>&1"], {
       stdio: ["pipe", "pipe", "ignore"],
     });
@@ -94,7 +94,7 @@ export class IpBatch {
     this.#output = new BatchOutput(OUTPUT_MAX_CHARACTERS);
     this.#lines = 0;
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#onText(child, text));
-    child.stdin.on("error", () => {}); // Its end is told by `exit`.
+    child.stdin.on("error", () => {}); // The `exit` event reports its end.
     child.on("error", (error) => this.#fail(child, error.message));
     child.on("exit", (status, signal) => this.#fail(child, signal ?? `exit status ${status}`));
     return child;
@@ -116,7 +116,7 @@ export class IpBatch {
     const waiting = this.#waiting.find(({ lastLine }) => saying.line <= lastLine);
     if (waiting === undefined) return;
     if (waiting.errors.length < ERROR_LINES_MAX) waiting.errors.push(saying.reason);
-    // A question that is refused is answered by nothing else.
+    // A refused question gets no other answer.
     if (saying.line === waiting.lastLine) this.#settle(child, waiting, "");
   }
 
@@ -127,14 +127,14 @@ export class IpBatch {
       this.#waiting.length === 0 ? null : setTimeout(() => this.#giveUp(child), ANSWER_MAX_MS);
     waiting.settle({ shown, problem: waiting.errors.join("; ") });
     if (this.#lines < LINES_OF_CHILD_MAX || this.#waiting.length > 0 || this.#isClosed) return;
-    // Its end does not matter any more.
+    // Replaces the child. The exit of the old one is ignored.
     child.stdin?.end();
     this.#start();
   }
 
   #giveUp(child: ChildProcess): void {
     child.kill("SIGKILL");
-    // The child may have stood still, or the whole host: no stop is to fail because of that.
+    // The child or the whole host may have stalled: a stop must not fail because of that.
     this.#fail(child, `no answer within ${ANSWER_MAX_MS} ms`, { isFirstToBlame: false });
   }
 
@@ -150,7 +150,7 @@ export class IpBatch {
       this.#log({ level: "warning", event: "ipCommandFailed", fields });
     }
     for (const [index, each] of waiting.entries()) {
-      // The first may have ended the child. The others are asked again: done twice is done once.
+      // The first request may have ended the child. The others are idempotent, and are repeated.
       if ((index === 0 && isFirstToBlame) || each.isRepeated || this.#isClosed) {
         each.settle(new Error(`ip: ${reason}`));
       } else {

@@ -1,8 +1,8 @@
 import { type Place, placeKey } from "./address-place.ts";
 
 /**
- * Time for which the silence of an address is still evidence, in milliseconds. It must cover the
- * starts of many addresses one after the other, which a takeover on that evidence leads to.
+ * Time for which the silence of an address is still evidence, in milliseconds. It must last while
+ * the takeover that it triggers starts many addresses in a row.
  */
 export const SILENCE_FRESH_MS = 500;
 const SILENCES_MAX = 512;
@@ -13,9 +13,9 @@ interface Silence {
 }
 
 /**
- * Addresses for which no answer came a moment ago, when it was asked whether the peer still holds
- * them. The start that follows need not wait for the same silence again, which for many addresses
- * in a row would be most of their outage. Each silence counts once.
+ * Addresses that did not answer a moment ago, when this node checked whether the peer still holds
+ * them. The start that follows need not wait for the same silence again; for many addresses in a
+ * row, that wait would be most of the outage. Each silence is used once.
  */
 export class RecentSilences {
   readonly #now: () => number;
@@ -36,7 +36,7 @@ export class RecentSilences {
     this.#silences.set(key, { endedAt: this.#now(), waitedMs });
   }
 
-  /** True when no answer came for at least `waitMs` a moment ago; forgets that. */
+  /** True when no answer came for at least `waitMs` a moment ago. The entry is used up. */
   take(place: Place, waitMs: number): boolean {
     const key = placeKey(place);
     const silence = this.#silences.get(key);

@@ -1,7 +1,7 @@
 /**
- * Lets many callers share few readings. None gets a reading that is older than what it knows:
- * callers that come before another callback runs share one, because no news can have come between
- * them. Those that come while it is under way share the next.
+ * Lets many callers share few readings. No caller gets a reading that began before something it
+ * already knows. Callers in the same tick share one reading, because no news can arrive between
+ * them. Callers that come while it is under way share the next one.
  */
 export function shareReadings<Value>(read: () => Promise<Value>): () => Promise<Value> {
   let current: { readonly reading: Promise<Value>; isFresh: boolean } | null = null;

@@ -21,8 +21,8 @@ export function parseShown(text: string): Shown | null {
 }
 
 /**
- * Reason why the request must not reach `ip`, which leaves its batch over a word that it cannot
- * read; null: it may.
+ * Reason why the request must not reach `ip`, which exits its batch on a word that it cannot parse;
+ * null: it may.
  */
 export function findBadWord(request: AddressRequest): string | null {
   const { ip, prefixLength, nic, broadcast, label } = request;

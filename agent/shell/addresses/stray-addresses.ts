@@ -13,9 +13,9 @@ export interface SeenAddress extends ShownAddress {
 /** Ports that the search works with. */
 export interface StrayPorts {
   readonly addresses: Pick<AddressTable, "list">;
-  /** True for what this agent itself has asked for. */
+  /** True for an address that this agent itself has leased. */
   readonly isLeased: (place: Place) => boolean;
-  /** A probe of each that does not move now; null while it is not known what runs here. */
+  /** A probe for each resource that is not moving; null while this node's state is unknown. */
   readonly resources: () => readonly OperationOrder[] | null;
   readonly onSeen: (seen: SeenAddress) => void;
   readonly log: WriteLog;
@@ -26,27 +26,28 @@ export class StrayAddresses {
   readonly #ports: StrayPorts;
   #isLooking = false;
   #isLookDue = false;
-  /** The last look has found one, or could not tell. */
+  /** True if the last scan found a stray, or could not decide. */
   #isOpen = false;
 
   constructor(ports: StrayPorts) {
     this.#ports = ports;
   }
 
-  /** The kernel has told of an address. Renewals are told too, several times a second. */
+  /** Takes an address event of the kernel. Renewals cause events too, several a second. */
   noteAdded(shown: AddedAddress): void {
     if (this.#ports.isLeased(shown)) return;
-    // Two hosts may answer meanwhile. Only a renewal can be late news of what this agent has ended.
+    // A permanent address is reported at once, because two hosts may be answering for it. A leased
+    // one may be a late renewal event for an address that this agent has just removed.
     if (shown.isPermanent) this.#tellAmong([shown]);
     this.look();
   }
 
-  /** Looks again if an address may have been left here: there is more to judge it by now. */
+  /** Scans again if a stray may be left. Call it when there are new facts to judge by. */
   lookAgain(): void {
     if (this.#isOpen) this.look();
   }
 
-  /** Looks at all addresses of this host; a look that is asked for meanwhile follows. */
+  /** Scans all addresses of this host. A scan that is requested meanwhile runs afterwards. */
   look(): void {
     this.#isLookDue = true;
     if (this.#isLooking) return;
@@ -68,7 +69,7 @@ export class StrayAddresses {
     }
   }
 
-  /** Reads the resources only now: a start that has begun meanwhile is the cause of a find. */
+  /** Reads the resources after the addresses: a start that began meanwhile explains an address. */
   #tellAmong(found: readonly ShownAddress[]): void {
     const resources = this.#ports.resources();
     this.#isOpen = resources === null;

@@ -2,7 +2,7 @@ import { type Place, placeKey } from "./address-place.ts";
 
 /** Facts about the other node. */
 export interface PeerPorts {
-  /** Its hardware addresses; none: it has not told them. */
+  /** Its hardware addresses; empty until it has reported them. */
   readonly peerMacs: () => readonly string[];
   /** True while it is a member of the same ring. */
   readonly isPeerHere: () => boolean;
@@ -11,13 +11,13 @@ export interface PeerPorts {
 interface Answered {
   readonly owner: string;
   readonly others: readonly string[];
-  /** The last look has not heard the owner. */
+  /** True if the owner did not answer the last question. */
   readonly isMissed: boolean;
 }
 
 /**
- * Machines outside of the cluster that answer for an address beside the other node, as was seen
- * while that was there. Once it is lost, their answer says nothing of it.
+ * Machines outside the cluster that answered for an address along with the other node, while that
+ * node was a member. After the node is lost, their answers say nothing about it.
  */
 export class ThirdMachines {
   readonly #peer: PeerPorts;
@@ -27,7 +27,7 @@ export class ThirdMachines {
     this.#peer = peer;
   }
 
-  /** Notes the hardware addresses of all that have answered one question. */
+  /** Notes the hardware addresses of all hosts that answered one question. */
   note(place: Place, macs: readonly string[]): void {
     // After the loss of the peer, the question will be whether it still answers.
     if (!this.#peer.isPeerHere()) return;
@@ -40,14 +40,12 @@ export class ThirdMachines {
     if (owner !== undefined && others.length > 0) {
       this.#seen.set(key, { owner, others, isMissed: false });
     } else if (owner === undefined && before?.isMissed === false) {
-      // It may have been lost during this look.
+      // The peer may have been lost during this question.
       this.#seen.set(key, { ...before, isMissed: true });
     }
   }
 
-  /**
-   * The hardware address by which the other node answered beside this machine; null: it did not.
-   */
+  /** The other node's hardware address, if it answered along with this machine; otherwise null. */
   ownerBeside(place: Place, mac: string): string | null {
     const seen = this.#seen.get(placeKey(place));
     const isKnown = seen?.others.includes(mac) === true;

@@ -9,7 +9,7 @@ export interface MessageText {
 
 /** Says what happened, since when, and what to type. Times are those of this host. */
 export function composeText({ cluster, node, news, joined }: NewsLetter): MessageText {
-  // For clients the end of an interruption matters most, then what began it.
+  // For clients the end of an interruption matters most, then its cause.
   const main = news.find(({ code }) => code === "outage") ?? news[0];
   const lines = news.map((each) => `${renderLocalTime(each.atWallMs)}  ${sentenceOf(each)}`);
   const more =

@@ -20,7 +20,7 @@ export async function postWebhook(letter: NewsLetter): Promise<string> {
       ...(secret === undefined ? {} : { [header]: secret }),
     },
     body: JSON.stringify({ cluster, node, ...composeText(letter), events, joined }),
-    // Whoever is redirected to must not get the secret.
+    // The target of a redirect must not get the secret.
     redirect: "manual",
   });
   const text = `answered ${answer.status} ${answer.statusText}`.trimEnd();

@@ -14,8 +14,8 @@ export async function sendMail(letter: NewsLetter): Promise<string> {
     host: hostname.replace(/^\[|\]$/g, ""),
     port: Number(port || 25),
     secure: Number(port) === SMTPS_PORT,
-    // A password goes only to a server that proves who it is. Without one, mail servers encrypt
-    // what they can, with whatever certificate they have.
+    // A password goes only to a server that proves who it is. Without a password, encryption is
+    // opportunistic and any certificate is accepted, as among mail servers.
     ...(user === undefined
       ? { tls: { rejectUnauthorized: false } }
       : { requireTLS: true, auth: { user, pass: password } }),

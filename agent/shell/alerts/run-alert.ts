@@ -7,7 +7,7 @@ import { secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { AlertCall, NewsLetter } from "../../core/model/index.ts";
 import { reasonLine } from "../executor/index.ts";
 
-/** The Pacemaker whose interface for alert agents this is. */
+/** The Pacemaker version whose interface for alert agents is implemented here. */
 const PACEMAKER_VERSION = "2.1.5";
 
 /** The shell forks cheaply; it makes the timestamp and becomes the agent. */
@@ -18,10 +18,10 @@ const CALL_AGENT =
 /** Certificates that the host trusts, on Enterprise Linux and on Debian. */
 const TRUSTED = ["/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/certs/ca-certificates.crt"];
 
-/** The end of a call. */
+/** The result of a call. */
 export interface AlertEnd {
   readonly isOk: boolean;
-  /** One line without secrets: what the agent has said, or what went wrong. */
+  /** One line without secrets: the agent's output, or what went wrong. */
   readonly said: string;
 }
 
@@ -48,7 +48,7 @@ export async function runAlert(
   const secrets = secretValues({ ...options, "": call.recipient?.value ?? "" });
   const shown = reasonLine(withoutSecrets(said, secrets));
   const isOk = result.kind === "exited" && result.status === 0;
-  // Our own agents say what is wrong, and have no statuses.
+  // The built-in agents describe their errors in words; their exit status adds nothing.
   const isTold = isOk || result.kind !== "exited" || (call.message.kind === "news" && shown !== "");
   const status = isTold ? "" : `status ${result.status}`;
   const end = result.kind === "timedOut" ? `not done within ${call.timeoutMs / 1000} s` : status;

@@ -31,7 +31,7 @@ export interface ValidateCall {
   readonly meta?: Readonly<Record<string, string>>;
   /** Level of the monitors that should be able to work; absent: 0. */
   readonly checkLevel?: number;
-  /** True: what the parameters take on the network, such as an address, must be free now. */
+  /** True: network resources that the parameters claim, such as an address, must be free now. */
   readonly mustBeFree?: boolean;
 }
 
@@ -114,7 +114,7 @@ async function checkReadiness(
   try {
     return (await agent.checkReadiness?.(contextOf(call, parts))) ?? [];
   } catch {
-    return []; // The node looks again by itself, and tells what is wrong.
+    return []; // The node's next inspection reports what is wrong.
   }
 }
 

@@ -51,11 +51,11 @@ import type { StatusWatch } from "./status-watch.ts";
 
 const CHANGES_MAX = 1000;
 const FILES_MAX = 8;
-/** So few that an answer holds up nothing. */
+/** Events in one answer: few enough not to block the agent. */
 const EVENTS_MAX = 500;
 const FENCING_REQUESTS = ["reboot", "off", "confirm", "forget"] as const;
 
-/** The end of a call: a message, or what to say instead. */
+/** The result of a call: a message, or an error. */
 type Answer =
   | { readonly kind: "message"; readonly message: ApiMessage }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] }
@@ -181,7 +181,7 @@ async function getCib(parts: ApiServerParts): Promise<Answer> {
   return reply.kind === "cib" ? answerWith({ cib: encodeCib(reply.cib) }) : unexpected(reply);
 }
 
-/** Null when the agent cannot say, which it does not while it ends. */
+/** Null when the agent gives no configuration, as while it shuts down. */
 async function readCib(parts: ApiServerParts): Promise<Cib | null> {
   const reply = await parts.handle({ kind: "getCib" });
   return reply.kind === "cib" ? reply.cib : null;
@@ -192,7 +192,7 @@ async function readNodeAddresses(parts: ApiServerParts): Promise<readonly string
   return reply.kind === "status" ? reply.status.nodes.flatMap(({ addresses }) => addresses) : [];
 }
 
-/** Lets each node look: a monitor that expects nothing there fails where it finds something. */
+/** Asks each node. The monitor expects "not running", so it fails where the resource is active. */
 async function isActive(
   { id, agent, parameters }: Pick<Primitive, "id" | "agent" | "parameters">,
   parts: ApiServerParts,
@@ -202,7 +202,7 @@ async function isActive(
     agent,
     parameters,
     operation: "monitor",
-    // A recurring monitor only looks; a probe would begin to renew the address that it finds.
+    // A recurring monitor changes nothing; a probe would begin to renew the address that it finds.
     intervalMs: VALIDATE_TIMEOUT_MS,
     timeoutMs: VALIDATE_TIMEOUT_MS,
     checkLevel: 0,

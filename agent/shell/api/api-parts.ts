@@ -4,7 +4,7 @@ import type { WriteLog } from "../log/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 import type { StatusWatch } from "./status-watch.ts";
 
-/** The end of the test of one recipient. */
+/** The result of the test of one recipient. */
 export interface AlertTest {
   /** `ops@example.com (mail)`. */
   readonly to: string;
@@ -15,28 +15,28 @@ export interface AlertTest {
 
 /** The parts that only the socket for readers needs. */
 export interface ReaderParts {
-  /** As `handle` of the whole, without secrets. */
+  /** Like the server's `handle`, with secrets removed. */
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
-  /** Takes the commands that are refused to them. */
+  /** Logs the commands that readers are refused. */
   readonly log: WriteLog;
 }
 
 /** Parts that the server is made of. */
 export interface ApiServerParts {
-  /** The socket for those who may do everything; beside it is the one of those who may read. */
+  /** The socket for full access. The socket for readers is beside it. */
   readonly socketPath: string;
   readonly release: string;
   readonly agents: ResourceAgentCatalogue;
-  /** Passes a request to the core and gives its reply. Never rejects; wall time for people. */
+  /** Passes a request to the core and gives its reply. Never rejects. */
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
   /** Events of one node, as far as they are known here. Never rejects. Absent: none are kept. */
   readonly readEvents?: (node: NodeName, query: EventQuery) => Promise<EventPage>;
   /** The number of events that were kept since the start. Absent: none are kept. */
   readonly countEvents?: () => number;
-  /** Is told of changes. Absent: a client that watches gets the status once. */
+  /** Gets notice of changes. Absent: a client that watches gets the status once. */
   readonly watch?: StatusWatch;
   /** Calls the recipients of an alert; "": of all. Never rejects. Absent: there are no alerts. */
   readonly testAlerts?: (id: string) => Promise<readonly AlertTest[]>;
-  /** For clients that may read and not change. Absent: there is no socket for them. */
+  /** For read-only clients. Absent: there is no socket for them. */
   readonly readers?: ReaderParts;
 }

@@ -1,6 +1,6 @@
 /**
- * The gRPC servers on the agent's two unix sockets: one for full access, one for readers. The
- * kernel lets a user connect or not, because Node.js cannot tell who has connected. States:
+ * The gRPC servers on the agent's two unix sockets: one for full access, one for readers. File
+ * permissions decide who may connect, because Node.js cannot tell who has connected. States:
  * listening, closed; see `openApiServer`.
  */
 import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -27,7 +27,7 @@ const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
 /** A listening server. */
 export interface ApiServer {
-  /** Answers what is under way, then ends and removes the socket files. */
+  /** Finishes the open calls, then stops and removes the socket files. */
   close(): Promise<void>;
 }
 
@@ -120,7 +120,7 @@ function receive(
   socket.on("error", () => {});
   socket.once("readable", () => {
     const bytes: unknown = socket.read();
-    // An agent that starts only looks whether another one answers.
+    // A starting agent sends nothing: it only checks whether another one answers.
     if (!Buffer.isBuffer(bytes)) return;
     const length = Math.min(bytes.length, PREFACE.length);
     if (bytes.subarray(0, length).equals(PREFACE.subarray(0, length))) {

@@ -9,7 +9,7 @@ const CAUSES = {
   notGrpc: "not in the format of lbctl",
 } as const;
 
-/** Counts the calls on the agent's socket that are refused, and tells of them in the status. */
+/** Counts the calls on the agent's socket that are refused, and reports them in the status. */
 export class CallTally {
   readonly #socketPath: string;
   readonly #counts = new Map<keyof typeof CAUSES, number>();
@@ -24,7 +24,7 @@ export class CallTally {
     this.#lastAtWallMs = Date.now();
   }
 
-  /** The status with the counters since the start, and one finding for an hour after the last. */
+  /** Adds the counters to the status, and a finding for an hour after the last refusal. */
   addTo(status: ClusterStatus): ClusterStatus {
     if (this.#counts.size === 0) return status;
     const counts = [...this.#counts];

@@ -1,6 +1,7 @@
 /**
- * Asks the nodes to which a change would move what runs, just before it is made: what is known of
- * their readiness may be half a minute old. Only a person's change waits for this, no failover.
+ * Checks the nodes to which a change would move running resources, just before the change is made:
+ * their last inspection may be half a minute old. Only an operator's change waits for this; a
+ * failover never does.
  */
 import { isPortTaken } from "../../../resource-agents/host-checks/index.ts";
 import type { MonitorTrial, Problem } from "../../core/model/index.ts";
@@ -8,7 +9,7 @@ import { withinMs } from "../clock/index.ts";
 import { READINESS_MAX_MS } from "../monitor-trials/index.ts";
 import type { MonitorCheckPorts } from "./check-monitors.ts";
 
-/** Longest time of an answer beyond that of the agent, in milliseconds. */
+/** Time allowed for an answer on top of the agent's own limit, in milliseconds. */
 const ANSWER_MAX_MS = 500;
 
 /** One problem for each resource that could not start where it would go. */
@@ -22,9 +23,9 @@ export async function checkArrivals(
   const problems: Problem[] = [];
   const answers = asked.map(async ({ node, order, isRestarted = false }) => {
     const reply = await handle({ kind: "tryMonitor", node, order });
-    // A node of an older release does not look: it is taken as it is.
+    // A node of an older release does not check, and counts as ready.
     const [problem] = reply.kind === "done" ? reply.notes : [];
-    // A copy that is restarted has its ports itself, until it is stopped.
+    // A copy that will be restarted still holds its own ports.
     if (problem === undefined || (isRestarted && isPortTaken(problem))) return;
     const path = `resource "${order.resource}"`;
     const expected = `${problem} (--yes moves it anyway)`;

@@ -1,8 +1,8 @@
 /**
- * Tries each monitor that a change brings or alters before the change is made, so that an accepted
- * monitor works. Where its resource runs it is run once, with its new definition; an agent that
- * knows which parameters a check level needs is asked for those, also for a resource that does not
- * run yet.
+ * Tries each monitor that a change adds or alters before the change is made, so that an accepted
+ * monitor works. The monitor is run once, with its new definition, where its resource runs. An
+ * agent that knows which parameters a check level needs also checks those, even for a resource that
+ * is not running yet.
  */
 import { canonicalJson, OCF_STATUS } from "../../core/base/index.ts";
 import {
@@ -20,17 +20,17 @@ import { withinMs } from "../clock/index.ts";
 import { TRIAL_MAX_MS } from "../monitor-trials/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 
-/** More monitors at once are an import: the first ones stand for the others. */
+/** A change with more monitors is an import: the first ones serve as a sample. */
 const TRIALS_MAX = 16;
 
-/** Longest time of an answer beyond its monitor's, in ms: an agent may have to be killed. */
+/** Time for an answer on top of the monitor's timeout, in ms: an agent may have to be killed. */
 const ANSWER_MAX_MS = 3000;
 
-/** Ports that the check asks. */
+/** Ports that the check needs. */
 export interface MonitorCheckPorts {
   readonly agents: ResourceAgentCatalogue;
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
-  /** Longest time of an answer beyond that of its monitor; absent: 3 s. */
+  /** Time allowed for an answer on top of the monitor's timeout; absent: 3 s. */
   readonly answerMaxMs?: number;
 }
 
@@ -90,15 +90,16 @@ async function askForParameters(
   return [problemOf(id, `monitor with OCF_CHECK_LEVEL=${checkLevel}`, reason)];
 }
 
-/** A trial with the monitor that passes where the resource itself works. */
+/** A trial, with a plain monitor that passes whenever the resource itself works. */
 interface PlannedTrial extends MonitorTrial {
   readonly plain: OperationOrder;
 }
 
 /**
- * The page that its monitor has fetched so far shows whether a load balancer works: with a wrong
- * page in its place it would be restarted, and fail on both nodes. Monitors of other agents may
- * need the restart to pass, so before one only deep ones are tried; none: not this one.
+ * Adds the plain monitor. For a load balancer it uses the former parameters, because the page
+ * fetched so far shows whether the server works: with a wrong new page it would be restarted, and
+ * fail on both nodes. Monitors of other agents may pass only after the restart, so before a restart
+ * only deep ones are tried. Empty: this monitor is not tried.
  */
 async function addPlain(
   trial: MonitorTrial,
@@ -116,7 +117,7 @@ async function addPlain(
   return isRestarted && order.checkLevel === 0 ? [] : [{ ...trial, plain }];
 }
 
-/** Tries a monitor. Without an answer in the time that it may take, no problem is known. */
+/** Tries a monitor. A missing or late answer counts as no problem. */
 async function tryInTime(
   trial: PlannedTrial,
   { handle, answerMaxMs = ANSWER_MAX_MS }: MonitorCheckPorts,
@@ -131,7 +132,7 @@ async function tryOnce(
 ): Promise<readonly Problem[]> {
   const ask = async (asked: OperationOrder): Promise<string | undefined> => {
     const reply = await handle({ kind: "tryMonitor", node, order: asked });
-    // A node of an older release does not try: its monitors are taken as they are.
+    // A node of an older release does not try: its monitors are accepted untested.
     return reply.kind === "done" ? reply.notes[0] : undefined;
   };
   const problem = await ask(order);

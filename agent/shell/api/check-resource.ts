@@ -58,9 +58,9 @@ export type CheckedChanges =
   | {
       readonly kind: "changes";
       readonly changes: readonly Change[];
-      /** Problems that were overridden by force, or that a start on this node would meet now. */
+      /** Problems that were overridden by force, or that would fail a start on this node now. */
       readonly tolerated: readonly Problem[];
-      /** Values in them that must stay secret, such as in the command that made them. */
+      /** Secret values in the changes, to be hidden in texts such as the command that made them. */
       readonly secrets: readonly string[];
     }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -302,8 +302,8 @@ function checkParameters(agent: ResourceAgent, proposal: Proposal): readonly Pro
 }
 
 /**
- * Two resources with one address, say, would each take what the other has for its own. Defaults are
- * not looked at: values that were not set explicitly are the agent's own business.
+ * Two resources with the same address, for example, would each mistake the other's for its own.
+ * Defaults are not compared: values that were not set explicitly are the agent's own business.
  */
 async function checkUnique(
   { metadata }: ResourceAgent,
@@ -392,7 +392,7 @@ async function askResourceAgent(
   return [{ code: "agent-refused", path: `resource "${call.resource}"`, found: "", expected }];
 }
 
-/** Files and ports of this node may still change before the start, so these refuse nothing. */
+/** Obstacles are only warnings: files and ports of this node may change before the start. */
 async function findObstacles(
   agent: ResourceAgent,
   { id: resource, parameters }: Proposal,
@@ -407,7 +407,7 @@ async function findObstacles(
   });
 }
 
-/** A unit that is not there may be one whose name was mistyped, because any name makes an agent. */
+/** Suggests a similar unit. Any unit name makes an agent, so a missing unit may be a typo. */
 async function nearUnit(
   { metadata }: ResourceAgent,
   agents: ResourceAgentCatalogue,

@@ -1,5 +1,5 @@
 /**
- * Asks resource agents about changes before they are made. One dry run tells what would be new:
+ * Asks resource agents about changes before they are made. One dry run shows what would be new:
  * clones that an agent cannot run, monitors that cannot work, moves to a node that is not ready.
  */
 import {
@@ -21,7 +21,7 @@ export interface CheckOptions {
   readonly mayMove: boolean;
 }
 
-/** One problem for each thing that cannot work. The change itself tells what the core refuses. */
+/** One problem for each thing that cannot work. The core's own refusals come later. */
 export async function checkWithResourceAgents(
   changes: readonly Change[],
   ports: MonitorCheckPorts,

@@ -5,7 +5,7 @@
 import { isForResourceAgents, parseReportPart } from "../../core/model/index.ts";
 import { type ApiMessage, decodeChange } from "../../wire/index.ts";
 
-/** Tells what is there (`read`), or does something (`change`); or some requests do only the one. */
+/** Access that a call needs; a function where that depends on the request. */
 type Access = "read" | "change" | ((request: ApiMessage) => "read" | "change");
 
 /** Each call by its name in the API. One that is missing here counts as a change. */
@@ -17,7 +17,7 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   Apply: ({ isDryRun, changes }) =>
     isDryRun === true && listOf(changes).every(asksNoResourceAgent) ? "read" : "change",
   RunCommand: "change",
-  // Files that everybody may read on their host. A report has logs and the state, for root.
+  // World-readable files only. A report holds logs and state, and is for root.
   ReadFiles: ({ names }) =>
     listOf(names).some((name) => parseReportPart(String(name)) !== null) ? "change" : "read",
   // Runs the agents' own checks of what is configured, as the cluster does every half minute.
@@ -35,13 +35,13 @@ export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** To try any other change, agents run as root what its parameters name. */
+/** A dry run of any other change makes agents run, as root, whatever its parameters name. */
 function asksNoResourceAgent(message: unknown): boolean {
   const change = decodeChange(message);
   return change !== null && !isForResourceAgents(change);
 }
 
-/** True when this request to the call only tells what is there. */
+/** True when this request only reads. */
 export function isReading(call: string, request: ApiMessage): boolean {
   const access = Object.hasOwn(ACCESS_BY_CALL, call) ? ACCESS_BY_CALL[call] : undefined;
   return (typeof access === "function" ? access(request) : access) === "read";

@@ -2,7 +2,7 @@
 import type { ApiMessage } from "../../wire/index.ts";
 import { hideSecrets, type WriteLog } from "../log/index.ts";
 
-/** Within this time the same command of the same person is one line, and there are few lines. */
+/** Window for the limit on lines. Within it, a user's repeated command is logged once. */
 const WINDOW_MS = 3_600_000;
 const LINES_MAX = 20;
 
@@ -20,7 +20,7 @@ export class Refusals {
     this.#now = now;
   }
 
-  /** `call` says what was asked where the client gives no command line. */
+  /** `call` is logged when the client gives no command line. */
   note(call: string, request: ApiMessage): void {
     const { by, terminal } = request;
     const command = request["typed"] ?? request["command"];

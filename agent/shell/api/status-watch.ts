@@ -6,11 +6,11 @@ import { type ApiMessage, encodeStatus } from "../../wire/index.ts";
 import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 
-/** Each client costs this agent a look at the status after a change: more of them are refused. */
+/** Each client costs one status computation after every change. Further clients are refused. */
 const WATCHERS_MAX = 16;
-/** A look waits until nothing has changed for so long and no work is under way. */
+/** A status is computed once nothing has changed for this long and no work is under way. */
 const QUIET_MS = 100;
-/** Work that does not pause is shown after this time anyway. */
+/** During continuous work, a status is sent after this time anyway. */
 const PATIENCE_MS = 700;
 const INTERVAL_MAX_MS = 60_000;
 
@@ -24,17 +24,17 @@ export class StatusWatch {
   #changeCount = 0;
   #changedAtMs = 0;
 
-  /** `isBusy`: whether work is under way that a look might delay. */
+  /** `isBusy`: whether work is under way that computing a status might delay. */
   constructor(isBusy = (): boolean => false) {
     this.#isBusy = isBusy;
   }
 
-  /** True while somebody wants to know of changes. */
+  /** True while a client is watching. */
   get isWatched(): boolean {
     return this.#calls.size > 0;
   }
 
-  /** Something of what the status shows may have changed, or an event was kept. */
+  /** The status may have changed, or an event was kept. */
   noteChange(): void {
     this.#changeCount += 1;
     this.#changedAtMs = performance.now();

@@ -1,6 +1,6 @@
 /**
- * Time until a beat of the monotonic clock, which comes every `periodMs`: half of it at least, so
- * that no beat is met twice. Timers that are set by it run out together and wake this process once.
+ * Time until the next multiple of `periodMs` on the monotonic clock. It is at least half a period,
+ * so that no beat is hit twice. Timers that use it expire together and wake this process once.
  */
 export function untilBeatMs(periodMs: number, nowMs = performance.now()): number {
   const restMs = periodMs - (Math.floor(nowMs) % periodMs);

@@ -30,7 +30,7 @@ export interface ClusterFiles {
   readonly localNode: string;
 }
 
-/** The files, or all that is wrong with them: missing, not readable, damaged, of other hosts. */
+/** The files, or all their problems: missing, unreadable, damaged, or meant for other hosts. */
 export type ReadClusterFiles =
   | { readonly kind: "files"; readonly files: ClusterFiles }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
@@ -92,7 +92,7 @@ function readText(path: string): string | Problem {
   }
 }
 
-/** A host that has the other file is in a cluster: it needs the secret of that one, no new one. */
+/** A host with a cluster.yaml belongs to a cluster: it needs that cluster's key, not a new one. */
 function withoutKey(problem: Problem): Problem {
   if (problem.found !== MISSING) return problem;
   const expected =

@@ -9,19 +9,19 @@ import type { DeepLooks } from "../../ports/index.ts";
 import { untilAborted } from "../clock/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 
-/** Names of one kind in a finding, and the length of each: it goes to the peer in one message. */
+/** Most names of one kind in a finding, which goes to the peer in one message. */
 const NAMES_MAX = 200;
 
-/** Ports that the looks need. */
+/** Ports that the deep checks need. */
 export interface DeepLookPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
-  /** Called once for each look, from a later turn; null: it could not be found out. */
+  /** Called once for each check, from a later turn; null: the result is unknown. */
   readonly onLooked: (lookId: number, finding: DeepFinding | null) => void;
 }
 
 /**
- * Asks agents, one look at a time: while one has not ended, even after its time, the next finds out
- * nothing. An agent without such a question finds out nothing either.
+ * Runs the deep checks of agents, one at a time. While one is still running, even past its timeout,
+ * the result of the next is unknown. So is the result for an agent without deep checks.
  */
 export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
   let isLooking = false;
@@ -61,7 +61,7 @@ async function askResourceAgent(
   }
 }
 
-/** More names than that could not be compared whole: then nothing is known. */
+/** A longer list could not be compared in full, so it counts as unknown. */
 function withinLimit(names: readonly string[] | null): readonly string[] | null {
   return names !== null && names.length > NAMES_MAX ? null : (names?.map(reasonLine) ?? null);
 }

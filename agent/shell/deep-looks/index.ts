@@ -1,2 +1,2 @@
-/** Deep checks of a server that fail on this host, for the other node, which asks. */
+/** Finds, at the other node's request, which deep checks of a server fail on this host. */
 export { openDeepLooks } from "./deep-looks.ts";

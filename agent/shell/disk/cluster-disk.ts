@@ -57,8 +57,8 @@ export interface OpenDisk extends Disk {
   /** Changes of the CIB that no other node has. */
   readonly readUnshared: () => readonly UnsharedChange[];
   /**
-   * Copies that were set aside, by the names of their files; while the folder cannot be read, those
-   * of the last time.
+   * Copies that were set aside, by the names of their files; the previous list while the folder is
+   * unreadable.
    */
   readonly listSetAside: () => readonly SetAsideCopy[];
   /** Resolves when all writes asked for have ended; later ones are refused. */
@@ -87,11 +87,11 @@ class ClusterDisk implements OpenDisk {
   readonly #log: WriteLog;
   #ringSeq: number;
   readonly #writes = new WriteQueue(({ what }, error) => this.#explain(what, error));
-  /** Copies that were there the last time: a file is never written again. */
+  /** Copies from the last listing. They can be cached, because their files never change. */
   #copies: readonly SetAsideCopy[] = [];
   /** Copies that are not on the disk yet, by their texts. */
   readonly #unwritten = new Map<string, SetAsideCopy>();
-  /** The files of those that were written since the start, by the name under which they waited. */
+  /** File names of the copies written since the start, by the name that they had while pending. */
   readonly #written = new Map<string, string>();
   /** True when `cib.json` is one that may become an older generation. */
   #isCurrentGood: boolean;
@@ -203,7 +203,7 @@ class ClusterDisk implements OpenDisk {
 
   writeRingSeq(seq: number, done: (problem: string | null) => void): void {
     const write = async (): Promise<void> => {
-      if (seq <= this.#ringSeq) return; // The highest one is remembered, whoever asks last.
+      if (seq <= this.#ringSeq) return; // The stored number never goes down.
       const place = { folder: this.#folder, name: RING_FILE };
       await replaceFile(place, sealRecord(RING_KIND, { seq }));
       this.#ringSeq = seq;
@@ -236,7 +236,7 @@ class ClusterDisk implements OpenDisk {
       return;
     }
     if (!hasFile(this.#folder, CIB_FILE)) return; // Somebody removed it: nothing to keep.
-    if (text === this.#lastText) return; // Written again: nothing is lost.
+    if (text === this.#lastText) return; // The same content again: nothing is lost.
     for (let number = GENERATIONS_MAX - 1; number >= 1; number--) {
       const next = path(generationName(number + 1));
       await rename(path(generationName(number)), next).catch(ignoreMissing);
@@ -269,7 +269,7 @@ function cleanLeftovers({ folder, log }: DiskPorts): void {
   }
 }
 
-/** Those of the file that the CIB was read from. */
+/** The notes in the file that the CIB was read from. */
 function readNotes(folder: string, found: CibOnDisk): CibNotes {
   const name = found.kind === "found" ? CIB_FILE : found.kind === "damaged" ? found.from : "";
   return name === "" ? NO_NOTES : readCibNotes(readFileSync(join(folder, name), "utf8"));

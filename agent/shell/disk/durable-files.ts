@@ -2,7 +2,7 @@ import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { codeOf } from "../host/index.ts";
 
-/** Names of files in writing end so; after a crash they are leftovers. */
+/** Suffix of files that are being written; after a crash they are leftovers. */
 export const TEMPORARY_SUFFIX = ".writing";
 const FILE_MODE = 0o600;
 

@@ -71,17 +71,17 @@ export function openCibCheck(folder: string): () => string {
   };
 }
 
-/** Another text after every change of the file; null: there is none. */
+/** A stamp that changes whenever the file does; null: the file does not exist. */
 function identify(path: string): string | null {
   try {
     const found = statSync(path, { throwIfNoEntry: false });
     return found === undefined ? null : [found.ino, found.size, found.ctimeMs].join(" ");
   } catch {
-    return ""; // It is read, which says why it cannot be.
+    return ""; // The attempt to read it will report the error.
   }
 }
 
-/** Moves a damaged file to the first free `cib.damaged-N.json`; says in words what became of it. */
+/** Moves a damaged file to the first free `cib.damaged-N.json`; returns the outcome in words. */
 export function moveAside(folder: string, name: string): string {
   for (let number = 1; number <= DAMAGED_MAX; number++) {
     const aside = `cib.damaged-${number}.json`;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { UnsharedChange } from "../../core/model/index.ts";
 import { decodeUnshared, openRecord, sealRecord, UNSHARED_KIND } from "../../wire/index.ts";
 
-/** The file of those that may still reach the other node. */
+/** The file of changes that may still reach the other node. */
 export const UNSHARED_FILE = "unshared-changes.json";
 
 /** The text of that file. */
@@ -12,7 +12,7 @@ export function sealUnshared(changes: readonly UnsharedChange[]): string {
   return sealRecord(UNSHARED_KIND, changes);
 }
 
-/** Reads the changes in that file; none if it cannot be read, because they are for people alone. */
+/** Reads the changes in that file; none if it cannot be read, because they are only informative. */
 export function readUnshared(folder: string): readonly UnsharedChange[] {
   try {
     const opened = openRecord(UNSHARED_KIND, readFileSync(join(folder, UNSHARED_FILE), "utf8"));

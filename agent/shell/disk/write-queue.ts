@@ -1,4 +1,4 @@
-/** Writes that may wait for their turn; failed ones that have to be made up for are included. */
+/** Most pending writes, including failed ones that are still to be retried. */
 const WAITING_MAX = 64;
 
 /** One write; `write` rejects when it fails. */
@@ -7,9 +7,10 @@ export interface Write {
   readonly what: string;
   readonly write: () => Promise<void>;
   /**
-   * Treatment of a write that has failed: `drop`: whoever asked for it asks again. `latest`: it is
-   * tried again before the next write, unless that is of the same. `first`: no `drop` is written
-   * before it, because that would destroy what this one is to keep.
+   * Treatment of a failed write. `drop`: not retried; the caller asks again. `latest`: retried
+   * before the next write, unless that write replaces the same thing. `first`: retried too, and no
+   * `drop` write runs until it succeeds, because that would destroy the content that this one
+   * saves.
    */
   readonly afterFailure: "drop" | "latest" | "first";
 }

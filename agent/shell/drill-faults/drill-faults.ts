@@ -3,7 +3,7 @@ import type { runCommand } from "../../../resource-agents/index.ts";
 import type { DrillFaults } from "../../ports/index.ts";
 import { childrenOf } from "../host/index.ts";
 
-/** Time for the answer to whoever asked, and for the log, before this process or host is gone. */
+/** Time for the reply and the log to get out before this process or host is gone. */
 const LAST_WORDS_MS = 500;
 const RESET_MAX_MS = 60_000;
 
@@ -14,7 +14,7 @@ export interface DrillFaultPorts {
   readonly runCommand: typeof runCommand;
 }
 
-/** Lets servers, this agent or its host fail as they would at the worst moment. */
+/** Makes servers, this agent or its host fail abruptly. */
 export function openDrillFaults({ hints, runCommand }: DrillFaultPorts): DrillFaults {
   return {
     strike: ({ what, resources }) => {
@@ -31,9 +31,9 @@ async function strikeLater(
   await pause(LAST_WORDS_MS);
   if (what === "agent") {
     process.kill(process.pid, "SIGKILL");
-    return; // The first process of a container survives that: its host must not go instead.
+    return; // A container's first process survives that, and must not reset its host instead.
   }
-  // Twice: nothing is stopped or unmounted before.
+  // With --force twice, nothing is stopped or unmounted first.
   const words = ["reboot", "--force", "--force"];
   await runCommand("systemctl", words, { timeoutMs: RESET_MAX_MS });
 }

@@ -73,7 +73,7 @@ export class Announcements {
         said.set(keyOf(watch), { request, options: AGAIN });
       }
       for (const [key, { request, options }] of said) {
-        // Only addresses that are here: to announce that of another host would do the harm itself.
+        // Only addresses that are here: announcing another host's address would divert its traffic.
         if (there.some((each) => keyOf(each) === key)) this.#addresses.announce(request, options);
       }
     }

@@ -24,7 +24,7 @@ import {
 } from "./run-action.ts";
 import { StartsInOrder } from "./starts-in-order.ts";
 
-/** Longest wait for an agent's answer to the question what to watch, which has to be cheap. */
+/** Longest wait for an agent's list of watches, which has to be cheap. */
 const WATCHES_MAX_MS = 1000;
 /** Resources remembered; idle ones beyond it are forgotten, the oldest first. */
 const LANES_MAX = 512;
@@ -37,7 +37,7 @@ export interface ExecutorPorts extends ActionPorts {
   ) => ResourceAgent | null | Promise<ResourceAgent | null>;
   /** Called for every report, never from inside `run`. */
   readonly report: (report: OperationReport) => void;
-  /** False while the other node may have what a repair would put back. Absent: it never has. */
+  /** False while the other node may hold what a repair would restore. Absent: always true. */
   readonly mayRepair?: () => boolean;
   /** Replaces what is watched for a resource; a hint comes back through `monitorNow`. */
   readonly watch: (resource: ResourceId, watches: readonly Watch[]) => void;
@@ -45,7 +45,7 @@ export interface ExecutorPorts extends ActionPorts {
 
 /** The operation runner of this node. */
 export interface Executor extends OperationRunner {
-  /** Something that is watched for a resource has ended: runs its quickest monitor at once. */
+  /** Runs a resource's quickest monitor at once, because something that it watches has gone. */
   readonly noteEnd: (resource: ResourceId) => void;
   /** Aborts everything and resolves when it has ended; no report follows. */
   readonly close: () => Promise<void>;
@@ -58,17 +58,17 @@ export function openExecutor(ports: ExecutorPorts): Executor {
 
 const NOT_DONE = "skipped: an earlier start did not succeed";
 
-/** The end of a start that is left undone because of one before it. */
+/** The result of a start that is skipped because an earlier one failed. */
 const LEFT_UNDONE = {
   outcome: { kind: "notSpawned", reason: NOT_DONE },
   reason: NOT_DONE,
   wasHeldBack: true,
 } as const;
 
-/** The end of a job, its repair included. */
+/** The result of a job, its repair included. */
 interface JobEnd extends ActionEnd {
   readonly wasRepaired: boolean;
-  /** A start that was left undone, because one before it has failed. */
+  /** True for a start that was skipped because an earlier one failed. */
   readonly wasHeldBack?: true;
   /** The agent that was found, to be asked what to watch. */
   readonly agent: ResourceAgent | null;
@@ -163,7 +163,7 @@ class Runner implements Executor {
     const end = await this.#runJob(job);
     const hasFollowers = this.#starts.find(job.orderId)?.hasFollowers === true;
     this.#starts.end(job.orderId, order, isSuccess(end.outcome));
-    // All are announced before the first is reported, which costs the core its time.
+    // All addresses are announced before the first report, which keeps the core busy.
     if (hasFollowers) await new Promise((resolve) => setImmediate(resolve));
     if (job.cancel.signal.aborted || this.#isClosed) return;
     const ranForMs = Math.round(performance.now() - startedAtMs);
@@ -180,7 +180,7 @@ class Runner implements Executor {
     const known = { ...facts, ...looked, ...held, ...noteGood(recurring, end) };
     const report = { orderId: job.orderId, outcome, ranForMs, reason, wasRepaired, ...known };
     if (isNews) this.#report(report);
-    // The repaired state is looked at once more right away.
+    // A repair is verified by another monitor right away.
     if (wasRepaired && recurring !== null) lane.triggerOne(recurring);
     const isActive = isSuccess(outcome) && ACTIVATING.test(order.operation);
     // The processes of a server may change unnoticed; an address that is still there has not.
@@ -226,7 +226,7 @@ class Runner implements Executor {
     return { ...(repaired ?? end), wasRepaired: repaired !== null, agent };
   }
 
-  /** The end of a repair that put right what the monitor found; null when there was none. */
+  /** The result of a successful repair after a failed monitor; otherwise null. */
   async #repair(job: Job, agent: ResourceAgent, failed: ActionEnd): Promise<ActionEnd | null> {
     const { order, cancel } = job;
     if (agent.repair === undefined || !isRepairable(order, failed.outcome)) return null;
@@ -272,7 +272,7 @@ class Runner implements Executor {
 /** Operations after whose success the resource is active. */
 const ACTIVATING = /^(start|monitor|promote|demote|migrate_from)$/;
 
-/** Notes whether the resource is good now; if it is not, tells since when it may have been bad. */
+/** Notes whether the resource is good now; if it is not, returns how long ago it last was. */
 function noteGood(
   recurring: Recurring | null,
   { outcome, wasRepaired, deep }: JobEnd,

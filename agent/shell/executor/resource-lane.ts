@@ -17,7 +17,7 @@ export interface Recurring {
   timer: NodeJS.Timeout | null;
   /** Its job is in the queue or is running. */
   job: Job | null;
-  /** Asked for while it was running: it runs again right after. */
+  /** True if it was triggered while running: it runs again right afterwards. */
   runsAgain: boolean;
   /** Last time at which the resource was surely good; null: it has failed since, or never was. */
   goodAtMs: number | null;
@@ -43,7 +43,7 @@ export class ResourceLane {
   #isDraining = false;
   #idle: Promise<void> = Promise.resolve();
 
-  /** `perform` carries out a job and reports; it never rejects but by a broken invariant. */
+  /** `perform` carries out a job and reports; it rejects only on a broken invariant. */
   constructor(perform: (job: Job) => Promise<void>) {
     this.#perform = perform;
   }
@@ -107,7 +107,7 @@ export class ResourceLane {
     }
   }
 
-  /** Something that was watched has ended: until now it was there. */
+  /** Something watched has just gone, so the resource counts as good until now. Runs a monitor. */
   noteEnd(nowMs: number): void {
     for (const recurring of this.#recurring.values()) {
       if (recurring.goodAtMs !== null) recurring.goodAtMs = nowMs;
@@ -123,14 +123,14 @@ export class ResourceLane {
     if (quickest !== undefined) this.triggerOne(quickest);
   }
 
-  /** The same for one that is known; never more than one run is queued. */
+  /** The same for a given monitor; never more than one run is queued. */
   triggerOne(recurring: Recurring): void {
     if (recurring.isCancelled) return;
     if (recurring.job === null) this.#enqueue(recurring);
     else if (recurring.job === this.#running) recurring.runsAgain = true;
   }
 
-  /** Drops what waits, aborts what runs, and resolves when it has ended. */
+  /** Drops the queued jobs, aborts the running one, and resolves when it has ended. */
   close(): Promise<void> {
     this.cancelRecurring();
     this.#queue.length = 0;
@@ -153,7 +153,7 @@ export class ResourceLane {
 
   async #drain(): Promise<void> {
     this.#isDraining = true;
-    // The caller gets its turn back before anything happens: no report comes from inside `run`.
+    // Yields to the caller first, so that no report comes from inside `run`.
     await Promise.resolve();
     for (let job = this.#queue[0]; job !== undefined; job = this.#queue[0]) {
       this.#queue.shift();
@@ -185,7 +185,7 @@ export class ResourceLane {
 export function untilNextMs({ agent, intervalMs }: OperationOrder, nowMs: number): number {
   if (!isAddressAgent(agent)) return intervalMs;
   const untilMs = untilBeatMs(intervalMs, nowMs);
-  // One that joins the others comes early rather than late.
+  // A monitor that falls into step with the others runs early rather than late.
   return untilMs > intervalMs + LATE_MAX_MS ? untilMs - intervalMs : untilMs;
 }
 

@@ -43,13 +43,13 @@ export interface ActionPorts {
   readonly runFolder: string;
   /** The name of this node. */
   readonly node?: string;
-  /** The name of the other one. */
+  /** The name of the other node. */
   readonly peer?: string;
   /** Programs by which agents of Pacemaker speak to the cluster. */
   readonly toolsFolder?: string;
   /** Sets attributes of this node without a program; null: done, else why not. */
   readonly writeAttributes?: ResourceAgentContext["writeAttributes"];
-  /** Hardware addresses of the other node; none: it has not told them. */
+  /** Hardware addresses of the other node; empty until it has reported them. */
   readonly peerMacs?: () => readonly string[];
 }
 
@@ -102,7 +102,7 @@ export function findAction(agent: ResourceAgent, operation: string): ActionCall[
   }
 }
 
-/** An agent without a check of its own accepts what is there. */
+/** An agent that does not implement validation accepts everything. */
 async function validate(
   agent: ResourceAgent,
   context: ResourceAgentContext,
@@ -113,7 +113,7 @@ async function validate(
 
 /**
  * Calls the action and settles when it has ended, or a bounded time after its timeout or its
- * cancellation, whatever the agent does; never rejects but by a broken invariant.
+ * cancellation, whatever the agent does; rejects only on a broken invariant.
  */
 export async function runAction(call: ActionCall, ports: ActionPorts): Promise<ActionEnd> {
   const { order, cancel } = call;
@@ -156,7 +156,7 @@ export function questionContext(
   ports: ActionPorts,
   signal: AbortSignal,
 ): ResourceAgentContext {
-  // Only built-in agents write to the log here, and their secrets have names that tell so.
+  // Only built-in agents write to the log here, and their secrets can be recognised by name.
   const addresses = withoutChanges(ports.addresses);
   return buildContext({ order, described: [] }, { ...ports, addresses }, signal);
 }

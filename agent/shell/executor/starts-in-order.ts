@@ -1,7 +1,7 @@
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
 
-/** The answer of `hold` to a start that is left undone. */
+/** The answer of `hold` to a start that is skipped. */
 const HELD_BACK = "an earlier start did not succeed";
 
 /**
@@ -26,12 +26,12 @@ export class StartsInOrder {
     this.#byOrder.set(orderId, start);
   }
 
-  /** The start of this order; null: it is none, or has ended. */
+  /** The start of this order; null: the order is no start, or has ended. */
   find(orderId: number): OrderedStart | null {
     return this.#byOrder.get(orderId) ?? null;
   }
 
-  /** The start is over: those behind it go on, or are left undone. */
+  /** The start is over: those behind it go on, or are skipped. */
   end(orderId: number, { resource }: OperationOrder, isSuccess: boolean): void {
     const start = this.#byOrder.get(orderId);
     if (start === undefined) return;
@@ -51,7 +51,7 @@ export class OrderedStart {
   readonly #asked = new Answer();
   readonly #held = new Answer();
 
-  /** Null: one that is not known any more, which counts as failed. */
+  /** A null in `before` is a start that is no longer known, which counts as failed. */
   constructor(before: readonly (OrderedStart | null)[]) {
     this.isBehind = before.length > 0;
     this.#mayHold = allTrue(before.map((each) => each?.asked ?? Promise.resolve(false)));
@@ -66,7 +66,7 @@ export class OrderedStart {
     return this.#held.promise;
   }
 
-  /** Gives the answers that were not given before. */
+  /** Resolves the promises that are still pending. */
   settle(isSuccess: boolean): void {
     this.#asked.give(isSuccess);
     this.#held.give(isSuccess);

@@ -13,7 +13,7 @@ export interface FenceDeviceParts {
   readonly folder?: string;
 }
 
-/** Opens the devices. Each call ends by the timeouts of its device. */
+/** Opens the devices. Each call is bounded by the timeouts of its device. */
 export function openFenceDevices({ onEnded, log, folder }: FenceDeviceParts): FenceDevices {
   const ports = {
     run: runCommand,
@@ -36,7 +36,7 @@ export function openFenceDevices({ onEnded, log, folder }: FenceDeviceParts): Fe
   };
 }
 
-/** Agents repeat what they were given. */
+/** Hides secrets in a failure: agents may echo their parameters. */
 function outcomeOf(result: Awaited<ReturnType<typeof fenceNode>>, order: FenceOrder): FenceOutcome {
   if (result.kind !== "failed") return result;
   return { kind: "failed", reason: hideSecrets(result.reason, order) };

@@ -1,2 +1,2 @@
-/** Fence devices, told by their agents what to do to the other node. */
+/** Runs fence agents against the other node. */
 export { openFenceDevices } from "./fence-devices.ts";

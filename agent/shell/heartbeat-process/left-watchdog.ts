@@ -1,6 +1,7 @@
 /**
- * A watchdog goes on while an agent is restarted. If the next one is not to use it, it has to be
- * stopped anyway: so its name is kept for as long as it runs, in a folder that a boot clears.
+ * A watchdog keeps running while the agent is restarted. The next agent has to stop it if it is
+ * configured not to use it. So the device's name is stored while it runs, in a folder that a reboot
+ * clears.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,8 +21,8 @@ export function markWatchdog(
     if (timeoutMs > 0 && watchdog !== undefined) writeFileSync(path, watchdog.device);
     else rmSync(path, { force: true });
   } catch {
-    // The folder takes nothing: the mark is needed only when the next agent is told to use no
-    // watchdog.
+    // The folder is not writable. The mark matters only if the next agent is configured without
+    // this watchdog.
   }
 }
 

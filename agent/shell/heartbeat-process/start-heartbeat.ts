@@ -30,9 +30,9 @@ export interface HeartbeatOptions {
   /** Asked at every `ping`, which is answered only when this is true; true when it is left out. */
   isWell?(): boolean;
   /**
-   * Silence after which the process is killed: it pings each second, so it hangs, and its
-   * successor needs its ports. Time that this process did not run does not count. 5000 ms when it
-   * is left out.
+   * Silence after which the process is killed. It pings every second, so silence means that it
+   * hangs, and its successor needs its ports. Time in which the agent itself did not run does not
+   * count. Default: 5000 ms.
    */
   readonly silenceMaxMs?: number;
 }
@@ -42,12 +42,15 @@ export interface Heartbeat {
   readonly pid: number | undefined;
   /** Sends one command; after the end of the process it is dropped. */
   send(command: HeartbeatCommand): void;
-  /** The agent has dealt with an event: if a ping waits behind many of them, this is the answer. */
+  /**
+   * Notes that the agent has handled an event. This counts as the answer to a ping that is stuck
+   * behind many events.
+   */
   noteWork(): void;
   /**
-   * Adds an address and keeps it; null when it is held, otherwise why not. It is meant for the ring
-   * that was reported last: refused when there is another by then, unless the change of the ring
-   * took nothing from this node.
+   * Adds an address and keeps it; null when it is held, otherwise why not. The request applies to
+   * the ring that was reported last. It is refused if the ring has changed by then, unless the
+   * change took nothing from this node.
    */
   holdLease(request: LeaseRequest): Promise<string | null>;
   /** Deletes an address; null when it is gone, otherwise why not. */
@@ -58,20 +61,20 @@ export interface Heartbeat {
    */
   leave(holdForSec?: number): Promise<void>;
   /**
-   * Cuts the pipe to the process at once, with all that is not yet written: the process lets go of
-   * the addresses, or under a supervisor lets them run out, and ends. Reports nothing more.
+   * Cuts the pipe to the process at once, dropping unwritten commands: the process lets go of the
+   * addresses, or under a supervisor lets them run out, and ends. Reports nothing more.
    */
   abandon(): void;
 }
 
 const LEAVE_TIMEOUT_MS = 3000;
 const SILENCE_MAX_MS = 5000;
-/** Silence is counted in looks: a pause of the host counts as one, however long it was. */
+/** Silence is counted in checks: a pause of the host counts as one check, however long it was. */
 const SILENT_LOOKS_MAX = 5;
 const ERROR_CHARACTERS_MAX = 2000;
-/** Pings come each second: so long after one, the next one waits to be read. */
+/** Pings come every second: this long after one, the next must be waiting in the pipe. */
 const PING_LATE_MS = 1200;
-/** Work stands in for answers for so long: an agent that never reads its pipe again is not well. */
+/** Work replaces answers for at most this long: an agent that stops reading its pipe is unwell. */
 const WORK_COUNTS_MAX_MS = 5000;
 const WORK_TOLD_EVERY_MS = 200;
 
@@ -93,9 +96,9 @@ interface Client {
   readonly options: HeartbeatOptions;
   readonly requests: Map<number, (problem: string | null) => void>;
   readonly ended: Promise<void>;
-  /** Number of looks since it last said something. */
+  /** Number of checks since the process's last line. */
   silentLooks: number;
-  /** Begins with its first word, which may take long on a slow host. */
+  /** Timer of those checks. It starts with the first line, which may take long on a slow host. */
   watch: NodeJS.Timeout | null;
   pingedAtMs: number;
   workToldAtMs: number;
@@ -107,7 +110,7 @@ interface Client {
   hasFailed: boolean;
 }
 
-/** Starts the process; tell it `configure` next. It watches this process through its pipe. */
+/** Starts the process; send it `configure` next. It watches this process through its pipe. */
 export function startHeartbeat(options: HeartbeatOptions): Heartbeat {
   const client = startClient(options);
   const send = (command: HeartbeatCommand): void => sendCommand(client, command);
@@ -174,7 +177,7 @@ function startClient(options: HeartbeatOptions): Client {
   return client;
 }
 
-/** A process that is stopped by a signal is killed anyway; `close` follows. */
+/** Kills a silent process, even one that a signal has stopped; `close` follows. */
 function watchSilence(client: Client): void {
   client.silentLooks += 1;
   if (client.silentLooks <= SILENT_LOOKS_MAX) {

@@ -10,7 +10,7 @@ import type { KernelAddresses, KernelTalk } from "../../ports/index.ts";
 import type { IpAnswer, IpBatch } from "./lease-batch.ts";
 import { canonicalAddress } from "./same-address.ts";
 
-/** The addresses of this host, told and asked through one long-lived `ip`. */
+/** The addresses of this host, changed and read through one long-lived `ip`. */
 export function openKernelAddresses(batch: Pick<IpBatch, "run">): KernelAddresses {
   return {
     tell: (task, talk) => {
@@ -36,7 +36,8 @@ async function tell(
   };
   const isFresh = task.kind === "add" && task.isFresh;
   const where = task.kind === "add" || task.kind === "renew" ? task.request : task.place;
-  // One question shows all addresses that are changed together. A renewal is asked about before.
+  // One question shows all addresses that are changed together. For a renewal, the question comes
+  // before the change.
   const question = task.kind === "renew" ? { look: showLine(where) } : { check: showLine(where) };
   const answer = await batch.run(linesOf(task), { refuse, isFresh, ...question });
   talk.answer(Math.floor(writtenAt), read(answer, where));

@@ -20,15 +20,15 @@ export type IpAnswer =
 /** Options for a run of lines. */
 export interface RunOptions {
   readonly refuse?: RefuseRun;
-  /** Carried out by a new child: an old one knows interfaces as they were when it met them. */
+  /** Carried out by a new child: an old one may have cached outdated interfaces. */
   readonly isFresh?: boolean;
-  /** A question that comes before the lines; runs written together ask each but once. */
+  /** A question that comes before the lines; runs that are written together ask it only once. */
   readonly look?: string;
   /** The same after the lines. A run has one of the two at most. */
   readonly check?: string;
 }
 
-/** Asked right before lines are written: null lets them pass, a text says why they must not. */
+/** Called right before the lines are written. Returns null to allow them, or a reason to refuse. */
 export type RefuseRun = () => string | null;
 
 interface Run {
@@ -42,7 +42,7 @@ interface Run {
 
 /** A run that was written. */
 interface WrittenRun {
-  /** Counted among all lines that this child was given. */
+  /** Number of its last line, among all lines that this child was given. */
   lastLine: number;
   problem: string | null;
   readonly resolve: (answer: IpAnswer) => void;
@@ -56,14 +56,14 @@ interface WrittenBlock {
 
 /** Runs that are written at once: together they leave the pipe far from full. */
 const WRITTEN_MAX = 128;
-/** Longest time for an answer, from the writing or from the answer before. */
+/** Longest wait for an answer, counted from the write or from the previous answer. */
 const ANSWER_TIMEOUT_MS = 200;
 const RESTART_AFTER_MS = 100;
 /** Longest line of output: all addresses of an interface are one line. */
 const OUTPUT_CHARACTERS_MAX = 1_048_576;
 /**
- * The question that ends a run: every release answers it by one line, on every host, and no other
- * question here is answered with the kind of a link.
+ * The question that ends a run: every release of `ip` answers it with one line on every host, and
+ * no other answer here contains a link type.
  */
 const LAST_QUESTION = "addr show dev lo";
 const LAST_ANSWER = '"link_type":"loopback"';
@@ -94,8 +94,8 @@ export class IpBatch {
 
   /**
    * Carries out the lines in order, after all those given before; lines that are given in one turn
-   * of the loop are written at once. `refuse` is asked right before, which may be late: lines that
-   * were right when they were given may be wrong by then.
+   * of the loop are written at once. `refuse` is called right before the write, which may be late:
+   * the lines may be outdated by then.
    */
   run(lines: readonly string[], options: RunOptions = {}): Promise<IpAnswer> {
     const { refuse = () => null, isFresh = false, look = null, check = null } = options;
@@ -112,14 +112,14 @@ export class IpBatch {
     this.#child?.unref();
   }
 
-  /** Writes what waits, once all that was written before has been answered. */
+  /** Writes the waiting runs, once all earlier ones have been answered. */
   #next(): void {
     if (this.#written.length > 0 || this.#waiting.length === 0) return;
     if (this.#child === null && !this.#isClosed) this.#start();
     const runs: Run[] = [];
     while (runs.length < WRITTEN_MAX) {
       const run = this.#waiting[0];
-      // A new child does not answer the lines that the one before was given.
+      // A fresh run replaces the child, so it cannot share a write with earlier runs.
       if (run === undefined || (run.isFresh && runs.length > 0)) break;
       this.#waiting.shift();
       const refusal = run.refuse();
@@ -142,7 +142,7 @@ export class IpBatch {
     });
     lines.push(...new Set(runs.flatMap(({ check }) => check ?? [])), LAST_QUESTION);
     this.#lines += lines.length;
-    // A complaint about the last questions belongs to the last run.
+    // An error in the last questions belongs to the last run.
     const last = written.at(-1);
     if (last !== undefined) last.lastLine = this.#lines;
     this.#written.push({ runs: written, shown: [] });
@@ -169,7 +169,7 @@ export class IpBatch {
   #start(): void {
     if (performance.now() - this.#startedAt < RESTART_AFTER_MS) return;
     this.#startedAt = performance.now();
-    // The shell only joins the two outputs, which then wake this process once; it becomes `ip`.
+    // The shell merges stdout and stderr, so that they wake this process once, and then execs ip.
     const words = ["-c", 'exec "$@" 2>&1', "sh", ...this.#command];
     const child = spawn("/bin/sh", words, { stdio: ["pipe", "pipe", "ignore"] });
     this.#child = child;

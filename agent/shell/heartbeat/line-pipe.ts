@@ -8,7 +8,7 @@ export interface LinePipeEvents {
   onEnd?(): void;
 }
 
-/** Splits what a stream brings into lines of at most `lineMax` characters. */
+/** Splits a stream into lines of at most `lineMax` characters. */
 export function splitLines(
   stream: NodeJS.ReadableStream,
   lineMax: number,
@@ -27,9 +27,9 @@ export function splitLines(
   stream.on("close", () => events.onEnd?.());
 }
 
-/** Opens standard output so that a reader who stands still never blocks this process. */
+/** Opens standard output so that a stalled reader never blocks this process. */
 export function openOutput(): Socket {
   const output = new Socket({ fd: 1, readable: false, writable: true });
-  output.on("error", () => {}); // The reader has gone: its end of standard input says so too.
+  output.on("error", () => {}); // The reader has gone: standard input ends too.
   return output;
 }

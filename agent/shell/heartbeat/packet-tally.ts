@@ -7,11 +7,11 @@ import type {
 import { PROTOCOL_VERSIONS, type RefusalCause } from "../../wire/index.ts";
 import { canonicalAddress } from "./same-address.ts";
 
-/** Counters of a healthy link are told so many times less often. */
+/** The counters of a healthy link are reported only once in this many calls. */
 const QUIET_COUNTERS_TIMES = 5;
-/** A sender that has sent nothing more for so many reports has stopped: 6 to 8 seconds. */
+/** A sender that has sent nothing more for this many reports has stopped: 6 to 8 seconds. */
 const SILENT_TIMES_MAX = 4;
-/** Senders that are told apart; strangers choose their addresses, and there is no end of them. */
+/** Most senders that are tracked: strangers can forge any number of addresses. */
 const SENDERS_MAX = 8;
 
 /** A packet that was not accepted, as far as it is counted. */
@@ -23,11 +23,11 @@ export interface CountedRefusal {
 /** Refused packets of one sender. */
 interface Sender {
   readonly refused: RefusedPackets;
-  /** Reports since it sent something last. */
+  /** Number of reports since its last packet. */
   silentTimes: number;
 }
 
-/** Counts what is sent, accepted and refused, and reports what the agent should hear of it. */
+/** Counts sent, accepted and refused packets, and makes the reports about them for the agent. */
 export class PacketTally {
   readonly #counters: { -readonly [Cause in keyof PacketCounters]: number } = {
     sent: 0,
@@ -39,7 +39,7 @@ export class PacketTally {
     replayed: 0,
     stale: 0,
   };
-  /** The refusals when the counters were last told, and how many times they were left out since. */
+  /** The number of refusals at the last report of the counters, and the reports skipped since. */
   #refusals = 0;
   #quietTimes = 0;
   /** Senders since a packet of the peer was accepted, by cause and address. */
@@ -48,12 +48,12 @@ export class PacketTally {
   #hasTold = false;
 
   /**
-   * Addresses of the peer as the configuration spells them, by their usual form: whoever is told
-   * compares them with the configuration.
+   * Addresses of the peer as the configuration spells them, by their canonical form: the reader of
+   * a report compares them with the configuration.
    */
   readonly #peerAddresses: ReadonlyMap<string, string>;
 
-  /** Refused packets from the peer's addresses are told whatever strangers send. */
+  /** Refused packets from the peer's addresses are reported however many strangers there are. */
   constructor(peerAddresses: readonly string[]) {
     this.#peerAddresses = new Map(peerAddresses.map((each) => [canonicalAddress(each), each]));
   }
@@ -64,11 +64,11 @@ export class PacketTally {
 
   noteAccepted(): void {
     this.#counters.accepted += 1;
-    // While the peer is heard, packets of strangers tell nothing about it.
+    // While the peer is heard, packets of strangers say nothing about it.
     if (this.#senders.size > 0) this.#senders.clear();
   }
 
-  /** `sender`: its address; left out for what is refused after it was opened. */
+  /** `sender`: its address; absent for a packet that is refused after it was authenticated. */
   noteRefused({ cause, versions }: CountedRefusal, sender?: string): void {
     this.#counters[cause] += 1;
     if (sender === undefined) return;

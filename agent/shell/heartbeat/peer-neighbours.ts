@@ -4,8 +4,8 @@ import { readArpTable } from "../../../resource-agents/network/neighbours.ts";
 import type { IpBatch } from "./lease-batch.ts";
 
 /**
- * Time between two renewals of IPv6 neighbours without a look at the kernel's table, which would
- * need a child.
+ * Interval at which IPv6 neighbours are renewed blindly: reading the kernel's table would need a
+ * child.
  */
 const BLIND_EVERY_MS = 500;
 const HARDWARE_ADDRESS = /^[0-9a-f]{2}(:[0-9a-f]{2}){5,19}$/i;
@@ -16,8 +16,8 @@ interface Neighbour {
 }
 
 /**
- * Keeps the way to a peer that is not heard. The kernel forgets the hardware address of a host
- * whose answers do not come, and sends it nothing more: then a link that works one way would fall
+ * Keeps the neighbour entry of a silent peer. The kernel forgets the hardware address of a host
+ * that does not answer, and sends it nothing more: then a link that works one way would fall
  * silent, and the peer could no longer hear that this node is there (docs/decisions/0021).
  */
 export class PeerNeighbours {
@@ -31,11 +31,11 @@ export class PeerNeighbours {
     for (const address of addresses) this.#known.set(address, null);
   }
 
-  /** To be called while the peer is heard: remembers where it is, unless a router is between. */
+  /** Call it while the peer is heard: remembers its hardware address, unless it is routed. */
   learn(): void {
     for (const ip of this.#known.keys()) {
       if (isIPv6(ip))
-        this.#learnIpv6(ip).catch(() => {}); // The next ring is another occasion.
+        this.#learnIpv6(ip).catch(() => {}); // The next ring brings another try.
       else this.#readArp(ip);
     }
   }
@@ -49,12 +49,12 @@ export class PeerNeighbours {
       const isKnown = isIPv6(ip) ? !isBlindDue : this.#readArp(ip);
       if (isKnown || neighbour === null) continue;
       const { mac, nic } = neighbour;
-      // Stale: used at once, and replaced by whatever the peer says of itself.
+      // A stale entry is used at once, and is replaced as soon as the peer announces itself.
       void this.#batch.run([`neigh replace ${ip} lladdr ${mac} dev ${nic} nud stale`]);
     }
   }
 
-  /** True when the kernel knows the way by itself. */
+  /** True when the kernel has a complete entry, which is then remembered. */
   #readArp(ip: string): boolean {
     const entry = readArpTable().find((each) => each.ip === ip && each.isComplete);
     if (entry !== undefined) this.#note(ip, entry);

@@ -31,7 +31,7 @@ export function readWatchdog(device: string): WatchdogFacts {
   return { timeoutMs: timeoutS * 1000, problem: "" };
 }
 
-/** False for the pipe that stands for one. */
+/** True for a device node; false for a pipe that stands in for one. */
 export function isDevice(path: string): boolean {
   return dirname(path) === DEVICES;
 }
@@ -42,7 +42,7 @@ function factsFolderOf(device: string): string {
   return join(FACTS_OF_DEVICES, name === FIRST.short ? FIRST.long : name);
 }
 
-/** "" where it is not told, as by older kernels. */
+/** "" if the kernel does not provide it, as older ones do not. */
 function readFact(folder: string, name: string): string {
   try {
     return readFileSync(join(folder, name), "utf8").trim();

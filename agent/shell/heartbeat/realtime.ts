@@ -14,8 +14,8 @@ export interface Scheduling {
 export const REALTIME_COMMAND: readonly string[] = ["chrt", "-r", PRIORITY];
 
 /**
- * Asks for round-robin realtime priority for all threads of this process; its children start
- * without. Being refused is no error: the answer says why.
+ * Asks for round-robin realtime priority for all threads of this process; its children do not
+ * inherit it. Being refused is no error: the answer says why.
  */
 export function requestRealtime(): Scheduling {
   const refusal = runChrt();

@@ -8,7 +8,7 @@ export function placeOf(ip: string, nic: string): AddressPlace {
   return { name: `${address} ${nic}`, address, ip, nic };
 }
 
-/** Compares texts of addresses: IPv6 has many spellings, of which a URL keeps one. */
+/** Compares texts of addresses: IPv6 has many spellings, and the URL parser normalises them. */
 export function isSameAddress(a: string, b: string): boolean {
   return a === b || canonicalAddress(a) === canonicalAddress(b);
 }

@@ -4,7 +4,7 @@ import { networkInterfaces } from "node:os";
 
 import { isSameAddress } from "./same-address.ts";
 
-/** One link: the own and the peer's address. */
+/** One link: the local address and the peer's. */
 export interface LinkAddresses {
   readonly local: string;
   readonly peer: string;
@@ -17,10 +17,10 @@ export interface UdpOptions {
   readonly multicastGroup: string | null;
   /** `from`: the address of the sender. */
   onPacket(packet: Uint8Array, from: string): void;
-  /** Called once each socket is open, or waits for what is not there yet: no port is taken. */
+  /** Called once every socket is open or is waiting for its address, so no port is taken. */
   onOpened(): void;
   onWarning(text: string): void;
-  /** Gets one line about a fault with which nothing works. */
+  /** Gets one line about a fatal fault. */
   onFatal(text: string): void;
 }
 
@@ -97,17 +97,17 @@ interface KeptSocket {
   readonly name: string;
   readonly open: () => Socket;
   readonly onOpen: (socket: Socket) => void;
-  /** Called once it is open, or is waited for. */
+  /** Called once the socket is open, or is being retried. */
   readonly onSettled: (name: string) => void;
   readonly sockets: Map<string, Socket>;
   readonly timers: Set<NodeJS.Timeout>;
   readonly options: UdpOptions;
   /**
-   * True once it was open or waited for. All later failures are waited for, because the node may
+   * True once the socket was open or retried. Later failures are never fatal, because the node may
    * hold addresses.
    */
   isSettled: boolean;
-  /** Reason why it is not open, as it was told; "": it is. */
+  /** The last reported reason why the socket is not open; "": it is open. */
   problem: string;
 }
 
@@ -159,11 +159,11 @@ type UdpLookup = NonNullable<SocketOptions["lookup"]>;
 
 function bindSocket(address: string, port: number): Socket {
   const family = isIPv6(address) ? 6 : 4;
-  // All are addresses: there is no name to look up, which Node.js would do for every packet.
+  // All hosts are IP addresses: this skips the name lookup that Node.js does for every packet.
   let isBound = false;
   const lookup: UdpLookup = (host, _options, callback) => {
     if (isBound) return callback(null, host, family);
-    // The first is for `bind`, whose events have no listeners yet.
+    // The first lookup is for `bind`, whose events have no listeners yet.
     isBound = true;
     setImmediate(() => callback(null, host, family));
   };

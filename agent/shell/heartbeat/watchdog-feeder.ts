@@ -22,17 +22,15 @@ export interface FeederPorts {
 
 /**
  * Feeds the watchdog of this host through a child, `cat`: a driver may take its time to write, and
- * nothing may delay a token. When this process ends without a word the child closes the device,
- * which goes on then, and resets the host unless the next agent opens it in time.
+ * nothing may delay a token. If this process dies, the child closes the device without a goodbye.
+ * The watchdog then keeps running, and resets the host unless the next agent opens it in time.
  */
 export class WatchdogFeeder implements Watchdog {
   readonly #config: WatchdogConfig | undefined;
   readonly #ports: FeederPorts;
   #child: ChildProcess | null = null;
   #isOpening = false;
-  /**
-   * Reason why it does not have the wanted timeout; "": it has it; null: that was not tried yet.
-   */
+  /** Reason why the timeout could not be set; "": it is set; null: not tried yet. */
   #unset: string | null = null;
   #isWanted = false;
   #told: WatchdogFacts = { timeoutMs: 0, problem: "" };
@@ -81,10 +79,10 @@ export class WatchdogFeeder implements Watchdog {
       return explainRefusal(device, error);
     }
     const [program = "cat", ...words] = [...this.#ports.launcher, "cat"];
-    // A terminal's signals are not for it: an agent that leaves needs it until the end.
+    // Detached from the terminal's signals: a leaving agent needs the child until the end.
     const child = spawn(program, words, { detached: true, stdio: ["pipe", opened, "ignore"] });
     closeSync(opened);
-    child.stdin?.on("error", () => {}); // Its end is told by `close`.
+    child.stdin?.on("error", () => {}); // The `close` event reports its end.
     child.on("error", (error) => this.#noteEnd(child, `${device}: ${error.message}`));
     child.on("close", () => this.#noteEnd(child, `${device}: cannot be written to`));
     child.stdin?.write(FEEDING);
@@ -115,7 +113,7 @@ export function stopWatchdog(device: string): void {
     writeSync(opened, GOODBYE);
     closeSync(opened);
   } catch {
-    // It does not exist, or is in other hands.
+    // It does not exist, or another program has it open.
   }
 }
 

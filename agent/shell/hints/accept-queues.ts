@@ -4,16 +4,16 @@ import { childrenOf } from "../host/index.ts";
 import { ConnectionCount } from "./connection-count.ts";
 import { ListenTable } from "./listen-table.ts";
 
-/** Time between two looks at the queues, which come with the agent's other looks once a second. */
+/** Interval of the polls of the queues, in step with the agent's other timers. */
 const LOOK_MS = 1000;
-/** A queue that is not empty at two looks so far apart is more than a moment. */
+/** A queue counts as stuck if it holds connections at two polls this far apart. */
 const SURE_AFTER_MS = 50;
-/** Time after which the sockets are found out again: a reload may have opened other ports. */
+/** Time after which the sockets are looked up again: a reload may have opened other ports. */
 const SOCKETS_KEPT_MS = 60_000;
 
 interface Server {
   readonly pids: readonly number[];
-  /** Sockets that it listens on, by inode; null until the next look. */
+  /** Sockets that it listens on, by inode; null until the next poll. */
   sockets: ReadonlySet<string> | null;
   /** Time since which these processes are watched, or their sockets were last looked up again. */
   readonly sinceMs: number;
@@ -23,16 +23,15 @@ interface Server {
 }
 
 /**
- * Watches the connections that the kernel has accepted for servers, and that they have not taken:
- * they wait when a server hangs, and for moments when it is busy. Reads tables of the kernel,
- * sends nothing, and causes no wake-up of its own.
+ * Watches the accept queues of servers. Connections wait there when a server hangs, and briefly
+ * when it is busy. Reads the kernel's tables, sends nothing, and causes no extra wake-up.
  */
 export class AcceptQueues {
   readonly #tell: (owner: string, forMs: number) => void;
   readonly #tables = [new ListenTable("/proc/net/tcp"), new ListenTable("/proc/net/tcp6")];
   readonly #servers = new Map<string, Server>();
   readonly #count = new ConnectionCount();
-  /** The count at the last look, if no connection waited then. */
+  /** The count at the last poll, if no connection waited then. */
   #countWhenEmpty: string | null = null;
   #timer: NodeJS.Timeout | null = null;
 
@@ -42,8 +41,8 @@ export class AcceptQueues {
   }
 
   /**
-   * Replaces the processes of `owner` whose sockets are watched, their workers included. Takes no
-   * time, because a failover is under way when it is called: the next look finds the sockets.
+   * Replaces the processes of `owner` whose sockets are watched, their workers included. Returns at
+   * once, because it is called during a failover: the next poll finds the sockets.
    */
   watch(owner: string, pids: readonly number[]): void {
     const before = this.#servers.get(owner);
@@ -116,7 +115,7 @@ export class AcceptQueues {
     }, SURE_AFTER_MS);
   }
 
-  /** Servers with connections that wait; the time of the others begins again. */
+  /** Servers with waiting connections. The waiting time of all others is reset. */
   #findWaiting(): readonly (readonly [string, Server])[] {
     const waiting = this.#findWaitingSockets();
     return [...this.#servers].filter(([owner, server]) => {
@@ -128,7 +127,7 @@ export class AcceptQueues {
     });
   }
 
-  /** The kernel goes through all its sockets for a table, so none is read until a client comes. */
+  /** Reading a table walks all sockets of the kernel, so it is done only after a new connection. */
   #findWaitingSockets(): ReadonlySet<string> {
     const count = this.#count.read();
     if (count !== null && count === this.#countWhenEmpty) return new Set();

@@ -20,7 +20,7 @@ export class ConnectionCount {
     }
   }
 
-  /** Null: the kernel does not tell. */
+  /** The counter as text; null if the kernel does not provide it. */
   read(): string | null {
     if (this.#file === null) return null;
     const length = readSync(this.#file, this.#bytes, 0, FILE_BYTES_MAX, 0);

@@ -11,15 +11,15 @@ interface WatchedFolder {
 }
 
 /**
- * Tells when files or links go, come or are replaced, through the kernel's events of their folder;
- * what a link points at does not matter.
+ * Reports when files or links are removed, created or replaced, through the kernel's events for
+ * their folder. Links are not followed.
  */
 export class FileWatch {
   readonly #folders = new Map<string, WatchedFolder>();
 
   /**
-   * Calls `onChange` on every event of the file, and soon when it is not there. Returns the end of
-   * this watch, or null when the folder cannot be watched.
+   * Calls `onChange` on every event of the file, and soon when it is not there. Returns a function
+   * that ends the watch, or null when the folder cannot be watched.
    */
   add(path: string, onChange: () => void): (() => void) | null {
     const folder = this.#open(dirname(path));
@@ -27,7 +27,7 @@ export class FileWatch {
     const name = basename(path);
     const listeners = folder.listeners.get(name) ?? new Set();
     folder.listeners.set(name, listeners.add(onChange));
-    // It may have gone between the caller's look and this watch.
+    // It may have gone between the caller's check and this watch.
     const immediate = isThere(path) ? null : setImmediate(onChange);
     return () => {
       if (immediate !== null) clearImmediate(immediate);
@@ -62,7 +62,7 @@ export class FileWatch {
       this.#folders.set(path, folder);
       return folder;
     } catch {
-      return null; // No such folder, or no watch left: whoever asked is told.
+      return null; // No such folder, or no watch left: the caller reports it.
     }
   }
 

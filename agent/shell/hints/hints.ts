@@ -7,17 +7,17 @@ import { type AddedAddress, canonicalIp, parseKernelLine } from "./kernel-lines.
 import { KernelMonitor } from "./kernel-monitor.ts";
 import { ProcessWatch } from "./process-watch.ts";
 
-/** Watches kept of one owner; more are refused with a line in the log. */
+/** Most watches of one owner; more are refused with a line in the log. */
 const WATCHES_OF_OWNER_MAX = 64;
 
-/** Ports that the hints need, and the listeners that they tell. */
+/** Ports that the hints need, and their listeners. */
 export interface HintsPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
-  /** Something that `owner` watches has gone, or may have: look at once. Never a verdict. */
+  /** Something that `owner` watches may have gone: check at once. A hint is never proof. */
   readonly onHint: (owner: string, watch: Watch) => void;
   /** Connections to a server that `owner` watches have waited for `forMs`; 0: none waits now. */
   readonly onWaiting: (owner: string, forMs: number) => void;
-  /** A NIC went up or down; told of every NIC once at the start, `isUp` needs a carrier. */
+  /** A NIC went up or down. Also called once for every NIC at the start. `isUp` needs a carrier. */
   readonly onLinkChanged: (nic: string, isUp: boolean) => void;
   /** An address was added or renewed, by whomever. */
   readonly onAddressShown?: (shown: AddedAddress) => void;
@@ -26,17 +26,17 @@ export interface HintsPorts {
 
 /** The watches of all owners. */
 export interface Hints {
-  /** Replaces all watches of `owner`. An address that is missing already is told soon. */
+  /** Replaces all watches of `owner`. An address that is missing already is reported soon. */
   readonly watch: (owner: string, watches: readonly Watch[]) => void;
   /** Processes that are watched for `owner`. */
   readonly processesOf: (owner: string) => readonly number[];
-  /** Ends all watches and the child; nothing is told afterwards. */
+  /** Ends all watches and the child; nothing is reported afterwards. */
   readonly close: () => void;
   /** Process id of the `ip monitor` child, null while there is none. */
   readonly monitorPid: () => number | null;
 }
 
-/** Starts watching: one `ip monitor` child, timers of one beat while processes are watched. */
+/** Starts watching: one `ip monitor` child, and aligned timers while processes are watched. */
 export function openHints(ports: HintsPorts): Hints {
   return new Watcher(ports);
 }
@@ -128,7 +128,7 @@ class Watcher implements Hints {
 
   #watchProcess(owner: string, pid: number, watched: Map<number, () => void>): void {
     const end = this.#processes.add(pid, () => {
-      // Told once; the next successful monitor names the new processes.
+      // Reported once; the next successful monitor names the new processes.
       this.#pids.get(owner)?.delete(pid);
       this.#ports.onHint(owner, { kind: "process", pid });
     });
@@ -176,7 +176,7 @@ class Watcher implements Hints {
     }
   }
 
-  /** Looks at everything once; a doubt that comes up meanwhile is looked at once more after it. */
+  /** Checks all watched addresses and links. A request meanwhile causes one more check. */
   #checkAll(): void {
     this.#isDoubtLeft = true;
     if (this.#isChecking || this.#isClosed) return;

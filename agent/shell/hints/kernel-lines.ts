@@ -16,7 +16,7 @@ export interface AddedAddress extends ShownAddress {
 /** The meaning of one line of `ip -o monitor link address` for the hints. */
 export type KernelLine =
   | { readonly kind: "addressDeleted"; readonly ip: string; readonly nic: string }
-  /** Added or renewed: the kernel tells both in the same way. */
+  /** Added or renewed: the kernel reports both in the same way. */
   | ({ readonly kind: "addressShown" } & AddedAddress)
   | { readonly kind: "link"; readonly nic: string; readonly isUp: boolean };
 

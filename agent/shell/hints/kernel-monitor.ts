@@ -10,14 +10,14 @@ const RESTART_WAIT_MIN_MS = 50;
 const RESTART_WAIT_MAX_MS = 5000;
 /** Longest line of the child, in characters: far beyond any that `ip` writes. */
 const LINE_MAX = 65_536;
-/** The child says nothing when it has begun to listen, so what it may have missed is looked up. */
+/** The child gives no sign when it starts to listen, so all is checked again after these delays. */
 const RECHECK_AFTER_MS = [10, 100, 1000];
 
 /** Listeners of the monitor. */
 export interface KernelMonitorPorts {
   /** One line of the child's output, as it came. */
   readonly onLine: (line: string) => void;
-  /** Events may have been missed: look at everything that is watched. */
+  /** Events may have been missed: check everything that is watched. */
   readonly onDoubt: () => void;
   readonly log: WriteLog;
 }

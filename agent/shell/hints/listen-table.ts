@@ -15,7 +15,7 @@ export class ListenTable {
     this.#file = openOrNull(path);
   }
 
-  /** Chooses whose queues are looked at; returns those of the inodes that are in this table. */
+  /** Selects the sockets to poll; returns the given inodes that are in this table. */
   choose(inodes: ReadonlySet<string>): readonly string[] {
     const text = this.#read();
     const found: string[] = [];
@@ -46,7 +46,7 @@ export class ListenTable {
     if (this.#file !== null) closeSync(this.#file);
   }
 
-  /** Reads to the first row that does not listen, or so far. */
+  /** Reads up to the first row that is not listening, or up to `limitBytes`. */
   #read(limitBytes?: number): string {
     return this.#file === null ? "" : readListenRows(this.#file, limitBytes);
   }

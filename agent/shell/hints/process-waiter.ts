@@ -16,8 +16,9 @@ import { makeUrgent } from "../../../resource-agents/index.ts";
 const COMMAND = ["setpriv", "--pdeathsig", "KILL", "pidwait", "-F", "/dev/stdin"] as const;
 
 /**
- * Waits in the kernel for the end of one process, by a `pidwait` child with a pidfd. Its end is a
- * reason to look, never the proof that the process ended: it may be killed, or not be installed.
+ * Waits in the kernel for the end of one process, by a `pidwait` child with a pidfd. The child's
+ * exit is a reason to check, never proof that the process ended: `pidwait` may have been killed, or
+ * may not be installed.
  */
 export class ProcessWaiter {
   readonly #pid: number;
@@ -44,14 +45,14 @@ export class ProcessWaiter {
     return this.#hasEnded ? null : (this.#child?.pid ?? null);
   }
 
-  /** True once the child is seen to hold a pidfd of the process: from then on its end is told. */
+  /** True once the child is seen to hold the process's pidfd: from then on its end is reported. */
   isWaiting(): boolean {
     if (this.#hasEnded) return false;
     this.#isWaiting ||= holdsPidfd(this.#child?.pid, this.#pid);
     return this.#isWaiting;
   }
 
-  /** Ends the child; nothing is told any more. */
+  /** Ends the child; nothing more is reported. */
   close(): void {
     this.#hasEnded = true;
     this.#child?.kill("SIGKILL");
@@ -69,7 +70,7 @@ function start(pid: number): ChildProcess | null {
       closeSync(list);
     }
   } catch {
-    return null; // No file or process can be made now: whoever asked polls.
+    return null; // No file or process can be made now: the caller polls instead.
   }
 }
 
@@ -90,6 +91,6 @@ function holdsPidfd(holder: number | undefined, pid: number): boolean {
       return Number(/^Pid:\s+(\d+)$/m.exec(text)?.[1]) === pid;
     });
   } catch {
-    return false; // It has just ended, which is told.
+    return false; // It has just ended, which is reported.
   }
 }

@@ -4,11 +4,9 @@ import { untilBeatMs } from "../clock/index.ts";
 import { codeOf } from "../host/index.ts";
 import { ProcessWaiter } from "./process-waiter.ts";
 
-/** Time between two looks at processes that no waiter in the kernel is known to wait for. */
+/** Poll interval while any process lacks a confirmed waiter. */
 const POLL_MS = 40;
-/**
- * Time between two looks at all processes when each has a waiter: a waiter may have been stopped.
- */
+/** Poll interval when every process has a waiter: a waiter may have been stopped. */
 const GUARD_MS = 1000;
 /** A waiter costs a fork and 1 MiB: only for processes that live on, and not during a takeover. */
 const WAITER_AFTER_MS = 1000;
@@ -29,10 +27,10 @@ interface Watched {
 }
 
 /**
- * Tells when processes end. An open /proc/PID/stat belongs to one process for good: read after
- * the process has gone fails even when the number is in use again, so no start time is compared.
- * A zombie counts as ended. A process that lives on gets a waiter, whose end leads to a look at
- * once; then there is no need to poll often.
+ * Reports when processes end. An open /proc/PID/stat belongs to one process for good: once the
+ * process has gone, a read fails even when the number is in use again, so no start time is
+ * compared. A zombie counts as ended. A process that lives on gets a waiter, whose exit triggers a
+ * check at once; then there is no need to poll often.
  */
 export class ProcessWatch {
   readonly #guardMs: number;
@@ -54,8 +52,8 @@ export class ProcessWatch {
   }
 
   /**
-   * Calls `onGone` once when the process ends, soon when it has ended already. Returns the end of
-   * this watch, or null when too many processes are watched or files are open.
+   * Calls `onGone` once when the process ends, soon when it has ended already. Returns a function
+   * that ends the watch, or null when too many processes are watched or files are open.
    */
   add(pid: number, onGone: () => void): (() => void) | null {
     let watched = this.#watched.get(pid);
@@ -140,7 +138,7 @@ export class ProcessWatch {
     try {
       size = readSync(stat, this.#buffer, 0, STAT_MAX_BYTES, 0);
     } catch {
-      return true; // ESRCH: the process has gone. Any other failure is worth a look too.
+      return true; // ESRCH: the process has gone. Any other failure deserves a monitor too.
     }
     if (size === 0) return true;
     // The name before the state may hold any character, parentheses too: the last one closes it.

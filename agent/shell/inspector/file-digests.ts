@@ -8,16 +8,16 @@ const REMEMBERED_MAX = 5000;
 const DIGEST_CHARACTERS = 32;
 
 interface Remembered {
-  /** Tells whether the file was changed since. */
+  /** Changes whenever the file does. */
   readonly stamp: string;
   readonly digest: string;
 }
 
-/** Digests of files; what has not changed on disk is not read again. */
+/** Digests of files; an unchanged file is not read again. */
 export class FileDigests {
   readonly #known = new Map<string, Remembered>();
 
-  /** A digest of what is in the file, or why there is none: that is compared as well. */
+  /** A digest of the file's content, or the reason why there is none, which is compared as well. */
   async of(path: string): Promise<string> {
     try {
       const { mtimeMs, ctimeMs, size, ino } = await stat(path);

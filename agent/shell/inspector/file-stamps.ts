@@ -1,13 +1,13 @@
 import { stat } from "node:fs/promises";
 
-/** Tells whether files were changed, without ever waiting for a disk. */
+/** Detects changes of files, without ever waiting for a disk. */
 export class FileStamps {
   #last = "";
   #isLooking = false;
 
   /**
-   * Changes soon after one of these files has, or after the list has: each call begins a look, and
-   * returns what the last one found.
+   * A stamp that changes soon after one of the files or the list does. Each call starts a check,
+   * and returns the result of the previous one.
    */
   of(paths: readonly string[]): string {
     if (!this.#isLooking) {

@@ -10,15 +10,15 @@ import { withinMs } from "../clock/index.ts";
 /** A disk that answers later than this hangs: a busy one takes milliseconds. */
 const ANSWER_MAX_MS = 5000;
 
-/** The result of a look at a folder. */
+/** The result of a check of a folder. */
 export interface FolderLook {
-  /** Reason why nothing can be written to it; "": it takes what is written. */
+  /** Reason why the folder is not writable; "": it is. */
   readonly trouble: string;
-  /** Null: that cannot be told, or nothing is ever written there. */
+  /** Null: unknown, or the file system is read-only. */
   readonly space: DiskSpace | null;
 }
 
-/** Parts that the looks are made of; each has a default. */
+/** Ports of the checks; each has a default. */
 export interface FolderLookPorts {
   readonly ask?: (folder: string) => Promise<FolderLook>;
   readonly answerMaxMs?: number;
@@ -30,9 +30,9 @@ interface Round {
 }
 
 /**
- * Looks at folders again and again, at one after the other. One whose disk hangs, as that of a
- * server that is away, is named and waited for once: until it answers, it and those after it are
- * not asked again, so that it holds one thread of this process and not all.
+ * Checks folders one after the other. If a disk hangs, as on an unreachable file server, its folder
+ * is reported and waited for only once. That folder and those after it are skipped until it
+ * answers, so that it blocks only one thread of this process.
  */
 export class FolderLooks {
   readonly #folders: readonly string[];
@@ -51,7 +51,7 @@ export class FolderLooks {
     return this.#round === null;
   }
 
-  /** Returns one look for each folder, in their order. */
+  /** Returns one result for each folder, in their order. */
   async look(): Promise<readonly FolderLook[]> {
     const isNew = this.#round === null;
     const round = this.#round ?? this.#begin();
@@ -86,7 +86,7 @@ async function lookAt(folder: string): Promise<FolderLook> {
   return { trouble: finding?.problem ?? "", space };
 }
 
-/** A system that is read-only by design is full all the time, and lacks nothing. */
+/** A system that is read-only by design is full all the time, which is no problem. */
 async function isWritable(folder: string): Promise<boolean> {
   try {
     await access(folder, constants.W_OK);

@@ -1,11 +1,11 @@
-/** Looks at the host for the needs of every node: a state folder, and names that mean nodes. */
+/** Checks what every node needs of its host: a state folder, and node names that resolve. */
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { type HostsLine, readHostsLines } from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
 import { listOwnAddresses } from "../host/index.ts";
 import { type FolderLook, type FolderLookPorts, FolderLooks } from "./folder-looks.ts";
 
-/** The parts of a host that are looked at. */
+/** The parts of a host that are checked. */
 export interface HostPlan {
   /** The folder that the configuration is kept in. */
   readonly stateFolder: string;
@@ -25,7 +25,7 @@ export interface HostLook {
   readonly disks: readonly DiskFacts[];
 }
 
-/** Returns a function that looks at the host; it waits for no disk for longer than some seconds. */
+/** Returns a function that checks the host. It waits at most a few seconds for a disk. */
 export function openHostLooks(
   { stateFolder, logFolder, checkFiles, nodes }: HostPlan,
   ports: FolderLookPorts & { readonly addresses?: Pick<AddressTable, "list"> } = {},
@@ -47,9 +47,9 @@ export function openHostLooks(
       host: {
         stateFolder: troubleOf("state"),
         logFolder: troubleOf("log"),
-        // To read a file on a disk that hangs would stop the whole agent.
+        // Reading a file on a hung disk would block the whole agent.
         ...(looks.hasAnswered ? checkFiles?.() : {}),
-        // Asks no name service, which might hang: the hosts file goes before it.
+        // Asks no name service, which might hang: the hosts file takes precedence anyway.
         names: readNames(readHostsLines(), nodes),
         addresses: await listAddresses(ports.addresses),
       },

@@ -5,7 +5,8 @@ import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";
 
 /**
- * Looks from one check to the next for an agent that knows nothing of readiness: it costs a shell.
+ * An agent without a readiness check is asked only once in this many inspections: each call costs a
+ * shell.
  */
 const VALIDATED_EACH = 10;
 /** Limits for what one resource may say; an agent that says more is broken. */
@@ -20,17 +21,17 @@ const RUNNING: ReadonlySet<number> = new Set([
   OCF_STATUS.degradedPromoted,
 ]);
 
-/** The input of one look at a resource. */
+/** The input of one inspection of a resource. */
 export interface Look {
   readonly context: ResourceAgentContext;
-  /** The result of the last look with the same parameters. */
+  /** The result of the last inspection with the same parameters. */
   readonly before: ResourceInspection | undefined;
   readonly digests: FileDigests;
-  /** Number of looks before this one. */
+  /** Number of inspections before this one. */
   readonly pass: number;
   /**
-   * True when the cluster has not started it here: if it runs anyway, it is a stray. Asked
-   * again after the look, because the cluster may have started it meanwhile.
+   * True when the cluster has not started it here: if it runs anyway, it is a stray. Asked again
+   * after the inspection, because the cluster may have started it meanwhile.
    */
   readonly isStoppedHere: () => boolean;
 }
@@ -56,7 +57,7 @@ export async function inspectResource(
   };
 }
 
-/** Somebody may have started it by hand, or added its address: a failover would meet it. */
+/** Somebody may have started it by hand, or added its address: a failover would collide with it. */
 async function runsUnasked(agent: ResourceAgent, look: Look): Promise<boolean> {
   const { context, before, pass, isStoppedHere } = look;
   if (!isStoppedHere()) return false;
@@ -67,7 +68,7 @@ async function runsUnasked(agent: ResourceAgent, look: Look): Promise<boolean> {
   const { status } = await agent.monitor(context);
   if (!isStoppedHere()) return false;
   if (RUNNING.has(status)) return true;
-  // It may run and not answer as its monitor wants: then there is a process to watch.
+  // It may be running although its monitor fails: then there is a process to watch.
   return status === OCF_STATUS.error && ((await agent.watches?.(context)) ?? []).length > 0;
 }
 

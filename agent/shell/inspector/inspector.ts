@@ -1,7 +1,8 @@
 /**
- * Looks again and again whether this host could run its resources now, and what they read here. One
- * resource after the other, and no further one once the node is busy, so that it never disturbs the
- * resources that run; a look that hangs is left behind. Addresses are looked at together.
+ * Checks periodically whether this host could run its resources now, and which files and settings
+ * they use here. Resources are inspected one after the other, and addresses together. An inspection
+ * stops as soon as the node is busy, so that it never disturbs running resources. A check that
+ * hangs is abandoned.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { ResourceAgent } from "../../../resource-agents/contract.ts";
@@ -25,25 +26,23 @@ import { inspectResource, type Look } from "./inspect-resource.ts";
 import { planTurns } from "./look-turns.ts";
 import { readHostFacts } from "./read-host-facts.ts";
 
-/**
- * Time between two looks at the host. The core calls a result that is four times as old unknown.
- */
+/** Time between two inspections. The core calls a result that is four times as old unknown. */
 const INTERVAL_MS = 30_000;
-/** The same while something is found that somebody may just be fixing: old findings mislead. */
+/** The same while there is a problem: an operator may be fixing it, and old findings mislead. */
 const AMISS_INTERVAL_MS = 5_000;
 /** Time between two readings of how busy and how full the host is, unless somebody asks. */
 const FACTS_INTERVAL_MS = 60_000;
-/** Time between two looks for an occasion. */
+/** Time between two checks whether an inspection is due. */
 const TICK_MS = 1000;
 /** An agent's metadata are read again after so many inspections: its package may be updated. */
 const RESOURCE_AGENTS_KEPT_FOR = 20;
 const RESOURCE_MAX_MS = 15_000;
 /**
- * Most looks that may hang: each may hold one of the four threads that all file operations of this
+ * Most checks that may hang: each may hold one of the four threads that all file operations of this
  * process share.
  */
 const HANGING_MAX = 2;
-/** Most facts that are compared in all: no configuration that people look after has more. */
+/** Most facts that are compared in all: no configuration that is maintained by hand has more. */
 const FACTS_MAX = 3000;
 
 /** Ports that the inspector needs. */
@@ -51,19 +50,17 @@ export interface InspectorPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** A probe of each resource; null while this node is busy. */
   readonly resources: () => readonly OperationOrder[] | null;
-  /** True while operations run, or are about to: they must not wait for a look. */
+  /** True while operations run, or are about to: they must not wait for an inspection. */
   readonly isBusy: () => boolean;
-  /**
-   * Changes with everything that makes a look worthwhile: the configuration, the end of operations.
-   */
+  /** Changes whenever an inspection is worthwhile: after a configuration change or an operation. */
   readonly occasion: () => string;
-  /** `askId`: the last that was asked for when it began; 0: none. */
+  /** `askId`: the latest request at the start of the inspection; 0: none. */
   readonly onInspected: (inspection: Inspection, askId: number, hostFacts?: HostFacts) => void;
   /** True for a resource that the cluster has not started on this node. */
   readonly isStoppedHere: (resource: ResourceId) => boolean;
   /** True for a resource that has a copy on each node, wherever the others are. */
   readonly runsEverywhere: (resource: ResourceId) => boolean;
-  /** Those of the ports at which the other node accepts nothing from here; null: not known. */
+  /** The given ports that are blocked from here to the other node; null: not known. */
   readonly findClosedPorts?: (ports: readonly number[]) => Promise<readonly number[] | null>;
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
@@ -72,19 +69,19 @@ export interface InspectorPorts extends ActionPorts {
 
 /** The running inspector. */
 export interface Inspector {
-  /** Looks at everything again as soon as the node is not busy; ids grow. */
+  /** Inspects everything again as soon as the node is not busy; ids grow. */
   readonly inspectNow: (askId: number) => void;
   readonly close: () => void;
 }
 
-/** Starts inspecting, a moment after it is called: the start of the agent is not to wait for it. */
+/** Starts inspecting, a moment after it is called: the start of the agent must not wait for it. */
 export function openInspector(ports: InspectorPorts): Inspector {
   const running = new RunningInspector(ports);
   running.start();
   return running;
 }
 
-/** The reasons for one look at everything. */
+/** The reasons for one full inspection. */
 interface WholeLook {
   readonly askId: number;
   readonly isAsked: boolean;
@@ -99,19 +96,19 @@ class RunningInspector implements Inspector {
   #agents = new Map<string, ResourceAgent>();
   /** The last result of each agent, by order: it does not count for other parameters. */
   readonly #last = new Map<string, ResourceInspection>();
-  /** Resources whose look has not ended: one of them is under way, the others are left behind. */
+  /** Resources whose check has not ended: it is under way, or was abandoned. */
   readonly #hanging = new Set<string>();
   #timer: NodeJS.Timeout | null = null;
   #occasion = "";
   #dueAtMs = 0;
   #pass = 0;
-  /** True while a folder is full: a look each second lets the warning go with its cause. */
+  /** True while a folder is full: a check every second clears the warning with its cause. */
   #isHostAmiss = false;
   readonly #lookAtHost: () => Promise<HostLook>;
   #factsDueAtMs = 0;
-  /** Ports at which the servers of this look want clients. */
+  /** Ports at which the servers of this inspection expect clients. */
   #clientPorts = new Set<number>();
-  /** The last question for a look, and the last that a look has begun for. */
+  /** Ids of the latest request for an inspection, and of the latest one that was served. */
   #askedId = 0;
   #begunId = 0;
 
@@ -127,7 +124,7 @@ class RunningInspector implements Inspector {
 
   inspectNow(askId: number): void {
     this.#askedId = askId;
-    // Somebody waits. A look that is under way is followed by the next tick.
+    // A client is waiting. An inspection that is under way is followed by the next tick.
     if (this.#timer === null || this.#abort.signal.aborted) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => void this.#tick(), 0);
@@ -163,7 +160,7 @@ class RunningInspector implements Inspector {
   async #inspectAll(orders: readonly OperationOrder[], look: WholeLook): Promise<void> {
     const { askId, isAsked } = look;
     this.#clientPorts = new Set();
-    // Whoever asks wants to know the present state, and not that of some looks ago.
+    // An explicit request wants the present state, not cached results.
     if (isAsked) this.#pass = 0;
     if (this.#pass % RESOURCE_AGENTS_KEPT_FOR === 0) this.#agents = new Map();
     const resources = await this.#inspectResources(orders, look);
@@ -193,7 +190,7 @@ class RunningInspector implements Inspector {
     this.#ports.onInspected(inspection, askId, ...facts);
   }
 
-  /** Null: the look was given up. */
+  /** Null: the inspection was abandoned. */
   async #inspectResources(
     orders: readonly OperationOrder[],
     { isRoutine }: WholeLook,
@@ -209,7 +206,7 @@ class RunningInspector implements Inspector {
     const coming = { all: addressesOf(orders), copied: addressesOf(orders.filter(isCopied)) };
     for (const turn of turns) {
       if (this.#ports.isBusy()) {
-        // There may be a failover: it gets the host to itself, and all is looked at after it.
+        // There may be a failover: it gets the host to itself, and the inspection is repeated.
         this.#dueAtMs = 0;
         return null;
       }
@@ -218,14 +215,14 @@ class RunningInspector implements Inspector {
         turn.map((order) => this.#inspect(order, isCopied(order) ? coming.copied : coming.all)),
       );
       if (this.#abort.signal.aborted) return null;
-      // A change that affects these may also affect those that rest.
+      // A change that affects these may also affect the skipped ones.
       if (resting.length > 0 && !isDeepStrictEqual(found, before)) this.#dueAtMs = 0;
       resources.push(...found);
     }
     return resources;
   }
 
-  /** None while those of the last time still count, or the node has something better to do. */
+  /** Empty while the previous facts are still recent, or while the node is busy. */
   async #readFacts(
     orders: readonly OperationOrder[],
     disks: HostLook["disks"],
@@ -246,8 +243,7 @@ class RunningInspector implements Inspector {
     const { resource } = order;
     const key = canonicalJson(order);
     const before = this.#last.get(key);
-    // A resource that cannot be looked at is compared by its last facts, or all would seem to be
-    // gone.
+    // A resource that cannot be inspected keeps its last facts, or they would all seem to be gone.
     const facts = before?.facts ?? [];
     const only = (finding: ReadinessFinding) => ({ resource, findings: [finding], facts });
     const maxMs = this.#ports.resourceMaxMs ?? RESOURCE_MAX_MS;

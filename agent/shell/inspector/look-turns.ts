@@ -1,22 +1,22 @@
-/** The order in which resources are looked at, and which of many addresses have their turn. */
+/** The order in which resources are inspected, and the rotation among many addresses. */
 import { isAddressAgent, type OperationOrder } from "../../core/model/index.ts";
 
-/** Addresses that are looked at together; a routine look takes no more. Each costs a program. */
+/** Most addresses that are inspected together, or in one routine pass. Each costs a process. */
 export const ADDRESSES_OF_TURN_MAX = 32;
 
-/** The resources of one look. */
+/** The resources of one inspection. */
 export interface LookTurns {
-  /** One after the other; the resources of a turn are looked at together. */
+  /** One after the other; the resources of a turn are inspected together. */
   readonly turns: readonly (readonly OperationOrder[])[];
-  /** Their last results stand. */
+  /** Resources that are skipped: their last results stand. */
   readonly resting: readonly OperationOrder[];
 }
 
-/** The facts that are known before a look. */
+/** The facts that are known before an inspection. */
 export interface LookHistory {
-  /** Number of looks before this one. */
+  /** Number of inspections before this one. */
   readonly pass: number;
-  /** False for a resource that has to be looked at, whoever has the turn. */
+  /** False for a resource that has to be inspected even out of turn. */
   readonly mayRest: (order: OperationOrder) => boolean;
 }
 

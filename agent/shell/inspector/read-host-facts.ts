@@ -6,7 +6,7 @@ import { readMemory } from "../../../resource-agents/host-checks/index.ts";
 import { compareText } from "../../core/base/index.ts";
 import type { DiskFacts, HostFacts, NicFacts } from "../../core/model/index.ts";
 
-/** The facts that are asked for, with the disks, which were just looked at. */
+/** The facts that are asked for, with the disks, which were just checked. */
 export interface FactsWanted {
   readonly disks: readonly DiskFacts[];
   /** The addresses of heartbeats and of resources, whether they are on this node now or not. */
@@ -15,7 +15,7 @@ export interface FactsWanted {
   readonly nics: readonly string[];
 }
 
-/** Reads how busy the host is; files of /proc and /sys, and no program is started. */
+/** Reads how busy the host is, from /proc and /sys, without starting a program. */
 export async function readHostFacts(
   { disks, addresses, nics }: FactsWanted,
   table: Pick<AddressTable, "nics">,

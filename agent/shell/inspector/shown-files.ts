@@ -13,9 +13,9 @@ const SHOWN_MAX_BYTES = 64 * 1024;
 const READABLE_BY_ALL = 0o004;
 
 /**
- * Reads text files for people; a file that not everybody may read on this host is not shown.
- * `readReport` reads the parts of reports and what `lbctl doctor` finds, `tellEvents` the events of
- * this node, which are asked for like files.
+ * Reads text files for people; only world-readable files are shown. `readReport` reads the parts of
+ * reports and what `lbctl doctor` finds, `tellEvents` the events of this node, which are asked for
+ * like files.
  */
 export function openFileReader(
   onRead: (askId: number, files: readonly ShownFile[]) => void,

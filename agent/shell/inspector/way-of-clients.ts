@@ -1,6 +1,6 @@
 /**
- * Tries the way that clients take to a server on the other host. A firewall that blocks everything
- * shows only from outside: the server answers on its own host.
+ * Tests the network path that clients take to a server on the other host. A firewall that blocks
+ * everything shows only from outside: the server answers on its own host.
  */
 import { BlockList, connect, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
@@ -10,8 +10,8 @@ import type { ClientsWay } from "../../core/model/index.ts";
 /** Servers with more ports than that are tried at the first ones. */
 const PORTS_MAX = 8;
 /**
- * A firewall loses all packets. A network that loses three in ten loses every second try, and all
- * of these once in 30,000 times.
+ * A firewall drops all packets. With 30% packet loss every second try fails, and all of these tries
+ * fail once in 30,000 times.
  */
 const TRIES = 16;
 const TRY_GAP_MS = 125;
@@ -19,7 +19,7 @@ const TRY_MS = 1000;
 /** Answers of a host that lets packets in, whether somebody listens there or not. */
 const LETS_IN: ReadonlySet<string> = new Set(["ECONNREFUSED", "ECONNRESET"]);
 
-/** Lists the ports at which the host at this address accepts nothing from here. */
+/** Lists the ports that are blocked from here to this address. */
 export async function listClosedPorts(
   ip: string,
   ports: readonly number[],
@@ -49,7 +49,7 @@ export function findAskedAddress(
   return null;
 }
 
-/** Networks of this host. An address by itself, as a service has it, is none. */
+/** Networks of this host. A single address (/32 or /128), such as a service's, does not count. */
 function listNetworks(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((each = []) =>
     each.flatMap(({ internal, cidr }) =>

@@ -8,10 +8,10 @@ export type BatchSaying =
 const FAILED = /^Command failed .*:(\d+)$/;
 
 /**
- * Reads the joined outputs of one `ip -json -force -batch -`. Answers and complaints come by two
- * streams, and how far one is behind the other differs between releases: so a complaint belongs to
- * the line whose number it names, wherever it stands. A message without a failure, such as that a
- * list was read while it changed, is no complaint.
+ * Reads the merged stdout and stderr of one `ip -json -force -batch -`. The lag between the two
+ * streams differs between releases, so an error belongs to the line whose number it names, wherever
+ * it appears. A message without a failure, such as a warning that a list changed while it was read,
+ * is ignored.
  */
 export class BatchOutput {
   readonly #lengthMax: number;
@@ -24,7 +24,7 @@ export class BatchOutput {
     this.#lengthMax = lengthMax;
   }
 
-  /** Returns what is complete with this text; null: a line is longer than allowed. */
+  /** Returns the answers and errors that this text completes; null: a line is too long. */
   read(text: string): readonly BatchSaying[] | null {
     this.#parts.push(text);
     this.#length += text.length;

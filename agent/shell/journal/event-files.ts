@@ -9,7 +9,7 @@ import { decodeEvent, encodeEvent } from "../../wire/index.ts";
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o700;
 const FILE_NAME = /^events-(\d{1,16})\.jsonl(\.gz)?$/;
-/** Lines that are read before others get their turn: less than a millisecond. */
+/** Lines that are read before yielding to the event loop: less than a millisecond. */
 const LINES_AT_ONCE = 200;
 
 /** The largest sizes, in bytes. */
@@ -45,8 +45,8 @@ interface Segment {
 }
 
 /**
- * The events of one node as lines in a few files, of which the oldest go when there are too many.
- * Methods reject as the disk does, and must be called one after the other.
+ * The events of one node as lines in a few files, of which the oldest are deleted at the size
+ * limit. Methods reject as the disk does, and must be called one after the other.
  */
 export class EventFiles {
   readonly #folder: string;
@@ -97,7 +97,7 @@ export class EventFiles {
     const segments = await this.#list();
     for (const [index, segment] of segments.entries()) {
       const next = segments[index + 1]?.first ?? Number.POSITIVE_INFINITY;
-      // Whatever is in it was written before it was changed last.
+      // No event in a file is newer than the file's modification time.
       const isOld = next <= after + 1 || (await stat(segment.path)).mtimeMs < sinceMs;
       if (isOld) continue;
       const lines = await readLines(segment);
@@ -127,7 +127,7 @@ export class EventFiles {
     return events.reverse();
   }
 
-  /** A file of a former agent may end in half a line: a new one is begun. */
+  /** A file of a former agent may end in half a line, so a new line is started. */
   async #begin(first: ClusterEvent): Promise<{ readonly path: string; readonly size: number }> {
     await mkdir(this.#folder, { recursive: true, mode: FOLDER_MODE });
     const last = (await this.#list()).at(-1);

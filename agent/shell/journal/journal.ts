@@ -1,4 +1,4 @@
-/** The events of both nodes, kept across restarts, for whoever asks the morning after. */
+/** The events of both nodes, kept across restarts, for later investigation. */
 import { join } from "node:path";
 import { messageOf } from "../../core/base/index.ts";
 import {
@@ -18,7 +18,7 @@ const FILES_MAX_BYTES = 9 * 1024 * 1024;
 const FILE_MAX_BYTES = 1024 * 1024;
 /** Events are gathered until none has come for this time. */
 const QUIET_MS = 300;
-/** A takeover comes first, for so long at most. */
+/** Longest time for which a takeover may delay the writing. */
 const BUSY_MAX_MS = 5000;
 /** Most events that wait for a disk that hangs or is full; the newest are kept. */
 const WAITING_MAX = 5000;
@@ -29,23 +29,23 @@ const CLOSE_MAX_MS = 500;
 export interface Journal {
   /** Keeps an event of this node, if it is one of those that are kept. Returns at once. */
   note(event: Pick<LogEvent, "event" | "fields">): void;
-  /** Keeps events that the other node has told. Never rejects. */
+  /** Keeps events that the other node has sent. Never rejects. */
   keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void>;
   /** Events of one node; none where the disk cannot be read. Never rejects. */
   read(node: NodeName, query: EventQuery): Promise<EventPage>;
-  /** The newest events of one node, in their order; as `read`. */
+  /** The newest events of one node, in their order; failures as in `read`. */
   readNewest(node: NodeName, query: Omit<EventQuery, "after">): Promise<readonly ClusterEvent[]>;
   /** The number of the last event that is kept of a node; 0: none. Never rejects. */
   lastNumber(node: NodeName): Promise<number>;
   /** Grows whenever events have been kept, of either node. */
   keptCount(): number;
-  /** Nothing is written while this says true, for a bounded time. */
+  /** Delays writes while `isBusy` is true, for a bounded time. */
   waitWhile(isBusy: () => boolean): void;
   /** Calls back whenever events of this node have been written. */
   onWritten(listener: (events: readonly ClusterEvent[]) => void): void;
   /** Calls back whenever events of either node have been kept. */
   onKept(listener: (events: readonly ClusterEvent[]) => void): void;
-  /** Writes what waits, as far as there is time. Never rejects. */
+  /** Writes the pending events, as far as time allows. Never rejects. */
   close(): Promise<void>;
 }
 
@@ -95,7 +95,7 @@ class DiskJournal implements Journal {
 
   async keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
     const [first] = events;
-    // After a pause, the other node tells again what the disk does not know.
+    // After a pause, the other node sends again the events that are not on disk.
     const isBefore = (each: ClusterEvent): boolean =>
       first === undefined || eventNumber(each) < eventNumber(first);
     const late = (this.#late.get(node) ?? []).filter(isBefore);
@@ -114,7 +114,7 @@ class DiskJournal implements Journal {
   }
 
   read(node: NodeName, query: EventQuery): Promise<EventPage> {
-    // Whoever asks also learns what has just happened.
+    // Pending events are written first, so that the answer includes them.
     const { length } = this.#waiting;
     if (length > 0 && node === this.#ports.node && !this.#isBusy()) void this.#write();
     return this.#inTurn(() => this.#filesOf(node).read(query), { events: [], hasMore: false });

@@ -1,7 +1,7 @@
 /**
  * The events of the other node, so that they are known here when it is gone. This node asks for
  * those after the last one it has, and the other one answers as soon as there are any: each event
- * is here a moment after it was written there, and an idle pair exchanges a question a minute.
+ * is here a moment after it was written there, and an idle pair exchanges one question a minute.
  */
 import {
   type ApiReply,
@@ -22,8 +22,8 @@ const EVENTS_AT_ONCE = 100;
 const ANSWER_CHARACTERS_MAX = 30_000;
 
 /**
- * The clock of the answering node when the question came, and when it was answered. Both are by the
- * clock as it is at the end: somebody may have set it while the question waited.
+ * The clock of the answering node when the question came, and when it was answered. Both use the
+ * clock's setting at the time of the answer: somebody may have set it while the question waited.
  */
 interface AnswerTimes {
   readonly askedAtWallMs: number;
@@ -75,11 +75,11 @@ function linesOf(events: readonly ClusterEvent[]): readonly string[] {
 
 /** Fetches the events of the other node for as long as it is there. */
 export interface PeerEvents {
-  /** The other node is there: begins to ask, if that has ended. Returns at once. */
+  /** The other node is there: resumes fetching, if that has stopped. Returns at once. */
   begin(): void;
 }
 
-/** Opens the fetching; `ask` passes a request to the core and never rejects. */
+/** Opens the fetcher; `ask` passes a request to the core and never rejects. */
 export function openPeerEvents(
   journal: Journal,
   peer: NodeName,
@@ -92,7 +92,7 @@ export function openPeerEvents(
       const askedAt = performance.now();
       const names = [eventsFileName(after)];
       const reply = await ask({ kind: "readFiles", node: peer, names });
-      // The node is gone, or of a release that tells no events.
+      // The node is gone, or its release does not send events.
       if (reply.kind !== "files") return;
       const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
       if (events === null) return;

@@ -18,7 +18,7 @@ const FILES_MAX = 4;
 /** Lines on their way to a slow disk or journal; more are dropped and counted. */
 const LINES_WAITING_MAX = 1000;
 const BYTES_WAITING_MAX = 1024 * 1024;
-/** Time between two looks whether the file is still there. */
+/** Time between two checks that the file is still there. */
 const LOOK_EVERY_MS = 10_000;
 const STANDARD_ERROR = 2;
 const STANDARD_ERROR_RETRY_MS = 100;
@@ -37,7 +37,7 @@ export interface LogOptions {
   readonly standardError: "journal" | "plain" | "none";
   readonly node: string;
   readonly fileMaxBytes?: number;
-  /** Time between two looks whether the file was deleted; the next line then begins a new one. */
+  /** Time between two checks whether the file was deleted; the next line then begins a new one. */
   readonly lookEveryMs?: number;
   /** Gets each event that is written, without secrets. */
   readonly onWritten?: (event: LogEvent) => void;
@@ -78,7 +78,7 @@ class BoundedLog {
 
   constructor(options: LogOptions) {
     this.#options = options;
-    // One logger a target: a journal that hangs must not keep lines from the file.
+    // One logger for each target: a journal that hangs must not keep lines from the file.
     this.#sinks = [fileSink(options), standardErrorSink(options)].flatMap((sink) => sink ?? []);
   }
 
@@ -210,7 +210,7 @@ function lineFormat(hasPriority: boolean): ReturnType<typeof format.printf> {
   return format.printf((entry) => {
     const { level, message: event, fields, atWallMs } = entry;
     const at = typeof atWallMs === "number" ? new Date(atWallMs).toISOString() : "";
-    // The same JSON, and no character of it can steer the terminal that shows it.
+    // The same JSON, and no character of it can control the terminal that shows it.
     const line = visibleText(JSON.stringify({ at, level, event, ...asObject(fields) }));
     const known = level === "error" || level === "warning" ? level : "info";
     return hasPriority ? `<${PRIORITIES[known]}>${line}` : line;
@@ -254,9 +254,9 @@ function writeAll(descriptor: number, chunk: Buffer, done: (error?: Error | null
 }
 
 /**
- * Resolves when all that the sink took has left, or after a second. Ended only when empty: the
- * file transport loses the end of a burst otherwise. Standard error itself stays open for the
- * last words of the process.
+ * Resolves when all that the sink took has left, or after a second. The logger is ended only when
+ * it is empty: the file transport loses the end of a burst otherwise. Standard error itself stays
+ * open for the last words of the process.
  */
 async function endOf({ logger, stream, unsent }: Sink): Promise<void> {
   const deadlineAtMs = performance.now() + CLOSE_MAX_MS;

@@ -1,6 +1,6 @@
 import type { LogEventName } from "../../core/model/index.ts";
 
-/** Names of what the shell itself logs; the closed list, beside the core's. */
+/** The closed list of events that the shell logs in addition to the core's. */
 export type ShellEventName =
   | "addressAnnounced"
   | "agentFailed"
@@ -23,7 +23,7 @@ export type ShellEventName =
   | "rehearsalFailed"
   | "watchRefused";
 
-/** All names that may stand in the log. */
+/** All names that may appear in the log. */
 export type EventName = LogEventName | ShellEventName;
 
 /** Urgency of a line; the same words as in the core's `log` effect. */

@@ -2,7 +2,7 @@ import type { EventName } from "./event-names.ts";
 
 /** Lines of one event name in one window; more are counted, not written. */
 export const LINES_IN_WINDOW_MAX = 50;
-/** The same of events that come once for each resource when many of them move. */
+/** Higher limits for events that come once for each resource when many of them move. */
 const LINES_OF_EVENT_MAX: Partial<Record<EventName, number>> = {
   operationFinished: 1000,
   addressAnnounced: 500,

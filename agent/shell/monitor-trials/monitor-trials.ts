@@ -10,10 +10,10 @@ import { type OperationOrder, renderResourceAgentName } from "../../core/model/i
 import type { MonitorTrials } from "../../ports/index.ts";
 import { type ActionPorts, findAction, runAction } from "../executor/index.ts";
 
-/** A person waits for the answer; a monitor that may take longer, and does, is taken as it is. */
+/** An operator waits for the answer. A monitor that needs its longer timeout is accepted. */
 export const TRIAL_MAX_MS = 20_000;
 
-/** A planned move waits for the answer; without one it goes on by what is known. */
+/** A planned move waits for the answer; without one it relies on the last inspection. */
 export const READINESS_MAX_MS = 1000;
 
 /** Statuses of a resource that works, if not fully: a server behind it may be down. */
@@ -50,7 +50,7 @@ async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Prom
   if (outcome.kind === "timedOut") return timeoutMs < order.timeoutMs ? "" : reason;
   if (outcome.kind !== "exited") return "";
   const { status } = outcome;
-  // A resource that has stopped meanwhile tells nothing about its monitor.
+  // A resource that has stopped meanwhile says nothing about its monitor.
   const isFine = [
     order.expectedStatus ?? OCF_STATUS.ok,
     OCF_STATUS.notRunning,

@@ -28,8 +28,8 @@ export function openProber(ports: ProberPorts): AddressProber {
 }
 
 /**
- * Silence is evidence only when the question went out: with the own link down, or without a way to
- * the address, this node could not ask, and must not take anything over on the strength of that.
+ * Silence is evidence only when the question went out: with its link down, or without a route to
+ * the address, this node could not ask, and must not take anything over.
  */
 async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promise<ProbeAnswer> {
   const { ip } = target;

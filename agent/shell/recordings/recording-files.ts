@@ -6,14 +6,14 @@ import type { WriteLog } from "../log/index.ts";
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o750;
 const FILE_NAME = /^recording-[\dTZ.-]+\.rec$/;
-/** Largest size of all files together when a new one begins, which may have a third of it. */
+/** Largest total size of the old files when a new one begins, which may add a third of that. */
 const BYTES_MAX = 24 * 1024 * 1024;
-/** An agent that ends again and again begins a small file each time. */
+/** An agent in a crash loop begins a small file each time. */
 const FILES_MAX = 100;
 
 /** The files that recordings are kept in. */
 export interface RecordingFiles {
-  /** Begins a new file for all later lines; the oldest files go if there are too many. */
+  /** Begins a new file for all later lines; the oldest files are deleted if there are too many. */
   beginFile(): void;
   write(lines: string): void;
   /**
@@ -92,7 +92,7 @@ class Files implements RecordingFiles {
     const file = this.#file;
     if (file === null || bytes.length === 0) return;
     try {
-      // Somebody has cleaned up: what is written from now on would be in no folder.
+      // Somebody has cleaned up: further lines would go to a deleted file.
       if ((await file.stat()).nlink === 0) throw new Error("the file was deleted");
       await file.appendFile(bytes);
       this.#size += bytes.length;
@@ -108,7 +108,7 @@ class Files implements RecordingFiles {
     await this.close();
     await mkdir(this.#folder, { recursive: true, mode: FOLDER_MODE });
     await this.#removeOldest();
-    // Two files of one millisecond would be one.
+    // Two files of the same millisecond would get the same name.
     this.#begunAtMs = Math.max(Date.now(), this.#begunAtMs + 1);
     const time = new Date(this.#begunAtMs).toISOString().replaceAll(":", "");
     const name = `recording-${time}.rec`;

@@ -5,7 +5,7 @@ import type { runCommand } from "../../../resource-agents/index.ts";
 import { messageOf } from "../../core/base/index.ts";
 import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../../core/model/index.ts";
 
-/** Whoever asks waits a minute for the first part. */
+/** The requester waits a minute for the first part. */
 const MAKE_MAX_MS = 50_000;
 const LINE_MAX_CHARACTERS = 300;
 
@@ -17,19 +17,16 @@ export type ReadReportPart = (name: string, part: ReportPart | null) => Promise<
 
 /** Ports that a report needs. */
 export interface ReportPorts {
-  /** The archive lies there until its end was read, or another one is made. */
+  /** The archive stays there until it was read to its end, or another one is made. */
   readonly runFolder: string;
   /** The folder that has lbctl.cjs. */
   readonly programFolder: string;
-  /** Brings to disk what a report should have. */
+  /** Writes to disk what the report should include. */
   readonly flush: () => Promise<void>;
   readonly runCommand: typeof runCommand;
 }
 
-/**
- * Lets the other node have the report of this one: `lbctl` makes it here too, as a process that
- * gives way to all others.
- */
+/** Serves this node's report to the other node. `lbctl` creates it here, at low priority. */
 export function openReportParts(ports: ReportPorts): ReadReportPart {
   const path = join(ports.runFolder, "report.tar.gz");
   return async (name, part) => {
@@ -53,7 +50,7 @@ async function examine(name: string, ports: ReportPorts): Promise<ShownFile> {
   return { name, text: made.stdout, problem };
 }
 
-/** Makes the part. Returns the reason why it is not there; "": it is. */
+/** Creates the archive. Returns the reason for a failure; "": it succeeded. */
 async function make(path: string, part: ReportPart, ports: ReportPorts): Promise<string> {
   await rm(path, { force: true });
   await ports.flush();

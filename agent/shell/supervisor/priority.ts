@@ -10,9 +10,9 @@ const SESSION_FILE = "/proc/self/autogroup";
 const SESSION_NICENESS = "-10";
 
 /**
- * Puts this process before others that want the processor. What it starts does not inherit that: a
- * server, which has a session of its own, must not take the time of its neighbours. Returns whether
- * it could: an older `chrt` refuses, and then only the session comes first.
+ * Raises the CPU priority of this process. Its children do not inherit that: a server, which has a
+ * session of its own, must not starve its neighbours. Returns whether it worked: an older `chrt`
+ * refuses, and then only the session's priority is raised.
  */
 export async function raisePriority(): Promise<boolean> {
   // Not every kernel has it; without it all processes are compared with each other.

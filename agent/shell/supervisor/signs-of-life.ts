@@ -1,7 +1,7 @@
 /** Longest silence of either part: after it the supervisor hears nothing more of this agent. */
 const SILENCE_MAX_MS = 5000;
 
-/** The conditions of a sign of life: the heartbeat process was heard, the core has come around. */
+/** A sign of life needs a recent line from the heartbeat process, and a recent turn of the core. */
 export class SignsOfLife {
   readonly #now: () => number;
   #heardAt: number;
@@ -19,7 +19,7 @@ export class SignsOfLife {
     this.#heardAt = this.#now();
   }
 
-  /** The core has taken an event, and has performed what came of it. */
+  /** The core has taken an event, and its effects were performed. */
   noteTurn(): void {
     this.#turnedAt = this.#now();
   }

@@ -18,13 +18,13 @@ export interface SupervisorPorts {
   readonly log: WriteLog;
 }
 
-/** The line to systemd; without systemd all calls do nothing. */
+/** The connection to systemd; without systemd all calls do nothing. */
 export interface Supervisor {
   /** The agent serves; signs of life begin. */
   readonly ready: (status: string) => void;
   /** One line that `systemctl status` shows; the same one again is not sent. */
   readonly status: (text: string) => void;
-  /** The agent is ending cleanly; signs of life go on until `close`. Resolves when it was told. */
+  /** The agent is ending cleanly; signs of life go on until `close`. Resolves once it is sent. */
   readonly stopping: (status?: string) => Promise<void>;
   readonly close: () => void;
 }
@@ -45,7 +45,7 @@ export function watchdogIntervalMs(environment: SupervisorEnvironment, pid: numb
   return forPid === undefined || forPid === String(pid) ? Math.floor(limitMs / 2) : null;
 }
 
-/** Opens the line to systemd. It is told by `systemd-notify`: the unit needs NotifyAccess=all. */
+/** Opens the connection to systemd, through `systemd-notify`: the unit needs NotifyAccess=all. */
 export function openSupervisor(ports: SupervisorPorts): Supervisor {
   return new NotifyLine(ports);
 }
@@ -70,7 +70,7 @@ class NotifyLine implements Supervisor {
     const intervalMs = watchdogIntervalMs(this.#ports.environment, process.pid);
     if (intervalMs === null || this.#timer !== null) return;
     this.#timer = setInterval(() => {
-      // A sign of life that is sent without looking would prove nothing.
+      // A sign of life that is sent without a check would prove nothing.
       if (this.#ports.isWell()) void this.#send(["WATCHDOG=1"]);
     }, intervalMs);
   }
@@ -91,7 +91,7 @@ class NotifyLine implements Supervisor {
     this.#timer = null;
   }
 
-  /** Resolves when the message has left or has failed. One child at a time, so in order. */
+  /** Resolves when the message has left or failed. One child at a time keeps the order. */
   #send(words: readonly string[]): Promise<void> {
     if (this.#socket === "") return Promise.resolve();
     if (this.#waiting >= MESSAGES_WAITING_MAX) {

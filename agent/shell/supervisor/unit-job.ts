@@ -1,11 +1,9 @@
-/** Asks systemd what it is doing to this unit. A signal does not tell a restart from a stop. */
+/** Asks systemd what it is doing to this unit. The signal is the same for a restart and a stop. */
 import { setTimeout as pause } from "node:timers/promises";
 import { runCommand } from "../../../resource-agents/index.ts";
 
 const ASK_MAX_MS = 2000;
-/**
- * Longest wait for operations under way before a restart, and the time between two looks at them.
- */
+/** Longest wait for operations under way before a restart, and the poll interval. */
 const WAIT_MAX_MS = 5000;
 const POLL_MS = 20;
 

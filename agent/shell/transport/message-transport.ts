@@ -13,13 +13,13 @@ import {
 /** An address that is not there yet, or went away, is tried again after this time. */
 const BIND_RETRY_MS = 1000;
 
-/** Settings of the transport, and the listeners that it tells. */
+/** Settings of the transport, and its listeners. */
 export interface TransportSettings {
   readonly config: ClusterConfig;
   readonly local: ClusterNode;
   readonly peer: ClusterNode;
   readonly authkeys: Authkeys;
-  /** Incarnation of this node's heartbeat process: one sealer a process life. */
+  /** Incarnation of this node's heartbeat process: each life of that process has one sealer. */
   readonly incarnation: string;
   /** One authentic packet of the peer. */
   readonly onPacket: (packet: MessagePacket) => void;
@@ -27,11 +27,11 @@ export interface TransportSettings {
   readonly onOpened: () => void;
   /** The port is taken by another program at the start: one clear line. */
   readonly onProblem: (line: string) => void;
-  /** The same of an address that came later; it is tried again: the node may hold addresses. */
+  /** The same for an address that appeared later. It is retried: the node may hold addresses. */
   readonly onWarning: (line: string) => void;
 }
 
-/** The transport, what it refused, and its end. */
+/** The transport, with its counts of refused packets. */
 export interface OpenTransport extends Transport {
   /** Notes whether tokens come through on a link: messages take the first one that is up. */
   readonly noteLink: (link: number, isUp: boolean) => void;
@@ -40,7 +40,8 @@ export interface OpenTransport extends Transport {
 }
 
 /**
- * Opens one socket a link, bound to the link's own address, on the port after that of the tokens.
+ * Opens one socket for each link, bound to the link's own address, on the port after that of the
+ * tokens.
  */
 export function openTransport(settings: TransportSettings): OpenTransport {
   const { config, authkeys, incarnation, local } = settings;
@@ -57,7 +58,7 @@ class MessageTransport implements OpenTransport {
   readonly #retries = new Set<NodeJS.Timeout>();
   readonly #upLinks = new Set<number>();
   readonly #unsettled: Set<number>;
-  /** Links whose port another program has had since they were open last. */
+  /** Links whose port was found taken by another program since they were last open. */
   readonly #taken = new Set<number>();
   #isClosed = false;
 

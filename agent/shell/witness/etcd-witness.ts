@@ -66,7 +66,7 @@ class EtcdClient {
   async ask(body: string, limitMs: number): Promise<WitnessAnswer> {
     const { hosts } = this.#ports.config;
     const host = hosts[this.#turn % hosts.length] ?? "";
-    // One limit for all that belongs to the question.
+    // One limit covers both the login and the question.
     const signal = AbortSignal.timeout(limitMs);
     try {
       return await this.#askHost(host, body, signal);
@@ -93,7 +93,7 @@ class EtcdClient {
     }
     const { status, text } = await post("/v3/kv/txn", body);
     if (status === STATUS_OK) return parseEtcdAnswer(text, this.#ports.keys);
-    // It may have forgotten the token, which ends with a restart: the next question gets a new one.
+    // etcd forgets its tokens when it restarts: the next question gets a new one.
     this.#token = null;
     throw new Error(`refused with status ${status}: ${readEtcdRefusal(text) || "no reason"}`);
   }

@@ -20,9 +20,9 @@ export interface GatewayPorts {
 }
 
 /**
- * A gateway keeps no records: it answers, or does not. So an answer says that all was written as it
- * was wanted, and that the peer may hold something, which ends with the time that it has to let go.
- * One `ping` runs for each host, because a process for each question would cost more than that.
+ * A gateway keeps no records: it answers, or does not. So an answer counts as a successful write,
+ * and the peer is assumed to hold a lease until its time to release it has passed. One `ping` keeps
+ * running for each host, which is cheaper than a process for each question.
  */
 export function openGatewayWitness(ports: GatewayPorts): WitnessStore {
   const { hosts, peer, onAnswered, ping = startPing } = ports;
@@ -66,7 +66,7 @@ function keepPinging(start: () => ChildProcess, onReply: () => void): void {
   });
 }
 
-/** With `-O` it also writes while no answer comes: so it ends soon after its reader has. */
+/** With `-O` ping also writes while no answer comes, so it ends soon after its reader does. */
 function startPing(host: string): ChildProcess {
   const args = ["-n", "-O", "-i", PING_EVERY_SEC, host];
   return spawn("ping", args, { stdio: ["ignore", "pipe", "ignore"] });
