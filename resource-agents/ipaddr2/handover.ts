@@ -3,7 +3,7 @@
  *
  *   source: migrate_to ── notes that its next stop hands over; from the target's announcement on it
  *           no longer answers ARP or neighbour requests for the address
- * target: migrate_from ─ holds the address too, announces it, and passes on to the source what
+ *   target: migrate_from ─ holds the address too, announces it, and passes on to the source what
  *           belongs to connections that it does not know
  *   source: stop ──────── lets connections end for a bounded time, then removes the address
  *

@@ -15,7 +15,7 @@ const POLL_MS = 5;
  * polls. Time alone is not enough, because this process may have been paused.
  */
 const ABSENT_MAX_MS = 500;
-const ABSENT_LOOKS = 10;
+const ABSENT_POLLS = 10;
 /** Interval at which `isInVain` is asked while the server does not serve. */
 const VAIN_AFTER_MS = 2000;
 
@@ -87,7 +87,7 @@ async function untilServing(
 ): Promise<ResourceAgentResult | null> {
   const { context, name } = server;
   let seenAt = performance.now();
-  let looksWithout = 0;
+  let absentPolls = 0;
   let problem = "none of its processes is running";
   let vainAt = performance.now() + VAIN_AFTER_MS;
   const lastsForEver = async (): Promise<boolean> => {
@@ -97,14 +97,14 @@ async function untilServing(
   };
   for (;;) {
     if (server.find().parent === null) {
-      looksWithout += 1;
-      if (looksWithout >= ABSENT_LOOKS && performance.now() - seenAt > ABSENT_MAX_MS) return null;
+      absentPolls += 1;
+      if (absentPolls >= ABSENT_POLLS && performance.now() - seenAt > ABSENT_MAX_MS) return null;
     } else {
       const explained = await server.explain();
       if (explained === null) return SUCCEEDED;
       problem = explained;
       seenAt = performance.now();
-      looksWithout = 0;
+      absentPolls = 0;
     }
     if (context.signal.aborted || performance.now() >= endsAt || (await lastsForEver())) {
       return failed(OCF_STATUS.error, `${name} started but does not serve: ${problem}`);

@@ -7,17 +7,17 @@ import { isStopped, readState } from "../server-process/processes/stopped-proces
 import { tryConnect } from "./page.ts";
 
 /** Time before the first sample of the processes: most answers come earlier. */
-const FIRST_LOOK_MS = 50;
-const LOOK_MS = 250;
+const FIRST_SAMPLE_MS = 50;
+const SAMPLE_MS = 250;
 /**
  * Number of samples in a row without activity. Together they last longer than a second, which is
  * how often the parent of a healthy httpd checks its workers.
  */
-const STILL_LOOKS = 5;
+const STILL_SAMPLES = 5;
 /** A sample this late means that the host stalled, not the server: the count starts again. */
-const LATE_MS = 2 * LOOK_MS;
+const LATE_MS = 2 * SAMPLE_MS;
 /** The connection that wakes a healthy server; it is closed as soon as it is accepted. */
-const WAKING = { timeoutMs: LOOK_MS, isIpv6First: false };
+const WAKING = { timeoutMs: SAMPLE_MS, isIpv6First: false };
 /** With more threads than this, sampling them would take longer than it saves. */
 const THREADS_MAX = 4000;
 
@@ -55,25 +55,25 @@ async function untilStill(
   { context, find, url }: AskedServer,
   answered: AbortSignal,
 ): Promise<string | null> {
-  let before: Look | null = null;
-  let stillLooks = 0;
-  for (let waitMs = FIRST_LOOK_MS; ; waitMs = LOOK_MS) {
+  let before: Sample | null = null;
+  let stillSamples = 0;
+  for (let waitMs = FIRST_SAMPLE_MS; ; waitMs = SAMPLE_MS) {
     const startedAtMs = performance.now();
     // An accepted connection says nothing: the kernel accepts it for a server that hangs, too.
-    if (stillLooks === STILL_LOOKS - 1 && url !== null) void tryConnect(url, WAKING);
+    if (stillSamples === STILL_SAMPLES - 1 && url !== null) void tryConnect(url, WAKING);
     await context.wait(waitMs);
     if (answered.aborted || context.signal.aborted) return null;
-    const look = lookAt(find());
+    const sample = takeSample(find());
     const isLate = performance.now() - startedAtMs > waitMs + LATE_MS;
-    const isStill = !isLate && before !== null && hasStoodStill(before, look);
-    stillLooks = isStill ? stillLooks + 1 : 0;
-    before = look;
-    if (stillLooks >= STILL_LOOKS) return describe(look);
+    const isStill = !isLate && before !== null && hasStoodStill(before, sample);
+    stillSamples = isStill ? stillSamples + 1 : 0;
+    before = sample;
+    if (stillSamples >= STILL_SAMPLES) return describe(sample);
   }
 }
 
 /** The activity of the processes so far. */
-interface Look {
+interface Sample {
   readonly threads: readonly string[];
   /** Changes whenever one of the threads runs; null: not known. */
   readonly runs: string | null;
@@ -82,7 +82,7 @@ interface Look {
   readonly stoppedWorkers: string;
 }
 
-function lookAt(processes: ServerProcesses): Look {
+function takeSample(processes: ServerProcesses): Sample {
   const { others } = processes;
   const all = allOf(processes);
   const threads = all.flatMap(({ pid }) => threadsOf(pid));
@@ -97,7 +97,7 @@ function lookAt(processes: ServerProcesses): Look {
   };
 }
 
-function hasStoodStill(before: Look, { threads, runs, stoppedWorkers }: Look): boolean {
+function hasStoodStill(before: Sample, { threads, runs, stoppedWorkers }: Sample): boolean {
   // The parent alone answers no client: it may stay active while its workers are stopped.
   if (stoppedWorkers !== "" && stoppedWorkers === before.stoppedWorkers) return true;
   if (runs === null || runs !== before.runs) return false;
@@ -105,8 +105,8 @@ function hasStoodStill(before: Look, { threads, runs, stoppedWorkers }: Look): b
   return threads.every((path) => /^[ST]/.test(readState(path)));
 }
 
-function describe({ count, stoppedWorkers }: Look): string {
-  const forMs = LOOK_MS * STILL_LOOKS;
+function describe({ count, stoppedWorkers }: Sample): string {
+  const forMs = SAMPLE_MS * STILL_SAMPLES;
   return stoppedWorkers === ""
     ? `no answer, and none of its ${count} processes has done anything for ${forMs} ms`
     : `no answer, and its processes ${stoppedWorkers} are stopped`;
