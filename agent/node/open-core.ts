@@ -174,7 +174,8 @@ function openStrays(parts: NodeParts, addresses: OpenAddressTable): StrayAddress
   return new StrayAddresses({
     addresses,
     isLeased: addresses.isLeased,
-    resources: () => (parts.driver === null ? null : restingResources(parts.driver.state())),
+    resources: () =>
+      parts.driver === null ? null : restingResources(parts.driver.state(), Date.now()),
     onSeen: (seen) => post(parts, { kind: "addressSeen", ...seen }),
     log: parts.settings.log.write,
   });

@@ -64,17 +64,17 @@ export function openInspection(parts: InspectionParts): Inspector {
   const stamps = new FileStamps();
   return openInspector({
     ...ports,
-    resources: () => inspectedResources(driver.state()),
+    resources: () => inspectedResources(driver.state(), Date.now()),
     isBusy: () => isWorkUnderWay(driver.state()),
     isStoppedHere: (resource) => isStoppedHere(driver.state(), resource),
     runsEverywhere: (resource) => runsEverywhere(driver.state().cib, resource),
     findClosedPorts: async (ports) => {
-      const way = wayToPeer(driver.state());
+      const way = wayToPeer(driver.state(), Date.now());
       const ip = way === null ? null : findAskedAddress(way);
       if (ip === null) return null;
       const closed = await listClosedPorts(ip, ports);
       // A host that has gone down meanwhile accepts no connections either.
-      return wayToPeer(driver.state()) === null ? null : closed;
+      return wayToPeer(driver.state(), Date.now()) === null ? null : closed;
     },
     host: {
       stateFolder,

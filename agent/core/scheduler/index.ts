@@ -1,5 +1,5 @@
 export { digestCall, digestOrder, digestRestart } from "./calls/call-digests.ts";
-export { digestOperation, planOperation } from "./calls/operation-order.ts";
+export { digestOperation, planOperation, planOperationOn } from "./calls/operation-order.ts";
 export {
   assignPlacements,
   describePresent,
@@ -7,3 +7,10 @@ export {
   schedulePlacements,
   scheduleTransition,
 } from "./schedule-transition.ts";
+export {
+  listPrimitivesFor,
+  metaAt,
+  propertiesAt,
+  settingsOfClone,
+  type Viewpoint,
+} from "./values/single-values.ts";

@@ -13,6 +13,7 @@
  * Neither leaves a record in the history: after a reload that fails the resource runs on with what
  * it had, and if that counted as a failure of the resource, it would be stopped.
  */
+
 import { compareText, type Instant } from "../../base/index.ts";
 import { unknownResource } from "../../configuration/index.ts";
 import {
@@ -22,11 +23,12 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../../model/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
+import { planOperationOn } from "../../scheduler/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { inTurn, nothing, takeId } from "../effects.ts";
 import { isActive, isPromoted, listActive } from "../operations/active.ts";
 import { expandResource } from "../operations/clone-instances.ts";
+import { viewOf } from "../operations/effective-values.ts";
 import { runTask } from "../operations/run-task.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -53,8 +55,7 @@ export function beginReload(
   if (state.reload !== null) {
     return say(`resource "${state.reload.resource}" is being reloaded: try again after that`);
   }
-  const places = listPlaces(state, resource);
-  const steps = [...planSteps(state, places, CHECK), ...planSteps(state, places, "reload")];
+  const steps = planSteps(state, listPlaces(state, resource), now);
   if (steps.length === 0) return say(`resource "${resource}" runs on no node: nothing to reload`);
   const { id: transitionId, taken } = takeId(state);
   const reload: OpenReload = {
@@ -192,13 +193,16 @@ function listPlaces(state: AgentState, resource: ResourceId): readonly Place[] {
     .map(({ node, entry }) => ({ node, resource: entry.resource }));
 }
 
+/** The checks on all nodes, then the reloads. */
 function planSteps(
   state: AgentState,
   places: readonly Place[],
-  what: typeof CHECK | "reload",
+  now: Instant,
 ): readonly ReloadStep[] {
-  return places.flatMap(({ node, resource }) => {
-    const order = planOperation(state.cib, withoutNumber(resource), what);
-    return order === null ? [] : [{ node, order: { ...order, resource, onFail: "ignore" } }];
-  });
+  return ([CHECK, "reload"] as const).flatMap((what) =>
+    places.flatMap(({ node, resource }): readonly ReloadStep[] => {
+      const order = planOperationOn(viewOf(state, now, node), withoutNumber(resource), what);
+      return order === null ? [] : [{ node, order: { ...order, resource, onFail: "ignore" } }];
+    }),
+  );
 }

@@ -26,7 +26,7 @@ suite("the way of clients to the other node", () => {
   test("is not tried while its server leaves connections waiting", () => {
     const slow = acceptPeerWaiting(withPeer(), { resource: "web", forMs: 2000 }, NOW).state;
     const over = acceptPeerWaiting(slow, { resource: "web", forMs: 0 }, NOW).state;
-    const tried = [withPeer(), slow, over].map((state) => wayToPeer(state)?.peerAddresses);
+    const tried = [withPeer(), slow, over].map((state) => wayToPeer(state, 0)?.peerAddresses);
     assert.deepEqual(tried, [["10.0.0.2"], undefined, ["10.0.0.2"]]);
   });
 });

@@ -2,15 +2,17 @@
  * Ports of servers that one node finds closed at the other, while its own are open: a firewall
  * differs, and clients notice before any monitor does. Where both are closed it is on purpose.
  */
+
 import {
   type ClientsWay,
   type ClusterFinding,
   findingOf,
-  listPrimitives,
   type NodeHistory,
   type NodeName,
 } from "../../model/index.ts";
+import { listPrimitivesFor } from "../../scheduler/index.ts";
 import { isServing } from "../fencing/fencing-due.ts";
+import { viewAt } from "../operations/effective-values.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 
@@ -18,11 +20,11 @@ import type { AgentState } from "../state.ts";
  * Null: the other node is not there, or has not told its addresses yet, or leaves connections
  * waiting. The kernel drops those for which its queue has no room, as a firewall does.
  */
-export function wayToPeer(state: AgentState): ClientsWay | null {
+export function wayToPeer(state: AgentState, wallMs: number): ClientsWay | null {
   const peerAddresses = state.inspections.there?.inspection.host?.addresses;
   if (peerAddresses === undefined || !hasPeer(state)) return null;
   if (state.slowServers.some(({ isHere }) => !isHere)) return null;
-  const serviceAddresses = listPrimitives(state.cib).flatMap(
+  const serviceAddresses = listPrimitivesFor(viewAt(state, wallMs)).flatMap(
     ({ parameters }) => parameters["ip"] ?? [],
   );
   return { peerAddresses, serviceAddresses };

@@ -9,6 +9,7 @@
  *             ├──passes there──▶ failed, where clients are served
  *             └──no answer in time──▶ counts as reported
  */
+
 import type { Instant } from "../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import {
@@ -28,14 +29,14 @@ import {
   type OperationOutcome,
   type OperationReport,
 } from "../../model/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
+import { planOperationOn } from "../../scheduler/index.ts";
 import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
 import { isServing } from "../fencing/fencing-due.ts";
 import { cloneOf, findPrimitive } from "../operations/clone-instances.ts";
+import { migrationThreshold, viewOf } from "../operations/effective-values.ts";
 import { acceptReport, isExpected } from "../operations/local-operations.ts";
 import { nodeAttributes } from "../operations/node-attributes.ts";
 import type { OpenOrder } from "../operations/operations-part.ts";
-import { migrationThreshold } from "../operations/resource-option.ts";
 import { finishOperation } from "../operations/run-task.ts";
 import { placementsOf } from "../plan/ask-scheduler.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
@@ -118,7 +119,8 @@ export function acceptDeepQuestion(
 ): AgentStep {
   const { resource, checkLevel, withinMs } = question;
   const primitive = findPrimitive(state.cib, resource);
-  const order = primitive === null ? null : planOperation(state.cib, primitive.id, "probe");
+  const order =
+    primitive === null ? null : planOperationOn(viewOf(state, now), primitive.id, "probe");
   if (order === null || state.deepQuestions.looking !== null) {
     return send(state, { kind: "deepAnswer", askId, finding: null }, now);
   }
@@ -183,10 +185,10 @@ function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): 
   if (first === undefined || open === undefined) return nothing(freed);
   const clock = { now, wallMs: first.wallMs };
   const compared = isAlone(freed) ? "alone" : compareFindings(first.deep, answer);
-  const counted = judge(freed, { held: first, verdict: compared, order: open.order });
+  const counted = judge(freed, { held: first, verdict: compared, order: open.order }, now);
   const isEnd = endsService(freed, { order: open.order, report: counted }, clock);
   const verdict = isEnd ? "alone" : compared;
-  const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }) : counted;
+  const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }, now) : counted;
   if (isKnown(freed, open, report)) return nothing(freed);
   const { resource } = open.order;
   const fields = { resource, verdict, peer: state.identity.peer.name };
@@ -203,6 +205,7 @@ function judge(
     readonly verdict: Verdict;
     readonly order: OperationOrder;
   },
+  now: Instant,
 ): OperationReport {
   const { held, verdict, order } = context;
   const { report } = held;
@@ -213,7 +216,7 @@ function judge(
     // Without clients here a restart would fix nothing and cost the standby.
     if (!hasClients(state, order)) return report;
     const isGateway = failed !== report.outcome.status;
-    const stays = isGateway && !canMove(state, order);
+    const stays = isGateway && !canMove(state, order, now);
     const why = stays ? `passes from ${peer}, but no migration-threshold` : `passes from ${peer}`;
     const reason = cutReason(`${report.reason}; ${why}`);
     return stays ? { ...report, reason } : { ...report, outcome: exited(failed), reason };
@@ -224,8 +227,8 @@ function judge(
 }
 
 /** Without a threshold a failure restarts the server where it is, again and again. */
-function canMove({ cib }: AgentState, { resource, onFail }: OperationOrder): boolean {
-  const threshold = migrationThreshold(cib, resource);
+function canMove(state: AgentState, { resource, onFail }: OperationOrder, now: Instant): boolean {
+  const threshold = migrationThreshold(state, resource, now);
   return onFail !== "restart" || (threshold > 0 && threshold < INFINITY_SCORE);
 }
 

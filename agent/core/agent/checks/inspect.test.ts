@@ -177,10 +177,10 @@ suite("what the nodes find out about themselves", () => {
   test("nothing is looked at while an operation is under way", () => {
     const state = member();
     assert.deepEqual(
-      inspectedResources(state)?.map(({ resource }) => resource),
+      inspectedResources(state, 0)?.map(({ resource }) => resource),
       ["web"],
     );
-    const [order] = inspectedResources(state) ?? [];
+    const [order] = inspectedResources(state, 0) ?? [];
     const open = {
       orderId: 1,
       order: order ?? assert.fail(),
@@ -188,7 +188,7 @@ suite("what the nodes find out about themselves", () => {
       purpose: { kind: "survey" },
       hasReported: false,
     } as const;
-    assert.equal(inspectedResources({ ...state, orders: new Map([[1, open]]) }), null);
+    assert.equal(inspectedResources({ ...state, orders: new Map([[1, open]]) }, 0), null);
   });
 });
 

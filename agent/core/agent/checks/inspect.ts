@@ -3,6 +3,7 @@
  * again and again and tells the other: all of it when something has changed, otherwise only that it
  * looked.
  */
+
 import { canonicalJson, type Instant } from "../../base/index.ts";
 import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
 import {
@@ -22,12 +23,13 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
+import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { writeAgain } from "../changes/adopt-cib.ts";
 import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
 import { isActive } from "../operations/active.ts";
+import { viewAt } from "../operations/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -50,26 +52,29 @@ export function isWorkUnderWay(state: AgentState): boolean {
 }
 
 /** The resources that this node should look at now; null: it is too busy. */
-export function inspectedResources(state: AgentState): readonly OperationOrder[] | null {
-  return isWorkUnderWay(state) ? null : listProbes(state.cib);
+export function inspectedResources(
+  state: AgentState,
+  wallMs: number,
+): readonly OperationOrder[] | null {
+  return isWorkUnderWay(state) ? null : listProbes(viewAt(state, wallMs));
 }
 
 /**
  * The resources for which nothing is under way on this node, however long others take; null: it is
  * not known yet what runs here.
  */
-export function restingResources(state: AgentState): readonly OperationOrder[] | null {
+export function restingResources(
+  state: AgentState,
+  wallMs: number,
+): readonly OperationOrder[] | null {
   if (state.survey !== "done") return null;
   const running = [...state.orders.values()].filter(({ order }) => order.intervalMs === 0);
   const busy = new Set(running.map(({ order }) => withoutNumber(order.resource)));
-  return listProbes(state.cib).filter(({ resource }) => !busy.has(resource));
+  return listProbes(viewAt(state, wallMs)).filter(({ resource }) => !busy.has(resource));
 }
 
-function listProbes(cib: Cib): readonly OperationOrder[] {
-  return listPrimitives(cib).flatMap(({ id }) => {
-    const order = planOperation(cib, id, "probe");
-    return order === null ? [] : [order];
-  });
+function listProbes(view: Viewpoint): readonly OperationOrder[] {
+  return listPrimitives(view.cib).flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
 }
 
 /**

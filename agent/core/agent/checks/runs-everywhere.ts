@@ -1,4 +1,5 @@
 import { type Cib, INFINITY_SCORE, type ResourceId, withContents } from "../../model/index.ts";
+import { settingsOfClone } from "../../scheduler/index.ts";
 
 /**
  * True for a resource with a copy on each node that no colocation ties to another resource: an
@@ -8,7 +9,7 @@ export function runsEverywhere(cib: Cib, id: ResourceId): boolean {
   const clone = cib.resources.find(
     (one) => one.kind === "clone" && withContents(one).some((part) => part.id === id),
   );
-  if (clone === undefined || clone.meta["clone-max"] === "1") return false;
+  if (clone?.kind !== "clone" || settingsOfClone(cib, clone).max === 1) return false;
   const ids = withContents(clone).map((part) => part.id);
   return !cib.constraints.some((one) => {
     if (one.kind === "colocationSets") {

@@ -5,10 +5,10 @@
  *
  *   taken ──waits for `answer-within`──▶ slow ──taken again, or stopped──▶ taken
  */
+
 import type { Instant } from "../../base/index.ts";
-import { parseDuration } from "../../configuration/index.ts";
+import { readDurationMs } from "../../configuration/index.ts";
 import {
-  type Cib,
   type ClusterFinding,
   findingOf,
   type NodeHistory,
@@ -17,8 +17,8 @@ import {
 } from "../../model/index.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
 import { findPrimitive } from "../operations/clone-instances.ts";
+import { metaOf } from "../operations/effective-values.ts";
 import { isFailingThere } from "../operations/hanging-copies.ts";
-import { resourceOption } from "../operations/resource-option.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
@@ -50,7 +50,7 @@ export function acceptWaiting(
   { resource, forMs }: { readonly resource: ResourceId; readonly forMs: number },
   now: Instant,
 ): AgentStep {
-  const limitMs = answerWithinMs(state.cib, resource);
+  const limitMs = answerWithinMs(state, resource, now);
   const known = findSlow(state, resource, true);
   const isSlow = limitMs > 0 && forMs >= limitMs;
   if (!isSlow && known === undefined) return nothing(state);
@@ -126,10 +126,9 @@ export function explainSlow(state: AgentState, now: Instant): readonly ClusterFi
 }
 
 /** Longest time that connections may wait, by the resource's own options; 0: forever. */
-function answerWithinMs(cib: Cib, resource: ResourceId): number {
-  if (findPrimitive(cib, resource) === null) return 0;
-  const text = resourceOption(cib, resource, "answer-within") ?? "";
-  return parseDuration(text) ?? ANSWER_WITHIN_DEFAULT_MS;
+function answerWithinMs(state: AgentState, resource: ResourceId, now: Instant): number {
+  if (findPrimitive(state.cib, resource) === null) return 0;
+  return readDurationMs(metaOf(state, resource, now), "answer-within", ANSWER_WITHIN_DEFAULT_MS);
 }
 
 function findSlow(

@@ -18,7 +18,6 @@ import {
 } from "../../fencing/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import type { Action, ActionTask, FenceOutcome, FencingRecord } from "../../model/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
 import { endAction } from "../operations/end-action.ts";
@@ -242,17 +241,10 @@ function factsOf(state: AgentState, now: Instant): FencingFacts {
 }
 
 function levelsOf(state: AgentState, now: Instant): readonly FencingLevel[] {
-  const { cib, identity, fencing } = state;
+  const { identity, fencing } = state;
   if (usesWatchdog(state)) return resetWaitMs(state) === null ? [] : [[WATCHDOG]];
   const target = fencing.open?.target ?? identity.peer.name;
-  const levels = usableLevels(state, { by: identity.local.name, target }, now);
-  // Parameters may come from templates and rules.
-  return levels.map((level) =>
-    level.map((one) => ({
-      ...one,
-      parameters: planOperation(cib, one.device, "probe")?.parameters ?? one.parameters,
-    })),
-  );
+  return usableLevels(state, { by: identity.local.name, target }, now);
 }
 
 /** Two nodes that lose each other fence each other: the one that serves is to win. */

@@ -59,9 +59,9 @@ export function findFencingDue(state: AgentState, now: Instant): boolean {
  * that holds none is to be fenced before it fences this node, so its host is asked for: while that
  * answers, it hears the addresses of this node too, and will not fence it.
  */
-export function listEvidence(state: AgentState): readonly ProbeTarget[] {
+export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
   if (!mustFencePeer(state) || isServing(state, state.peerHistory)) {
-    return addressesElsewhere(state);
+    return addressesElsewhere(state, now);
   }
   return state.identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
 }

@@ -8,7 +8,8 @@ import {
   type SchedulerInput,
   withContents,
 } from "../../model/index.ts";
-import { scheduleTransition } from "../../scheduler/index.ts";
+import { listPrimitivesFor, scheduleTransition } from "../../scheduler/index.ts";
+import { viewOf } from "../operations/effective-values.ts";
 import { nodeAttributes } from "../operations/node-attributes.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState } from "../state.ts";
@@ -23,11 +24,15 @@ export function usableLevels(
   now: Instant,
 ): readonly FencingLevel[] {
   const { scores } = scheduleTransition(withoutFailures(schedulerInput(state, now)));
-  return listLevels(state.cib, {
-    target,
-    attributes: nodeAttributes(state, target),
-    isAllowedHere: (device) => (scores[device]?.[by] ?? 0) > -INFINITY_SCORE,
-  });
+  const resources = listPrimitivesFor(viewOf(state, now, by));
+  return listLevels(
+    { ...state.cib, resources },
+    {
+      target,
+      attributes: nodeAttributes(state, target),
+      isAllowedHere: (device) => (scores[device]?.[by] ?? 0) > -INFINITY_SCORE,
+    },
+  );
 }
 
 function withoutFailures(input: SchedulerInput): SchedulerInput {

@@ -3,7 +3,7 @@
  * same, and a node has at most one: it is known by the id of the primitive. Those of a unique clone
  * are `ID:N`.
  */
-import { parseBoolean } from "../../base/index.ts";
+
 import {
   type Cib,
   type Clone,
@@ -13,6 +13,7 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../../model/index.ts";
+import { settingsOfClone } from "../../scheduler/index.ts";
 
 /** A clone as far as the nodes are concerned that run its instances. */
 export interface CloneFacts {
@@ -76,18 +77,6 @@ export function expandResource(cib: Cib, id: ResourceId): readonly ResourceId[] 
 }
 
 function describeClone(cib: Cib, clone: Clone): CloneFacts {
-  const value = (name: string): string | undefined =>
-    clone.meta[name] ?? clone.metaSets?.find(({ values }) => name in values)?.values[name];
-  const count = (name: string, fallback: number): number => {
-    const text = value(name) ?? "";
-    return /^\d{1,6}$/.test(text) ? Number(text) : fallback;
-  };
-  const said = value("globally-unique");
-  return {
-    clone,
-    isUnique: said === undefined ? count("clone-node-max", 1) > 1 : parseBoolean(said) === true,
-    isPromotable: parseBoolean(value("promotable") ?? "") === true,
-    promotedMax: count("promoted-max", count("master-max", 1)),
-    instancesMax: count("clone-max", Math.max(1, cib.nodes.length)),
-  };
+  const { isUnique, isPromotable, promotedMax, max } = settingsOfClone(cib, clone);
+  return { clone, isUnique, isPromotable, promotedMax, instancesMax: max };
 }

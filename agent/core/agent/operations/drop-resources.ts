@@ -1,12 +1,14 @@
 /** Stops at once what this node must not have, as the other one has it. */
+
 import type { Instant } from "../../base/index.ts";
 import type { OperationOrder, ResourceId } from "../../model/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
+import { planOperationOn } from "../../scheduler/index.ts";
 import { inTurn, log, nothing } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { findPrimitive, isForEveryNode } from "./clone-instances.ts";
+import { viewOf } from "./effective-values.ts";
 import { beginOperation } from "./local-operations.ts";
 import type { OpenOrder } from "./operations-part.ts";
 
@@ -21,7 +23,7 @@ export function giveUpResources(
   now: Instant,
 ): AgentStep {
   const plan = (id: ResourceId): OperationOrder | null => {
-    const stop = planStop(state, id);
+    const stop = planStop(state, id, now);
     return stop !== null && isForEveryNode(state.cib, id) ? { ...stop, operation: "demote" } : stop;
   };
   return dropBy(state, { resources, plan }, now);
@@ -33,7 +35,7 @@ export function dropResources(
   resources: readonly ResourceId[],
   now: Instant,
 ): AgentStep {
-  return dropBy(state, { resources, plan: (id) => planStop(state, id) }, now);
+  return dropBy(state, { resources, plan: (id) => planStop(state, id, now) }, now);
 }
 
 function dropBy(
@@ -69,12 +71,12 @@ function isUnderWay({ orders }: AgentState, { resource, operation }: OperationOr
 }
 
 /** A stop with what the resource was started with: the configuration may have changed since. */
-function planStop(state: AgentState, id: ResourceId): OperationOrder | null {
+function planStop(state: AgentState, id: ResourceId, now: Instant): OperationOrder | null {
   const history = state.localHistory.resources.find((entry) => entry.resource === id);
   const { lastCall } = history ?? {};
   const what = lastCall === undefined ? "stop" : { stopAs: lastCall };
   const base = findPrimitive(state.cib, id)?.id ?? id;
-  const order = planOperation(state.cib, base, what);
+  const order = planOperationOn(viewOf(state, now), base, what);
   return order === null ? null : { ...order, resource: id };
 }
 

@@ -2,12 +2,14 @@
  * Finds the resources that stay on this node whatever becomes of its agent: the configuration takes
  * them out of the cluster's hands, so nothing would start them again, and no peer takes them over.
  */
+
 import type { Instant } from "../../base/index.ts";
 import { nothing, perform } from "../effects.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { listAddresses } from "../takeover/addresses-elsewhere.ts";
+import { viewOf } from "./effective-values.ts";
 
 /** Tells the heartbeat process whose addresses need no agent, when that has changed. */
 export function settleKept(state: AgentState, now: Instant): AgentStep {
@@ -21,7 +23,7 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   const ids = unmanaged.filter((id) => isAgreed || before.includes(id)).sort();
   const settled = { ...state, kept: { cib, wasAgreed: isAgreed, ids } };
   if (ids.join(" ") === before.join(" ")) return nothing(settled);
-  const ips = listAddresses(cib)
+  const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))
     .flatMap(({ parameters: { ip } }) => (ip === undefined ? [] : [ip]));
   return perform(settled, { kind: "keepAddresses", ips });

@@ -1,5 +1,7 @@
 /** Operations on this node: orders to its executor, and their results in its own history. */
+
 import type { Instant } from "../../base/index.ts";
+import { readBoolean } from "../../configuration/index.ts";
 import { forgetOperation, forgetResource, isFailure, recordResult } from "../../history/index.ts";
 import {
   type AgentEffect,
@@ -19,6 +21,7 @@ import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasSucceeded, newestRecord } from "./active.ts";
+import { propertiesOf } from "./effective-values.ts";
 import { endAction } from "./end-action.ts";
 import { hangsHere } from "./hanging-copies.ts";
 import type { OpenOrder, Purpose } from "./operations-part.ts";
@@ -262,7 +265,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
     ...(order.migration === undefined ? {} : { migration: order.migration }),
     ...describeRestart(order, result.restartParameters),
   };
-  const isFatal = state.cib.properties["start-failure-is-fatal"] !== "false";
+  const isFatal = readBoolean(propertiesOf(state, result.now), "start-failure-is-fatal", true);
   const localHistory = recordResult(state.localHistory, order.resource, record, {
     isStartFailureFatal: isFatal,
     onFail: isNoFault(state, open) ? "ignore" : order.onFail,

@@ -1,13 +1,15 @@
 /** The first look at what is already active on this node. */
+
 import type { Instant } from "../../base/index.ts";
 import { listPrimitives, type OperationOrder } from "../../model/index.ts";
-import { planOperation } from "../../scheduler/index.ts";
+import { planOperationOn } from "../../scheduler/index.ts";
 import { inTurn, nothing } from "../effects.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep, Part } from "../state.ts";
 import { noteOwnFound } from "../takeover/witness-events.ts";
 import { instanceIds } from "./clone-instances.ts";
+import { viewOf } from "./effective-values.ts";
 import { beginOperation } from "./local-operations.ts";
 
 /**
@@ -24,8 +26,9 @@ export function settleSurvey(state: AgentState, now: Instant): AgentStep {
   // Not before the heartbeat process is there: an address found here is renewed through it.
   if (state.ring === null) return nothing(state);
   const unmanaged = listUnmanaged(state, now);
+  const view = viewOf(state, now);
   const orders = listPrimitives(state.cib).flatMap((primitive): readonly OperationOrder[] => {
-    const order = planOperation(state.cib, primitive.id, "probe");
+    const order = planOperationOn(view, primitive.id, "probe");
     if (order === null) return [];
     const probe = unmanaged.has(primitive.id) ? order : { ...order, removesDouble: true };
     return instanceIds(state.cib, primitive).map((resource) => ({ ...probe, resource }));

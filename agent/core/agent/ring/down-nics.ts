@@ -1,6 +1,9 @@
 /** Network interfaces of this host without a carrier, and which of them matter. */
+
 import type { Instant } from "../../base/index.ts";
 import { listPrimitives, type Primitive, type ResourceId } from "../../model/index.ts";
+import { listPrimitivesFor } from "../../scheduler/index.ts";
+import { viewOf } from "../operations/effective-values.ts";
 import type { AgentState } from "../state.ts";
 
 /** An interface that is down, and the latest time at which it can have gone down. */
@@ -28,15 +31,15 @@ export function noteNic(
   const knownForMs = state.ring === null ? state.identity.config.tokenTimeoutMs : 0;
   const more = [...downNics, { nic, downAt: now - knownForMs }];
   if (more.length <= DOWN_NICS_MAX) return { ...state, downNics: more };
-  const configured = listConfigured(state);
+  const configured = listConfigured(state, now);
   const oldest = more.findIndex((one) => !configured.has(one.nic));
   return { ...state, downNics: more.toSpliced(Math.max(0, oldest), 1) };
 }
 
 /** Those on which an address is configured. */
-export function listDeadNics(state: AgentState): readonly DownNic[] {
+export function listDeadNics(state: AgentState, now: Instant): readonly DownNic[] {
   if (state.downNics.length === 0) return [];
-  const configured = listConfigured(state);
+  const configured = listConfigured(state, now);
   return state.downNics.filter(({ nic }) => configured.has(nic));
 }
 
@@ -61,6 +64,6 @@ export function noteAddress(
   return { ...state, addressNics: new Map([...kept, [resource, nic]]) };
 }
 
-function listConfigured(state: AgentState): ReadonlySet<string> {
-  return new Set(listPrimitives(state.cib).flatMap((one) => findNic(state, one) ?? []));
+function listConfigured(state: AgentState, now: Instant): ReadonlySet<string> {
+  return new Set(listPrimitivesFor(viewOf(state, now)).flatMap((one) => findNic(state, one) ?? []));
 }

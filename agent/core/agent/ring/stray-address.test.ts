@@ -143,10 +143,10 @@ suite("an address that somebody added on the node that stands by", () => {
       const purpose = { kind: "former" } as const;
       const open = { orderId: 7, order, callId: 0, purpose, hasReported: false };
       const orders = new Map([[7, open]]);
-      return restingResources({ ...state, cib, orders })?.map(({ resource }) => resource);
+      return restingResources({ ...state, cib, orders }, 0)?.map(({ resource }) => resource);
     };
     assert.deepEqual([looked("web"), looked("vip")], [["vip"], ["web"]]);
-    assert.equal(restingResources({ ...state, survey: "running" }), null);
+    assert.equal(restingResources({ ...state, survey: "running" }, 0), null);
   });
 
   test("is judged again when the nodes meet or an answer comes, and not as time passes", () => {

@@ -67,9 +67,9 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   const isHere = name === state.identity.local.name;
   const known = isHere ? state.inspections.here : state.inspections.there;
   const isActive = missing.length === 0;
-  const [dead] = isHere ? listDeadNics(state) : [];
+  const [dead] = isHere ? listDeadNics(state, now) : [];
   const link = dead === undefined ? null : `its own link ${dead.nic} is down`;
-  const hold = isActive ? null : (whyNothingStarts(state) ?? whyNotFenced(state, name, now));
+  const hold = isActive ? null : (whyNothingStarts(state, now) ?? whyNotFenced(state, name, now));
   const whyNever = whyNot(node) ?? link ?? hold;
   const kept =
     whyNever === null

@@ -1,4 +1,5 @@
 /** The cluster as this node sees it, for people and programs. */
+
 import { decidePresence, describeCoverage } from "../../arbitration/index.ts";
 import { compareText, type Instant, sortedText } from "../../base/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
@@ -33,8 +34,8 @@ import { explainSlow, listSlow } from "../checks/slow-servers.ts";
 import { isStonithEnabled, usesWatchdog } from "../fencing/self-fencing.ts";
 import { listUnfenceable } from "../fencing/unfenceable.ts";
 import { cloneOf, instanceIds } from "../operations/clone-instances.ts";
+import { migrationThreshold, propertiesOf } from "../operations/effective-values.ts";
 import { nodeAttributes } from "../operations/node-attributes.ts";
-import { migrationThreshold } from "../operations/resource-option.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import { countVotes } from "../ring/count-votes.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
@@ -75,13 +76,13 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     resources,
     failures: histories(state).flatMap(listFailures),
     operations: histories(state).flatMap(listOperations),
-    failcounts: listFailcounts(state),
+    failcounts: listFailcounts(state, now),
     links: describeLinks(state),
     counters: { ...state.heartbeat.counters, eventsDropped: state.droppedEvents },
     pending: describePending(state, plan),
     heartbeatScheduling: state.heartbeat.scheduling,
     isStonithEnabled: isStonithEnabled(state.cib),
-    isMaintenance: readBoolean(state.cib.properties, "maintenance-mode", false),
+    isMaintenance: readBoolean(propertiesOf(state, now), "maintenance-mode", false),
     resourceCount: countInstances(resources),
     disabledCount: countInstances(resources.filter((resource) => resource.isDisabled)),
     blockedCount: countInstances(resources.filter((resource) => resource.isBlocked)),
@@ -351,7 +352,7 @@ function describeRecord(
   };
 }
 
-function listFailcounts(state: AgentState): readonly FailcountStatus[] {
+function listFailcounts(state: AgentState, now: Instant): readonly FailcountStatus[] {
   return histories(state).flatMap(({ node, failcounts }) =>
     sortedText(new Set(failcounts.map((entry) => entry.resource))).map((resource) => {
       const own = failcounts.filter((entry) => entry.resource === resource);
@@ -364,7 +365,7 @@ function listFailcounts(state: AgentState): readonly FailcountStatus[] {
         resource,
         node,
         count,
-        migrationThreshold: migrationThreshold(state.cib, resource),
+        migrationThreshold: migrationThreshold(state, resource, now),
         lastFailureWallMs,
       };
     }),

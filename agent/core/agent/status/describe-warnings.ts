@@ -1,4 +1,5 @@
 /** Lists what is not as it should be, in sentences, most urgent first. */
+
 import { decidePresence, explainHold } from "../../arbitration/index.ts";
 import { type Instant, OCF_STATUS, sortedText } from "../../base/index.ts";
 import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
@@ -16,6 +17,7 @@ import { explainSetAside } from "../changes/unshared-changes.ts";
 import { explainClosedPorts } from "../checks/closed-ports.ts";
 import { isPeerUnseen, mustFencePeer } from "../fencing/fencing-due.ts";
 import { usesWatchdog, wantsWatchdog } from "../fencing/self-fencing.ts";
+import { propertiesOf } from "../operations/effective-values.ts";
 import { countVotes } from "../ring/count-votes.ts";
 import { listDeadNics } from "../ring/down-nics.ts";
 import { explainPauses } from "../ring/pauses.ts";
@@ -40,7 +42,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly ClusterF
     ...explainUnsteadyPeer(state),
     ...explainClosedPorts(state),
     ...explainFiles(state),
-    ...explainProtection(state),
+    ...explainProtection(state, now),
     ...explainUnfenceable(state, now),
     ...explainFailedFencing(state),
     ...explainHeartbeat(state),
@@ -80,7 +82,7 @@ function explainPeer(state: AgentState, now: Instant): readonly ClusterFinding[]
       : { lookAt: `on ${peer}: ${isDeaf ? "nft list ruleset" : "lbctl status"}` }),
   };
   return [
-    ...explainOwnLink(state),
+    ...explainOwnLink(state, now),
     ...unseen,
     findingOf("peer-away", away),
     ...explainLeft(state),
@@ -168,8 +170,8 @@ function explainLeft({ peerHistory, identity }: AgentState): readonly ClusterFin
 }
 
 /** A host whose cable is out must not blame the other one. */
-function explainOwnLink(state: AgentState): readonly ClusterFinding[] {
-  return listDeadNics(state).map(({ nic }) =>
+function explainOwnLink(state: AgentState, now: Instant): readonly ClusterFinding[] {
+  return listDeadNics(state, now).map(({ nic }) =>
     findingOf("own-link-down", {
       summary: `own link down: ${nic}`,
       text:
@@ -271,9 +273,9 @@ function explainFiles(state: AgentState): readonly ClusterFinding[] {
   return [...disk, ...files, ...explainUnconfirmed(state), ...explainSetAside(state)];
 }
 
-function explainProtection(state: AgentState): readonly ClusterFinding[] {
+function explainProtection(state: AgentState, now: Instant): readonly ClusterFinding[] {
   const { cib } = state;
-  const isStopped = readBoolean(cib.properties, "stop-all-resources", false);
+  const isStopped = readBoolean(propertiesOf(state, now), "stop-all-resources", false);
   const what = KEPT_BY.stopAll;
   const stopped = isStopped
     ? [

@@ -104,7 +104,7 @@ suite("addresses that may be somewhere else", () => {
   ] as const) {
     test(`${count === 0 ? "leave out" : "include"} one that ${what}`, () => {
       const state = { ...held(), cib: cibWithMember({ own, group, defaults }) };
-      assert.equal(addressesElsewhere(state).length, count);
+      assert.equal(addressesElsewhere(state, NOW).length, count);
     });
   }
 
@@ -113,7 +113,7 @@ suite("addresses that may be somewhere else", () => {
     const cib = cibWithMember({ own: stopped, group: {}, defaults: {} });
     const resources = [{ resource: "vip", records: [EXAMPLE_RECORD], repairs: 0 }];
     const peerHistory = { ...state.peerHistory, resources };
-    assert.equal(addressesElsewhere({ ...state, cib, peerHistory }).length, 1);
+    assert.equal(addressesElsewhere({ ...state, cib, peerHistory }, NOW).length, 1);
   });
 
   function cibWithMember(meta: Readonly<Record<"own" | "group" | "defaults", NameValues>>): Cib {

@@ -1,3 +1,4 @@
+import type { Instant } from "../../base/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import {
   type Cib,
@@ -9,14 +10,20 @@ import {
   type ResourceHistory,
   type ResourceId,
 } from "../../model/index.ts";
+import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
 import { hasSucceeded, isActive, newestRecord } from "../operations/active.ts";
 import { cloneOf } from "../operations/clone-instances.ts";
-import { resourceOption } from "../operations/resource-option.ts";
+import { metaOf, viewOf } from "../operations/effective-values.ts";
 import type { AgentState } from "../state.ts";
 
-/** The resources that are an address. */
-export function listAddresses(cib: Cib): readonly Primitive[] {
-  return listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
+/** The resources that are an address, with the parameters that they have on one node. */
+export function listAddresses(view: Viewpoint): readonly Primitive[] {
+  return listPrimitivesFor(view).filter(({ agent }) => isAddressAgent(agent));
+}
+
+/** The ids of the resources that are an address. */
+export function listAddressIds(cib: Cib): readonly ResourceId[] {
+  return listPrimitives(cib).flatMap(({ id, agent }) => (isAddressAgent(agent) ? [id] : []));
 }
 
 /**
@@ -25,7 +32,7 @@ export function listAddresses(cib: Cib): readonly Primitive[] {
  * to stay stopped counts only while the history shows it active: its address may belong to somebody
  * else.
  */
-export function addressesElsewhere(state: AgentState): readonly ProbeTarget[] {
+export function addressesElsewhere(state: AgentState, now: Instant): readonly ProbeTarget[] {
   const namesOf = (entries: NodeHistory["resources"]): ReadonlySet<string> =>
     new Set(entries.filter(isActive).map((entry) => entry.resource));
   const known = state.localHistory.resources.filter(
@@ -33,18 +40,20 @@ export function addressesElsewhere(state: AgentState): readonly ProbeTarget[] {
   );
   const mine = namesOf(known);
   const theirs = namesOf(state.peerHistory.resources);
+  const there = listAddresses(viewOf(state, now, state.identity.peer.name));
+  const ipThere = new Map(there.map(({ id, parameters }) => [id, parameters["ip"]]));
   return (
-    listAddresses(state.cib)
+    listAddresses(viewOf(state, now))
       .filter(({ id }) => !mine.has(id))
       // For an address that every node has, an answer proves nothing.
       .filter(({ id }) => cloneOf(state.cib, id) === null)
-      .filter(({ id }) => theirs.has(id) || !isToStayStopped(state, id))
-      .flatMap(({ parameters: { ip, nic } }) => (ip === undefined ? [] : [{ ip, nic: nic ?? "" }]))
+      .filter(({ id }) => theirs.has(id) || metaOf(state, id, now)["target-role"] !== "Stopped")
+      .flatMap(({ id, parameters: { ip: ipHere, nic = "" } }) => {
+        // A rule may give the resource another address on each node.
+        const ips = [...new Set([ipHere, ipThere.get(id)])];
+        return ips.flatMap((ip) => (ip === undefined ? [] : [{ ip, nic }]));
+      })
   );
-}
-
-function isToStayStopped({ cib }: AgentState, id: ResourceId): boolean {
-  return resourceOption(cib, id, "target-role") === "Stopped";
 }
 
 /**
@@ -52,7 +61,7 @@ function isToStayStopped({ cib }: AgentState, id: ResourceId): boolean {
  * it is gone. An address that no host has is always silent.
  */
 export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
-  const ids = new Set(listAddresses(cib).map(({ id }) => id));
+  const ids = new Set(listAddressIds(cib));
   return peerHistory.resources.some((entry) => {
     const isSure = newestRecord(entry)?.outcome.kind === "exited" && !hasFailed(entry);
     return isSure && ids.has(entry.resource) && isActive(entry);

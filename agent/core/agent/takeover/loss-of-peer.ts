@@ -57,12 +57,12 @@ export function notePeerBack(state: AgentState): AgentState {
 
 /** Asks from now on whether the peer has what it had, or has taken over. */
 export function doubtPeer(state: AgentState, parting: Parting, now: Instant): AgentState {
-  const arbitration = noteLoss(state.arbitration, lossOf(state, parting), now);
+  const arbitration = noteLoss(state.arbitration, lossOf(state, parting, now), now);
   return { ...state, arbitration };
 }
 
 /** Facts that arbitration has to know when the peer stops being a member. */
-function lossOf(state: AgentState, parting: Parting): Loss {
+function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
   const { reason, hasPeerReleased } = parting;
   // Without its agent a node may still run what has no address; one that is restarted is back soon.
   const isUnwell = reason === "peerUnwell";
@@ -72,7 +72,7 @@ function lossOf(state: AgentState, parting: Parting): Loss {
   return {
     reason,
     hasReleased: hasPeerReleased && !isToBeFenced && !(isUnwell && usesWatchdog(state)),
-    targets: listEvidence(state),
+    targets: listEvidence(state, now),
     turns: reason === "started" ? state.identity.local.id : turns,
     leftForMs: isUnwell && !hasPeerReleased ? HELD_FOR_AGENT_MAX_MS : 0,
   };

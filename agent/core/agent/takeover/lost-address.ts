@@ -15,7 +15,7 @@ import { cancelRecurring } from "../operations/local-operations.ts";
 import type { OpenOrder } from "../operations/operations-part.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
-import { hasFailed, listAddresses } from "./addresses-elsewhere.ts";
+import { hasFailed, listAddressIds } from "./addresses-elsewhere.ts";
 import { askAgain } from "./own-at-loss.ts";
 
 /**
@@ -48,9 +48,9 @@ function isTelling({ operation, intervalMs }: OperationOrder): boolean {
 export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   if (hasPeer(state) || decidePresence(state.arbitration) !== "held") return cib;
   const node = state.identity.local.name;
-  const away = listAddresses(cib)
-    .filter(({ id }) => hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id))
-    .map(({ id }): LocationConstraint => {
+  const away = listAddressIds(cib)
+    .filter((id) => hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id))
+    .map((id): LocationConstraint => {
       const name = ownConstraintId(id, "unasked", node);
       return { kind: "location", id: name, resource: id, node, score: -INFINITY_SCORE };
     });

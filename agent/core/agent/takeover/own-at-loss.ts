@@ -62,6 +62,6 @@ export function askAgain(state: AgentState, resource: ResourceId, now: Instant):
   return {
     ...state,
     ownAtLoss: { started: started.filter((id) => id !== resource), promoted },
-    arbitration: noteElsewhere(state.arbitration, listEvidence(state), now),
+    arbitration: noteElsewhere(state.arbitration, listEvidence(state, now), now),
   };
 }

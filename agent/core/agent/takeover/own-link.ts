@@ -2,9 +2,12 @@
  * An address on a link that is down reaches no client, and the peer may have taken it over
  * meanwhile. So it is given up before the link comes back, when both would answer for it.
  */
+
 import { earliest, type Instant } from "../../base/index.ts";
-import { listPrimitives, type ResourceId } from "../../model/index.ts";
+import type { ResourceId } from "../../model/index.ts";
+import { listPrimitivesFor } from "../../scheduler/index.ts";
 import { isActive } from "../operations/active.ts";
+import { viewOf } from "../operations/effective-values.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { findNic, listDeadNics } from "../ring/down-nics.ts";
 import { hasPeer } from "../ring/ring-part.ts";
@@ -26,10 +29,10 @@ export function settleOwnLink(state: AgentState, now: Instant): AgentStep {
  */
 export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null {
   const { arbitration, isDropping, survey } = state;
-  const dead = listDeadNics(state);
+  const dead = listDeadNics(state, now);
   if (dead.length === 0 || hasPeer(state) || isDropping || survey !== "done") return null;
   if (arbitration.reason === "evicted" && arbitration.peer === "lost") return null; // It has.
-  const used = dead.map((one) => ({ ...one, ids: listAddressesOn(state, one.nic) }));
+  const used = dead.map((one) => ({ ...one, ids: listAddressesOn(state, one.nic, now) }));
   if (used.every(({ ids }) => ids.length === 0)) return null;
   const unmanaged = listUnmanaged(state, now);
   const managed = used.filter(({ ids }) => ids.some((id) => !unmanaged.has(id)));
@@ -40,9 +43,9 @@ export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null
 }
 
 /** Addresses that are active here on this interface. */
-function listAddressesOn(state: AgentState, nic: string): readonly ResourceId[] {
+function listAddressesOn(state: AgentState, nic: string, now: Instant): readonly ResourceId[] {
   const active = state.localHistory.resources.filter(isActive).map(({ resource }) => resource);
-  return listPrimitives(state.cib)
+  return listPrimitivesFor(viewOf(state, now))
     .filter((primitive) => active.includes(primitive.id) && findNic(state, primitive) === nic)
     .map(({ id }) => id);
 }

@@ -32,7 +32,7 @@ import { witnessInForce } from "./witness-in-force.ts";
 
 /** Half of the token timeout has passed in silence: its addresses are asked for. */
 export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
-  const arbitration = noteSuspicion(state.arbitration, listEvidence(state), now);
+  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
   return { ...state, arbitration };
 }
 
@@ -85,7 +85,7 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
   const wasHeld = decidePresence(state.arbitration) === "held";
   // The list is long where there are many addresses, and each event comes by here.
   const asked = state.arbitration.isProbing
-    ? noteTargets(state.arbitration, listEvidence(state))
+    ? noteTargets(state.arbitration, listEvidence(state, now))
     : state.arbitration;
   const { state: arbitration, probe } = stepArbitration(asked, now, findVeto(state, now));
   const stepped = { ...state, arbitration };

@@ -110,7 +110,7 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   const left = listLeftHere(state, now);
   const given = active.filter((id) => !left.has(id));
   if (given.length === 0) return nothing(state);
-  const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state), now);
+  const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state, now), now);
   const freed = withPlanDue({ ...state, arbitration, witness: noteLetGo(witness, now) });
   return giveUpResources(freed, given, now);
 }

@@ -4,12 +4,11 @@ import {
   listPrimitives,
   type OperationOrder,
   type Primitive,
-  primitivesOf,
   type ResourceId,
-  withContents,
 } from "../../model/index.ts";
 import { readOptions } from "../values/cluster-options.ts";
-import { expandTemplate, resolveParameters } from "../values/resource-values.ts";
+import { expandTemplate, type Source } from "../values/resource-values.ts";
+import { parametersIn, sourceAt, sourceFor, type Viewpoint } from "../values/single-values.ts";
 import { digestCall, digestSettings, type ResourceAgentCall } from "./call-digests.ts";
 import {
   isProbe,
@@ -50,18 +49,21 @@ export function buildOrder(
  * it runs, drops what it may no longer hold, or does what a person asks for. Null: there is no such
  * primitive.
  */
+export function planOperationOn(
+  view: Viewpoint,
+  id: ResourceId,
+  what: PlannedOperation,
+): OperationOrder | null {
+  return planFrom(sourceFor(view), id, what);
+}
+
+/** The same for no particular node or time: rules that ask for either do not hold. */
 export function planOperation(
   cib: Cib,
   id: ResourceId,
   what: PlannedOperation,
 ): OperationOrder | null {
-  const stopAs = typeof what === "object" ? what.stopAs : null;
-  const configured = listPrimitives(cib).find((each) => each.id === id);
-  const primitive = configured ?? (stopAs && defineOrphan(id, stopAs));
-  if (primitive === null) return null;
-  const task = typeof what === "object" ? "stop" : what === "probe" ? "monitor" : what;
-  const settings = resolveAlone(cib, primitive, { task, intervalMs: 0 });
-  return buildOrder(id, settings, stopAs ?? callAlone(cib, primitive));
+  return planFrom(sourceAt(cib, null), id, what);
 }
 
 /** The digest that a record of this operation carries when nothing has changed since it ran. */
@@ -70,8 +72,9 @@ export function digestOperation(
   primitive: Primitive,
   { name, intervalMs }: { readonly name: string; readonly intervalMs: number },
 ): string {
-  const settings = resolveAlone(cib, primitive, { task: name, intervalMs });
-  return buildOrder(primitive.id, settings, callAlone(cib, primitive)).digest;
+  const source = sourceAt(cib, null);
+  const settings = resolveAlone(source, primitive, { task: name, intervalMs });
+  return buildOrder(primitive.id, settings, callAlone(source, primitive)).digest;
 }
 
 /** A resource that the configuration has lost, as it was last called. */
@@ -79,19 +82,26 @@ export function defineOrphan(id: ResourceId, { agent, parameters }: ResourceAgen
   return { kind: "primitive", id, agent, parameters, meta: {}, operations: [] };
 }
 
-// Outside of a transition, rules that ask for a node or for the time do not hold.
-
-function resolveAlone(cib: Cib, primitive: Primitive, key: OperationKey): OperationSettings {
-  const options = readOptions(cib.properties, { isQuorate: true });
-  return resolveOperation({ cib, options, nowS: null }, expandTemplate(cib, primitive), key);
+function planFrom(source: Source, id: ResourceId, what: PlannedOperation): OperationOrder | null {
+  const stopAs = typeof what === "object" ? what.stopAs : null;
+  const configured = listPrimitives(source.cib).find((each) => each.id === id);
+  const primitive = configured ?? (stopAs && defineOrphan(id, stopAs));
+  if (primitive === null) return null;
+  const task = typeof what === "object" ? "stop" : what === "probe" ? "monitor" : what;
+  const settings = resolveAlone(source, primitive, { task, intervalMs: 0 });
+  return buildOrder(id, settings, stopAs ?? callAlone(source, primitive));
 }
 
-function callAlone(cib: Cib, primitive: Primitive): ResourceAgentCall {
-  const top = cib.resources.find((each) =>
-    primitivesOf(each).some(({ id }) => id === primitive.id),
-  );
-  const parents = top ? withContents(top).filter(({ kind }) => kind !== "primitive") : [];
-  const source = { cib, context: { nowS: null } };
-  const parameters = resolveParameters(source, [primitive, ...parents.reverse()]);
-  return { agent: expandTemplate(cib, primitive).agent, parameters };
+function resolveAlone(
+  { cib, context: { nowS } }: Source,
+  primitive: Primitive,
+  key: OperationKey,
+): OperationSettings {
+  const options = readOptions(cib.properties, { isQuorate: true });
+  return resolveOperation({ cib, options, nowS }, expandTemplate(cib, primitive), key);
+}
+
+function callAlone(source: Source, primitive: Primitive): ResourceAgentCall {
+  const { agent } = expandTemplate(source.cib, primitive);
+  return { agent, parameters: parametersIn(source, primitive) };
 }

@@ -4,6 +4,7 @@ import { healthValues } from "../fact-questions.ts";
 import type { Node } from "../facts.ts";
 import { addScores, readLeadingScore } from "../score.ts";
 import type { Options } from "../values/cluster-options.ts";
+import { resolveAttributes } from "../values/node-values.ts";
 import { compareNumbered, readAmounts, readFlag } from "../values/scalars.ts";
 import { resolveValues } from "../values/value-sets.ts";
 import type { Reading } from "./reading.ts";
@@ -23,7 +24,8 @@ function readNode(input: SchedulerInput, state: NodeState, reading: NodeReading)
   const { name, presence, isPending = false, wasNeverSeen = false } = state;
   const found = input.histories.find(({ node }) => node === name);
   const entry = input.cib.nodes.find((node) => node.name === name);
-  const attributes = readAttributes(input, name, reading);
+  const own = { node: name, isDc: input.dc === name, transient: found?.attributes ?? {} };
+  const attributes = resolveAttributes({ cib: input.cib, context }, own, options.clusterName);
   const capacities = resolveValues([[entry?.utilization, entry?.utilizationSets]], {
     nowS: context.nowS,
   });
@@ -87,28 +89,6 @@ function whileAway(found: NodeHistory, { options, isForeign }: NodeReading): Nod
 
 function wasLeftActive(history: ResourceHistory): boolean {
   return history.wasLeftActive === true;
-}
-
-/** The permanent attributes, then what the cluster knows itself, then the transient ones. */
-function readAttributes(
-  input: SchedulerInput,
-  name: string,
-  { options, context }: NodeReading,
-): Node["attributes"] {
-  const entry = input.cib.nodes.find((node) => node.name === name);
-  const { clusterName } = options;
-  const values: Record<string, string> = {
-    ...resolveValues([[entry?.attributes, entry?.attributeSets]], context),
-    "#kind": "cluster",
-    "#uname": name,
-    "#id": entry?.id ?? name,
-    "#is_dc": String(input.dc === name),
-    ...(clusterName === undefined ? {} : { "#cluster-name": clusterName }),
-    ...input.histories.find(({ node }) => node === name)?.attributes,
-  };
-  const site = values["site-name"] ?? clusterName;
-  if (site !== undefined) values["#site-name"] ??= site;
-  return new Map(Object.entries(values));
 }
 
 /** Health attributes that are neither a colour nor a score count for nothing. */

@@ -1,27 +1,25 @@
 import { assert } from "../../base/index.ts";
-import { type Cib, KEPT_BY, primitivesOf } from "../../model/index.ts";
-import { isDisabled, topOf } from "../fact-questions.ts";
+import { KEPT_BY } from "../../model/index.ts";
+import { isDisabled, topOf, withParents } from "../fact-questions.ts";
 import type { Configured, Definition, Facts, Resource } from "../facts.ts";
 import type { Draft } from "../memo.ts";
 import { ROLE } from "../role.ts";
 import { readCloneSettings, readSettings, wantsUnique } from "../values/resource-settings.ts";
 import {
+  canBeUnique,
   expandTemplate,
+  hasStandards,
   resolveMeta,
   resolveUtilization,
-  templateOf,
 } from "../values/resource-values.ts";
 import { readFlag } from "../values/scalars.ts";
 import { ANY_ROLE, type Reading, unmanage } from "./reading.ts";
-
-/** Standards whose agents can tell instances apart by their number. */
-const UNIQUE_STANDARDS: readonly string[] = ["ocf", "stonith"];
 
 /** Reads all resources of the configuration. A promotable clone that cannot promote is ignored. */
 export function readResources(reading: Reading): void {
   const { cib, resources, byId } = reading;
   for (const definition of cib.resources) {
-    const meta = definition.kind === "clone" ? resolveMeta(reading, definition, null) : {};
+    const meta = definition.kind === "clone" ? resolveMeta(reading, [definition]) : {};
     const isWanted = readFlag(meta["promotable"], false);
     if (isWanted && !hasStandards(cib, definition, ["ocf"])) continue;
     resources.push(addResource(reading, definition, null));
@@ -53,12 +51,13 @@ export function addResource(
   const { cib, nodes } = reading;
   const definition = given.kind === "primitive" ? expandTemplate(cib, given) : given;
   const primitive = definition.kind === "primitive" ? definition : null;
-  const meta = resolveMeta(reading, definition, parent);
+  const parents = parent === null ? [] : withParents(parent).map((each) => each.definition);
+  const meta = resolveMeta(reading, [definition, ...parents], parent?.meta);
   const top = parent === null ? null : topOf(parent);
   const whole = top?.definition ?? definition;
-  const canBeUnique = whole.kind === "clone" && hasStandards(cib, whole, UNIQUE_STANDARDS);
-  const isUnique = whole.kind !== "clone" || (canBeUnique && wantsUnique(meta));
-  const clone = given.kind === "clone" ? readCloneSettings(meta, nodes.length, canBeUnique) : null;
+  const mayDiffer = canBeUnique(cib, whole);
+  const isUnique = whole.kind !== "clone" || (mayDiffer && wantsUnique(meta));
+  const clone = given.kind === "clone" ? readCloneSettings(meta, nodes.length, mayDiffer) : null;
   if (clone !== null) {
     // Instances prefer a little to stay, so that none moves for nothing.
     meta["resource-stickiness"] ??= "1";
@@ -151,11 +150,6 @@ function newResource(own: Configured): Draft<Resource> {
     asDependent: [],
     asPrimary: [],
   };
-}
-
-function hasStandards(cib: Cib, definition: Definition, standards: readonly string[]): boolean {
-  const agents = primitivesOf(definition).map((each) => (templateOf(cib, each) ?? each).agent);
-  return agents.every(({ standard }) => standards.includes(standard));
 }
 
 const IN_MAINTENANCE = "in maintenance (meta attribute maintenance)";

@@ -5,6 +5,7 @@ import type {
   Primitive,
   ResourceTemplate,
 } from "../../model/index.ts";
+import { primitivesOf } from "../../model/index.ts";
 import { withParents } from "../fact-questions.ts";
 import type { Definition, Facts, Node, Resource } from "../facts.ts";
 import type { RuleContext } from "./rules.ts";
@@ -12,7 +13,7 @@ import { readAmounts } from "./scalars.ts";
 import { resolveValues, type Values } from "./value-sets.ts";
 
 /** The configuration, and the time for its rules. */
-interface Source {
+export interface Source {
   readonly cib: Cib;
   readonly context: RuleContext;
 }
@@ -47,23 +48,33 @@ function operationKey({ name, options }: OperationDefinition): string {
 
 /**
  * All meta attributes of a resource: its own, then those of its parents, the nearest first, then
- * the defaults, then whatever else its parent has.
+ * the defaults, then the `inherited` ones: whatever else its parent has.
  */
 export function resolveMeta(
   { cib, context }: Source,
-  own: Definition,
-  parent: Resource | null,
+  [own, ...parents]: readonly [Definition, ...Definition[]],
+  inherited?: NameValues,
 ): Record<string, string> {
   const asked = own.kind === "primitive" ? { ...context, agent: own.agent } : context;
-  const above = parent === null ? [] : withParents(parent).map(({ definition }) => definition);
   const meta: Record<string, string> = {};
-  for (const each of [own, ...above]) {
+  for (const each of [own, ...parents]) {
     const template = templateOf(cib, each);
     const shared: Values = [template?.meta, template?.metaSets];
     resolveValues([[each.meta, each.metaSets], shared], asked, meta);
   }
   resolveValues([[cib.resourceDefaults, cib.resourceDefaultSets]], asked, meta);
-  return resolveValues([[parent?.meta]], asked, meta);
+  return resolveValues([[inherited]], asked, meta);
+}
+
+/** True when the agents of a clone can tell its instances apart by their number. */
+export function canBeUnique(cib: Cib, definition: Definition): boolean {
+  return definition.kind === "clone" && hasStandards(cib, definition, ["ocf", "stonith"]);
+}
+
+/** True when every agent in the resource is of one of these standards. */
+export function hasStandards(cib: Cib, whole: Definition, standards: readonly string[]): boolean {
+  const agents = primitivesOf(whole).map((each) => (templateOf(cib, each) ?? each).agent);
+  return agents.every(({ standard }) => standards.includes(standard));
 }
 
 const NO_NEEDS: ReadonlyMap<string, number> = new Map();

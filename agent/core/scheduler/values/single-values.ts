@@ -1,0 +1,93 @@
+/**
+ * Single values of the configuration, for callers that make no plan. Templates, parents, defaults
+ * and rules count exactly as they do in a plan, so that the agent and the scheduler agree.
+ */
+import {
+  type Cib,
+  type Clone,
+  type NameValues,
+  type Primitive,
+  primitivesOf,
+  type ResourceId,
+  withContents,
+} from "../../model/index.ts";
+import type { Definition } from "../facts.ts";
+import { type NodeFacts, resolveAttributes } from "./node-values.ts";
+import { readCloneSettings, wantsUnique } from "./resource-settings.ts";
+import { canBeUnique, resolveMeta, resolveParameters, type Source } from "./resource-values.ts";
+import { resolveValues } from "./value-sets.ts";
+
+/** A configuration, with the node and the time for which its rules are evaluated. */
+export interface Viewpoint extends NodeFacts {
+  readonly cib: Cib;
+  readonly wallMs: number;
+}
+
+/** The cluster properties at a wall-clock time. */
+export function propertiesAt(cib: Cib, wallMs: number): NameValues {
+  return resolveValues([[cib.properties, cib.propertySets]], sourceAt(cib, wallMs).context);
+}
+
+/** The meta attributes of a primitive at a wall-clock time; of an unknown one, the defaults. */
+export function metaAt(cib: Cib, id: ResourceId, wallMs: number): NameValues {
+  const source = sourceAt(cib, wallMs);
+  const line = findWithParents(cib, id);
+  if (line !== null) return resolveMeta(source, line);
+  return resolveValues([[cib.resourceDefaults, cib.resourceDefaultSets]], source.context);
+}
+
+/** The parameters with which the agent of a primitive is called. */
+export function parametersIn(source: Source, primitive: Primitive): NameValues {
+  const [, ...parents] = findWithParents(source.cib, primitive.id) ?? [];
+  return resolveParameters(source, [primitive, ...parents]);
+}
+
+/** All primitives in definition order, each with the parameters that its agent gets. */
+export function listPrimitivesFor(view: Viewpoint): readonly Primitive[] {
+  const source = sourceFor(view);
+  return view.cib.resources.flatMap((whole) => {
+    const parents = parentsIn(whole);
+    const isShared = parents.some(({ parameters }) => parameters !== undefined);
+    return primitivesOf(whole).map((one) => {
+      // The usual case costs nothing: the agent asks at every event while its peer is lost.
+      if (!isShared && one.template === undefined && one.parameterSets === undefined) return one;
+      return { ...one, parameters: resolveParameters(source, [one, ...parents]) };
+    });
+  });
+}
+
+/** Settings of a clone. They decide the ids of its instances, so rules on dates do not count. */
+export function settingsOfClone(cib: Cib, clone: Clone) {
+  const meta = resolveMeta(sourceAt(cib, null), [clone]);
+  const mayDiffer = canBeUnique(cib, clone);
+  const isUnique = mayDiffer && wantsUnique(meta);
+  return { ...readCloneSettings(meta, cib.nodes.length, mayDiffer), isUnique };
+}
+
+/** The configuration for no node, at a wall-clock time; null: rules on dates do not hold. */
+export function sourceAt(cib: Cib, wallMs: number | null): Source {
+  return { cib, context: { nowS: wallMs === null ? null : Math.floor(wallMs / 1000) } };
+}
+
+/** The configuration on one node at one time. */
+export function sourceFor(view: Viewpoint): Source {
+  const { cib, wallMs } = view;
+  const source = sourceAt(cib, wallMs);
+  const attributes = resolveAttributes(source, view, propertiesAt(cib, wallMs)["cluster-name"]);
+  return { cib, context: { ...source.context, attributes } };
+}
+
+function findWithParents(cib: Cib, id: ResourceId): readonly [Primitive, ...Definition[]] | null {
+  for (const whole of cib.resources) {
+    const primitive = primitivesOf(whole).find((each) => each.id === id);
+    if (primitive !== undefined) return [primitive, ...parentsIn(whole)];
+  }
+  return null;
+}
+
+/** The group and the clone around the primitives of a resource, the nearest first. */
+function parentsIn(whole: Definition): readonly Definition[] {
+  return withContents(whole)
+    .filter(({ kind }) => kind !== "primitive")
+    .reverse();
+}
