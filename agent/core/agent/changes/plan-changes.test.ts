@@ -78,6 +78,14 @@ suite("what changes would do", () => {
     assert.ok(reply.decisions.every(({ what }) => what === "leave"));
   });
 
+  test("a change is made to the configuration, not to the agent's own temporary bans", () => {
+    const unsteady = { ...agentWith(CIB), peerEnds: [1, 2, 3, 4, 5].map((ms) => NOW - 10 + ms) };
+    const removal = [{ kind: "deleteResource", id: "a" }] as const;
+    const [calm, troubled] = [agentWith(CIB), unsteady].map((state) => ask(state, removal));
+    assert.ok(calm?.kind === "applied" && troubled?.kind === "applied");
+    assert.deepEqual(troubled.notes, calm.notes);
+  });
+
   test("what happens with or without a change is told apart from what it brings", () => {
     const values = { priority: "1" };
     const reply = ask(agentWith(CIB), [{ kind: "setResourceMeta", ids: ["a"], values }]);

@@ -11,7 +11,7 @@ import type {
   Transition,
 } from "../../model/index.ts";
 import { listCloned, scheduleTransition } from "../../scheduler/index.ts";
-import { schedulerInput, withWatchdog } from "../plan/ask-scheduler.ts";
+import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState } from "../state.ts";
 import { foretellAbsence, listArrivals, listTrials } from "./foretell.ts";
 
@@ -25,15 +25,14 @@ export function planChanges(
   now: Instant,
 ): ApiReply {
   const { changes, by, atWallMs } = request;
-  const present = schedulerInput(state, now);
   const nodes = state.identity.config.nodes.map((node) => node.name);
   const result =
     changes.length === 0
-      ? { kind: "changed" as const, cib: present.cib, notes: [] }
-      : applyChanges(present.cib, changes, { stamp: { by, atWallMs }, nodes });
+      ? { kind: "changed" as const, cib: state.cib, notes: [] }
+      : applyChanges(state.cib, changes, { stamp: { by, atWallMs }, nodes });
   if (result.kind === "refused") return result;
-  const cib = withWatchdog(state.identity, result.cib);
-  const input = { ...present, cib, wallNowMs: atWallMs };
+  const present = schedulerInput(state, now);
+  const input = { ...schedulerInput({ ...state, cib: result.cib }, now), wallNowMs: atWallMs };
   const transition = scheduleTransition(input);
   return {
     kind: "applied",
