@@ -1,7 +1,8 @@
 /**
- * The state of the agent: the parts that the folders beside this file own. A part's type, its first
- * value and what a ring leaves of it when it ends are in `PART-part.ts` of its folder. Every folder
- * may read all parts; it writes its own, and calls functions of the owner for others.
+ * The state of the agent: the parts that the folders beside this file own. The type and the first
+ * value of a part are in `PART-part.ts` of its folder, and `ring/leave-ring.ts` asks each owner
+ * what a new ring changes. Every folder may read all parts. It writes only its own, and calls
+ * functions of the owner to change another.
  */
 import type { Instant, Step } from "../base/index.ts";
 import type {
@@ -14,16 +15,12 @@ import type {
   SetAsideCopy,
   UnsharedChange,
 } from "../model/index.ts";
-import { type ChangesPart, changesAfterRing, initialChanges } from "./changes/changes-part.ts";
-import { type ChecksPart, checksAfterRing, NOTHING_CHECKED } from "./checks/checks-part.ts";
+import { type ChangesPart, initialChanges } from "./changes/changes-part.ts";
+import { type ChecksPart, NOTHING_CHECKED } from "./checks/checks-part.ts";
 import { type DrillPart, NO_DRILL } from "./drill/drill-part.ts";
 import { type FencingPart, initialFencing } from "./fencing/fencing-part.ts";
-import {
-  initialOperations,
-  type OperationsPart,
-  operationsAfterRing,
-} from "./operations/operations-part.ts";
-import { initialPlan, type PlanPart, planAfterRing } from "./plan/plan-part.ts";
+import { initialOperations, type OperationsPart } from "./operations/operations-part.ts";
+import { initialPlan, type PlanPart } from "./plan/plan-part.ts";
 import { initialRing, type RingPart } from "./ring/ring-part.ts";
 import { initialTakeover, type TakeoverPart } from "./takeover/takeover-part.ts";
 
@@ -102,21 +99,6 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
     ...NOTHING_CHECKED,
     ...initialFencing(now),
     ...NO_DRILL,
-  };
-}
-
-/**
- * The ring has ended: drops the state of it that must not act in the next one. The parts about
- * takeover and fencing depend on whether the next ring has the peer, so `changeRing` tells them; a
- * drill outlasts rings.
- */
-export function leaveRing(state: AgentState): AgentState {
-  return {
-    ...state,
-    ...planAfterRing(),
-    ...operationsAfterRing(state),
-    ...changesAfterRing(state),
-    ...checksAfterRing(state),
   };
 }
 

@@ -26,12 +26,12 @@ import type { Purpose } from "../operations/operations-part.ts";
 import { forgetGone } from "../operations/peer-history.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { forgetPeerFacts } from "../ring/own-facts.ts";
-import { hasPeer } from "../ring/ring-part.ts";
+import { hasPeer, isRingOfTwo, type RingChange } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep, Part } from "../state.ts";
 import { notePeerFenced } from "../takeover/weigh-evidence.ts";
 import { findFencingDue, isServing } from "./fencing-due.ts";
-import type { FencingWaiter } from "./fencing-part.ts";
+import type { FencingPart, FencingWaiter } from "./fencing-part.ts";
 import { leastWaitMs, resetWaitMs, usesWatchdog } from "./self-fencing.ts";
 import { usableLevels } from "./usable-devices.ts";
 
@@ -129,18 +129,26 @@ export function acceptFenceEnd(
 }
 
 /**
- * The other node is back: what it was to be fenced for is over, unless a device is already at work.
+ * This part in a new ring. A peer that is back ends its fencing; a lost one was heard until now.
  */
-export function forgetFencing(state: AgentState): AgentState {
+export function fencingAfterRing(
+  state: AgentState,
+  change: RingChange,
+  now: Instant,
+): Partial<FencingPart> {
+  const { selfFencing } = state;
+  if (!isRingOfTwo(change)) {
+    return change.reason === "started" ? {} : { selfFencing: { ...selfFencing, heardUntil: now } };
+  }
+  const { fencing, fencingWaiters } = forgetFencing(state);
+  return { fencing, fencingWaiters, selfFencing: { ...selfFencing, peerResetsSince: null } };
+}
+
+/** Cancels a fencing that is no longer needed, unless a person wants it or a device has begun. */
+function forgetFencing(state: AgentState): AgentState {
   const isAsked = state.fencingWaiters.some(({ kind }) => kind === "person");
   if (isAsked || state.fencing.open?.phase !== "waiting") return state;
   return { ...state, fencing: cancelFencing(state.fencing), fencingWaiters: [] };
-}
-
-/** The other node is a member again: a reset of which it has told is over. */
-export function endPeerFencing(state: AgentState): AgentState {
-  const back = forgetFencing(state);
-  return { ...back, selfFencing: { ...back.selfFencing, peerResetsSince: null } };
 }
 
 function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {

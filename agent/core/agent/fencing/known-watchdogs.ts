@@ -34,11 +34,6 @@ export function notePeerSign(state: AgentState, now: Instant): AgentState {
   return { ...state, selfFencing: { ...selfFencing, heardUntil: now, peerResetsSince: null } };
 }
 
-/** The peer is no longer a member: it was heard until now. */
-export function noteSilence(state: AgentState, now: Instant): AgentState {
-  return { ...state, selfFencing: { ...state.selfFencing, heardUntil: now } };
-}
-
 /** The peer tells of its watchdog, and whether it is being reset. */
 export function acceptPeerWatchdog(
   state: AgentState,

@@ -9,9 +9,10 @@ import {
   type OperationRecord,
 } from "../../model/index.ts";
 import { acceptHeartbeat } from "../ring/heartbeat-events.ts";
-import { type AgentState, initialAgent, leaveRing } from "../state.ts";
-import { notePeerLost } from "../takeover/loss-of-peer.ts";
+import { leaveRing } from "../ring/leave-ring.ts";
+import { type AgentState, initialAgent } from "../state.ts";
 import { acceptReport, beginOperation } from "./local-operations.ts";
+import { operationsAfterRing } from "./operations-part.ts";
 
 const NOW = 5_000_000;
 const ORDER: OperationOrder = {
@@ -113,7 +114,7 @@ suite("a start that follows a stop", () => {
       const ring = { representative: 1, seq: 5 };
       const parting = { reason: "peerUnwell", hasPeerReleased, peerIncarnation: null } as const;
       const report = { kind: "ringChanged", ring, members: ["ip1"], ...parting } as const;
-      const { lastRelease } = notePeerLost(stateWith(history, true), report, NOW - agoMs);
+      const { lastRelease } = leaveRing(stateWith(history, true), report, NOW - agoMs);
       assert.equal(toldOf({ ...stateWith(historyOf(), false), lastRelease }, "start"), expected);
     });
   }
@@ -198,7 +199,7 @@ suite("a start that fails after its ring has ended", () => {
       const [orderId = 0] = begun.orders.keys();
       const told = { orderId, outcome, ranForMs: 9, reason: "refused", wasRepaired: false };
       const clock = { now: NOW, wallMs: 0 };
-      const before = hasNewRing ? leaveRing(begun) : begun;
+      const before = hasNewRing ? { ...begun, ...operationsAfterRing(begun) } : begun;
       const { localHistory } = acceptReport(before, told, clock).state;
       assert.equal(localHistory.failcounts.length, expected);
     });

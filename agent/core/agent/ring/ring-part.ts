@@ -4,6 +4,7 @@ import type { KeptChange } from "../../configuration/index.ts";
 import type { Channel } from "../../messaging/index.ts";
 import type {
   HeartbeatCounters,
+  HeartbeatReport,
   NodeName,
   Pause,
   ProtocolVersions,
@@ -16,6 +17,9 @@ import type {
 import { areStrangers, type Hello } from "../../replication/index.ts";
 import type { AgentState, Identity } from "../state.ts";
 import type { DownNic } from "./down-nics.ts";
+
+/** The heartbeat process's report of a new ring. */
+export type RingChange = HeartbeatReport & { readonly kind: "ringChanged" };
 
 /** The membership that the heartbeat process reported last. */
 export interface RingState {
@@ -143,6 +147,11 @@ export function isDcHere({
   identity,
 }: Pick<RingPart, "dc"> & { readonly identity: Identity }): boolean {
   return dc === identity.local.name;
+}
+
+/** True when the new ring has both nodes. */
+export function isRingOfTwo({ members }: RingChange): boolean {
+  return members.length > 1;
 }
 
 /** True when the peer is a member of this ring. */

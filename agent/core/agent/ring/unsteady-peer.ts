@@ -22,10 +22,13 @@ const WITHIN_MS = 10_000;
 /** Time without another one after which the node counts as steady again. */
 const AVOIDED_FOR_MS = 60_000;
 
-/** The peer has gone: its agent alone, if its heartbeat process still speaks. */
-export function notePeerEnd(state: AgentState, reason: RingReason, now: Instant): AgentState {
-  if (reason !== "peerUnwell") return state;
-  return { ...state, peerEnds: [...state.peerEnds, now].slice(-ENDS) };
+/** The times of the last ends, with this one if only the peer's agent is gone. */
+export function addPeerEnd(
+  { peerEnds }: AgentState,
+  reason: RingReason,
+  now: Instant,
+): readonly Instant[] {
+  return reason === "peerUnwell" ? [...peerEnds, now].slice(-ENDS) : peerEnds;
 }
 
 /** Time until which resources avoid the peer; null: they do not. */

@@ -1,15 +1,15 @@
 import { type Loss, noteLoss, notePeerJoined } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
-import { HELD_FOR_AGENT_MAX_MS, type HeartbeatReport, type RingReason } from "../../model/index.ts";
+import { HELD_FOR_AGENT_MAX_MS, type RingReason } from "../../model/index.ts";
 import { noteApart, noteTogether } from "../../witness/index.ts";
 import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
 import { usesWatchdog } from "../fencing/self-fencing.ts";
 import { hasSucceeded, isActive, newestRecord } from "../operations/active.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { hasPeer } from "../ring/ring-part.ts";
+import { hasPeer, isRingOfTwo, type RingChange } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 import { listOwn, NOTHING_OWN } from "./own-at-loss.ts";
-import type { Release } from "./takeover-part.ts";
+import type { Release, TakeoverPart } from "./takeover-part.ts";
 
 /** The way in which the peer stopped being a member. */
 interface Parting {
@@ -17,27 +17,34 @@ interface Parting {
   readonly hasPeerReleased: boolean;
 }
 
-/** This node is alone in its ring: notes what is only here, if the ring before was one of two. */
-export function noteAlone(state: AgentState, reason: RingReason, now: Instant): AgentState {
-  const noted = hasPeer(state) ? noteOwn(state, now) : state;
-  // Outside of the ring for a token or longer this node has nothing that is surely its own.
-  return reason === "evicted" ? { ...noted, ownAtLoss: NOTHING_OWN } : noted;
-}
-
-function noteOwn(state: AgentState, now: Instant): AgentState {
-  const unmanagedAtLoss = state.witness === null ? null : listUnmanaged(state, now);
-  return { ...state, ownAtLoss: listOwn(state), unmanagedAtLoss };
-}
-
-/** The peer is no longer a member: what it may have is asked for, and the witness is told. */
-export function notePeerLost(
+/**
+ * This part in a new ring. Without the peer, this node notes what it may restart by itself, starts
+ * to ask for the peer's addresses, and tells the witness.
+ */
+export function takeoverAfterRing(
   state: AgentState,
-  report: HeartbeatReport & { readonly kind: "ringChanged" },
+  change: RingChange,
   now: Instant,
-): AgentState {
-  const witness = state.witness && noteApart(state.witness, report, now);
-  const lastRelease = report.hasPeerReleased ? releaseOf(state, now) : null;
-  return { ...doubtPeer(state, report, now), witness, lastRelease };
+): Partial<TakeoverPart> {
+  const { arbitration, witness } = state;
+  if (isRingOfTwo(change)) {
+    return { arbitration: notePeerJoined(arbitration), witness: witness && noteTogether(witness) };
+  }
+  const own = hasPeer(state) ? noteOwn(state, now) : {};
+  if (change.reason === "started") return own;
+  return {
+    ...own,
+    // An evicted node was away for a token timeout or longer: nothing is surely its own.
+    ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
+    arbitration: noteLoss(arbitration, lossOf(state, change, now), now),
+    witness: witness && noteApart(witness, change, now),
+    lastRelease: change.hasPeerReleased ? releaseOf(state, now) : null,
+  };
+}
+
+function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
+  const unmanagedAtLoss = state.witness === null ? null : listUnmanaged(state, now);
+  return { ownAtLoss: listOwn(state), unmanagedAtLoss };
 }
 
 function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
@@ -47,12 +54,6 @@ function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
     return hasRun ? [{ resource: entry.resource, digest: newest.digest }] : [];
   });
   return { at: now, resources };
-}
-
-/** The peer is a member again. */
-export function notePeerBack(state: AgentState): AgentState {
-  const witness = state.witness && noteTogether(state.witness);
-  return { ...state, arbitration: notePeerJoined(state.arbitration), witness };
 }
 
 /** Asks from now on whether the peer has what it had, or has taken over. */
