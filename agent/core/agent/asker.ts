@@ -1,6 +1,6 @@
 import type { Instant } from "../base/index.ts";
 import type { ApiReply } from "../model/index.ts";
-import { nothing, perform } from "./effects.ts";
+import { inTurn, nothing, perform } from "./effects.ts";
 import { send } from "./ring/send-message.ts";
 import type { AgentState, AgentStep } from "./state.ts";
 
@@ -18,7 +18,7 @@ export function withoutPeer(asker: Asker): Asker {
   return asker.from === "peer" ? { ...asker, from: "gone" } : asker;
 }
 
-/** Answers whoever asked: a client of this node, or the peer's client through the peer. */
+/** Answers the asker: a client of this node, or the peer's client through the peer. */
 export function answer(
   state: AgentState,
   context: { readonly to: Asker; readonly now: Instant },
@@ -28,4 +28,16 @@ export function answer(
   if (from === "gone") return nothing(state);
   if (from === "here") return perform(state, { kind: "reply", requestId, reply });
   return send(state, { kind: "forwardReply", requestId, reply }, context.now);
+}
+
+/** Gives each of the askers the same answer. */
+export function answerEach(
+  state: AgentState,
+  { to, now }: { readonly to: readonly Asker[]; readonly now: Instant },
+  reply: ApiReply,
+): AgentStep {
+  return inTurn(
+    state,
+    to.map((asker) => (next: AgentState) => answer(next, { to: asker, now }, reply)),
+  );
 }

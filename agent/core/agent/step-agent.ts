@@ -1,9 +1,9 @@
 /**
  * The agent: one event in, a new state and the effects out. Each folder beside this file has a part
- * of the state, and the steps that change it: `ring` (who is there), `takeover` (what a lost peer
- * may hold), `plan` (the scheduler's transitions), `operations` (what runs), `changes` (requests of
+ * of the state, and the steps that change it: `ring` (membership), `takeover` (what a lost peer may
+ * hold), `plan` (the scheduler's transitions), `operations` (what runs), `changes` (requests of
  * clients), `checks` (needs of resources, deep checks, slow servers), `fencing` and `drill`;
- * `status` has words for people.
+ * `status` describes the state to people.
  */
 import { arbitrationDeadline } from "../arbitration/index.ts";
 import { earliest, type Instant } from "../base/index.ts";
@@ -24,7 +24,12 @@ import {
   deepDeadline,
   settleDeepChecks,
 } from "./checks/deep-checks.ts";
-import { acceptFiles, acceptInspection, noteClockSet, shareInspection } from "./checks/inspect.ts";
+import {
+  acceptInspection,
+  closeQuestion,
+  noteClockSet,
+  shareInspection,
+} from "./checks/inspect.ts";
 import { acceptWaiting, settleSlow } from "./checks/slow-servers.ts";
 import { endTrial } from "./checks/try-monitor.ts";
 import { settleDrill } from "./drill/settle-drill.ts";
@@ -154,7 +159,11 @@ function acceptEvent(state: AgentState, event: AgentEvent, now: Instant): AgentS
     case "connectionsWait":
       return acceptWaiting(state, event, now);
     case "filesRead":
-      return acceptFiles(state, event, now);
+      return closeQuestion(
+        state,
+        { askId: event.askId, now },
+        { kind: "files", files: event.files },
+      );
     case "monitorTried":
       return endTrial(state, event, now);
     case "fenceEnded":

@@ -51,8 +51,8 @@ export function readNews(state: AgentState, event: ClusterEvent): readonly Subje
 }
 
 /**
- * Interruptions of the service that ended on this node and are not in `settled` (ids of the events
- * that ended them), but not intended ones; with the ids that are settled after it.
+ * Finds the unintended outages that ended on this node and are not in `settled` yet. Also returns
+ * the new `settled`: the ids of the events that ended outages.
  */
 export function findEndedOutages(
   state: AgentState,
@@ -74,7 +74,7 @@ export function findEndedOutages(
       .filter((outage) => !isSettled(outage))
       .map((outage) => [outage, findFailover(events, [outage])?.chain[0]]),
   );
-  // Nothing stops by itself: events of the other node that say why are still on their way.
+  // A successful operation is no root cause: the peer's events with the real one are still to come.
   const open = [...causes].filter(
     ([, cause]) => cause && readOperation(cause)?.isFailure === false,
   );

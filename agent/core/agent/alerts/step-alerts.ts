@@ -1,13 +1,13 @@
 /**
- * Decides which alerts go out, from events that the agent has kept anyway. Every recipient has a
- * line of its own:
+ * Decides which alerts go out, from events that the agent has kept anyway. Every recipient has its
+ * own queue, its line:
  *
  *   waiting ──no call is running, it is not too soon───────▶ called ──▶ ended
  *      ▲                                                                  │
  *      └────────────── news that did not arrive: again, later ────────────┘
  *
- * Too many for a recipient are joined into one. None of this is part of the agent's state: replays,
- * rehearsals and simulations send nothing.
+ * When too many messages wait, the oldest are only counted. None of this is part of the agent's
+ * state: replays, rehearsals and simulations send nothing.
  */
 import { earliest, type Instant } from "../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
@@ -63,7 +63,7 @@ export interface AlertsState {
   /** Members of the ring that was told last. */
   readonly members: readonly string[];
   readonly recent: readonly ClusterEvent[];
-  /** Events that ended interruptions, by id, where it is settled whether these are news. */
+  /** Ids of the events that ended outages which were already reported or ruled out. */
   readonly settled: readonly string[];
   readonly sequence: number;
   /** By the id of the recipient, or of an alert without one. */
@@ -104,7 +104,7 @@ const EMPTY_LINE: Line = {
   problem: "",
 };
 
-/** Takes an event. Pure; the caller makes the calls and tells their ends. */
+/** Takes an event. Pure; the caller makes the calls and reports their results. */
 export function stepAlerts(
   alerts: AlertsState,
   event: AlertsEvent,

@@ -3,8 +3,8 @@ import { log } from "../effects.ts";
 import type { AgentState } from "../state.ts";
 
 /**
- * Events of attributes of this node that are about to change. Agents set them all the time: only
- * those that an alert asks for are kept.
+ * Events of attributes of this node that are about to change. Resource agents set them all the
+ * time: only those that an alert asks for are kept.
  */
 export function tellAttributes(state: AgentState, values: NameValues): readonly AgentEffect[] {
   const asking = (state.cib.alerts ?? []).filter(({ select }) => select?.includes("attributes"));

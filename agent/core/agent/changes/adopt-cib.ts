@@ -1,4 +1,4 @@
-/** Configurations that are written here without a change of this node: first that of the DC. */
+/** Writes a configuration that this node did not change itself: the DC's, or its own once more. */
 import type { Instant } from "../../base/index.ts";
 import {
   type ApiRequest,
@@ -17,14 +17,14 @@ import { waitAgain, withNotes } from "./confirmation.ts";
 import { cibFromPeer, refuseForPeer } from "./older-peer.ts";
 import { giveWay } from "./unshared-changes.ts";
 
-/** The DC's configuration has come: it is written first, then adopted and acknowledged. */
+/** The DC's configuration has arrived: it is written first, then adopted and acknowledged. */
 export function acceptCib(
   state: AgentState,
   given: PeerMessage & { readonly kind: "cib" },
   now: Instant,
 ): AgentStep {
   const message = { ...given, cib: cibFromPeer(state, given.cib) };
-  // The numbers of two clusters that were set up apart cannot be compared.
+  // Versions of two clusters that were set up separately cannot be compared.
   const isFirstOfStranger = given.commitId === SYNC_COMMIT_ID && isMeetingStranger(state);
   const isOlder =
     !isFirstOfStranger && compareCibVersion(message.cib.version, state.cib.version) < 0;
@@ -39,8 +39,8 @@ export function acceptCib(
   const { setAside, again, effects } = giveWay(state, cib);
   const adopting = { writeId, commitId, cib, cibNotes: notes };
   return inTurn({ ...taken, adopting, setAside, unshared: [] }, [
-    // Before the writes, which this agent or this ring may not outlive. The DC keeps the requests
-    // until the meeting is over, one way or the other.
+    // Sent before the writes, because this agent or this ring may end during them. The DC queues
+    // the requests until the meeting is over.
     ...again.map((change) => (next: AgentState) => askAgain(next, change, now)),
     (next) => perform(next, ...effects, { kind: "writeCib", writeId, cib, notes }),
   ]);
@@ -67,10 +67,13 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
   return inTurn(adopted, [(next) => perform(next, line), stored]);
 }
 
-/** The answer goes to no client, but a refused change is still reported. */
+/**
+ * Asks the DC to make a lost change again. No client gets the answer, but a refused change is still
+ * reported.
+ */
 function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
   const { changes, by, command, at } = change;
-  // Alerts are still here: the older release of the peer has no place for them.
+  // An older peer cannot store alerts, so they were kept here and are not lost.
   if (refuseForPeer(state, changes) !== null) return nothing(state);
   const request: ApiRequest = {
     kind: "apply",
@@ -84,8 +87,8 @@ function askAgain(state: AgentState, change: UnsharedChange, now: Instant): Agen
 }
 
 /**
- * A disk that was full has room again: the configuration in force is written once more, or the
- * warning would stay until somebody changes something.
+ * Writes the configuration again once a full disk has space. Otherwise the warning would stay until
+ * the next change.
  */
 export function writeAgain(state: AgentState): AgentStep {
   const { isCibUnwritten, adopting, openCommit, cib, cibNotes, inspections } = state;

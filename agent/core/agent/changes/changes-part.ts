@@ -1,6 +1,6 @@
 /**
- * The part of the agent's state about the configuration: the one in force, changes on their way to
- * the disks, and requests that wait for the end of something.
+ * The part of the agent's state about the configuration: the one in force, changes that are being
+ * written, and requests that wait for an answer.
  */
 import type { Instant } from "../../base/index.ts";
 import {
@@ -83,16 +83,13 @@ export interface Losses {
   readonly open: readonly string[];
   /** `here` as canonical JSON. */
   readonly text: string;
-  /** The same list as the peer tells it of itself. */
+  /** The peer's own list of lost changes. */
   readonly there: readonly LostChange[];
-  /**
-   * The text of what the peer was told last, and the ring of that time; in a new one it knows
-   * nothing.
-   */
+  /** The list that was last sent to the peer, and in which ring. In a new ring it is sent again. */
   readonly told: { readonly ring: RingState | null; readonly text: string } | null;
 }
 
-/** The configuration, and all that is to change it. */
+/** The configuration and all pending changes. */
 export interface ChangesPart {
   readonly cib: Cib;
   readonly cibNotes: CibNotes;
@@ -108,14 +105,14 @@ export interface ChangesPart {
     readonly cib: Cib;
     readonly cibNotes: CibNotes;
   } | null;
-  /** Accepted while the peer could not be told, oldest first. */
+  /** Changes that were accepted without the peer, oldest first. */
   readonly unshared: readonly UnsharedChange[];
   /** The same list as it is on the disk. */
   readonly unsharedOnDisk: readonly UnsharedChange[];
   readonly setAside: readonly SetAsideCopy[];
   readonly losses: Losses;
   readonly diskProblem: string | null;
-  /** True while that is a write that failed: it is tried again once the folder takes it. */
+  /** True when that problem is a failed write, which is repeated once the folder is writable. */
   readonly isCibUnwritten: boolean;
   readonly reload: OpenReload | null;
   readonly forwarded: readonly Forwarded[];
@@ -142,7 +139,7 @@ export function initialChanges(start: AgentStart, now: Instant, wallMs: number):
   };
 }
 
-/** The ring has ended: what was begun goes on, but no peer waits for it any more. */
+/** The ring has ended: work in progress goes on, but the peer no longer waits for it. */
 export function changesAfterRing({
   commits,
   openCommit,

@@ -1,4 +1,4 @@
-/** Commands of people, on the node that carries them out. */
+/** Runs the commands of operators on the node that is responsible for them. */
 import type { Instant } from "../../base/index.ts";
 import type { ApiRequest, Command, NameValues } from "../../model/index.ts";
 import { tellAttributes } from "../alerts/tell-attributes.ts";
@@ -47,7 +47,9 @@ export function runCommand(
   }
 }
 
-/** Agents set attributes all the time: only what a person does is news. */
+/**
+ * Logs a command. Resource agents set attributes all the time, so only an operator's are logged.
+ */
 export function logCommand(
   state: AgentState,
   request: ApiRequest & { readonly kind: "command" | "fencing" },
@@ -61,24 +63,24 @@ export function logCommand(
 
 function setTransient(
   state: AgentState,
-  wish: { readonly asker: Asker; readonly node: string; readonly values: NameValues },
+  request: { readonly asker: Asker; readonly node: string; readonly values: NameValues },
   now: Instant,
 ): AgentStep {
   const { local } = state.identity;
-  if (wish.node !== local.name) {
-    const text = `attributes of ${wish.node}: set them on that node; this is ${local.name}`;
-    return answer(state, { to: wish.asker, now }, { kind: "failed", text });
+  if (request.node !== local.name) {
+    const text = `attributes of ${request.node}: set them on that node; this is ${local.name}`;
+    return answer(state, { to: request.asker, now }, { kind: "failed", text });
   }
   const done = (next: AgentState): AgentStep =>
-    answer(next, { to: wish.asker, now }, { kind: "done", notes: [] });
-  // Agents record what they find again and again: only a change is worth a plan.
+    answer(next, { to: request.asker, now }, { kind: "done", notes: [] });
+  // Resource agents repeat the same values: only a change needs a new plan.
   const { attributes } = state.localHistory;
-  const isKnown = Object.entries(wish.values).every(
+  const isKnown = Object.entries(request.values).every(
     ([name, value]) => (attributes[name] ?? "") === value,
   );
   if (isKnown) return done(state);
-  return inTurn(setAttributes(state, wish.values), [
-    (next) => perform(next, ...tellAttributes(state, wish.values)),
+  return inTurn(setAttributes(state, request.values), [
+    (next) => perform(next, ...tellAttributes(state, request.values)),
     (next) => shareAttributes(next, now),
     done,
   ]);

@@ -8,7 +8,7 @@
 import type { Instant } from "../../base/index.ts";
 import { checkSize } from "../../configuration/index.ts";
 import { renderCibVersion } from "../../model/index.ts";
-import { answer } from "../asker.ts";
+import { answer, answerEach } from "../asker.ts";
 import { warnOfUnusedEntries } from "../checks/inspect.ts";
 import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
@@ -50,12 +50,8 @@ export function settleCommits(state: AgentState, now: Instant): AgentStep {
  */
 function refuseCommits(state: AgentState, now: Instant): AgentStep {
   const text = `configuration not changed: ${state.dc} is the DC now; try again`;
-  return inTurn(
-    { ...state, commits: [] },
-    state.commits.map(({ asker }) => (next: AgentState): AgentStep => {
-      return answer(next, { to: asker, now }, { kind: "failed", text });
-    }),
-  );
+  const to = state.commits.map(({ asker }) => asker);
+  return answerEach({ ...state, commits: [] }, { to, now }, { kind: "failed", text });
 }
 
 /** The write of the open change ended on this disk. */
@@ -77,8 +73,7 @@ export function noteWrittenHere(
   }
   const onDisk = { diskProblem: null, isCibUnwritten: false };
   const written = { ...state, ...onDisk, openCommit: { ...open, isWrittenHere: true } };
-  // In a ring that has not met yet the other may hold a newer configuration: the hello settles
-  // that.
+  // Before the meeting is over the peer may have a newer configuration; the hellos decide that.
   const isAlone = !hasPeer(state) || !isMeetingOver(state);
   if (isAlone) return finishCommit(written, { savedOnPeer: false, problem: null, now });
   const cib = cibForPeer(state, open.next);
@@ -111,8 +106,8 @@ function beginCommit(state: AgentState, commit: Commit, now: Instant): AgentStep
   if (problems.length > 0) {
     return answer(state, { to: commit.asker, now }, { kind: "refused", problems });
   }
-  // A change of nothing is written too: a disk may have failed before, and the answer says where
-  // the configuration is saved.
+  // A change without effect is written too: an earlier write may have failed, and the answer says
+  // where the configuration is saved.
   const { id: writeId, taken } = takeId(state);
   const unshared = withUnshared(state, commit, cib);
   const openCommit = {

@@ -4,8 +4,8 @@
  *   made with `awaitConfirmation` ──▶ waits ──`confirmChanges`──▶ stays
  *                                       └─time is over──▶ taken back by the DC
  *
- * What waits is kept beside the configuration on both disks, with the configuration as it would be
- * without it. Every other change is made there as well: it stays when the others are taken back.
+ * Both disks keep the configuration as it would be without the unconfirmed changes. Every other
+ * change is applied to that copy too, so that it survives when they are taken back.
  */
 import { type Instant, quote } from "../../base/index.ts";
 import {
@@ -34,7 +34,7 @@ import type { Commit } from "./changes-part.ts";
 /** Most commands that are named; the newest are kept. */
 const COMMANDS_MAX = 16;
 
-/** Time until a configuration that the disk did not take is written again. */
+/** Time before a failed attempt to take changes back is repeated. */
 const RETRY_MS = 10_000;
 
 const CONFIRM = "lbctl config confirm";
@@ -62,21 +62,22 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
   if (changes.some(({ kind }) => kind === "confirmChanges")) {
     if (unconfirmed === null)
       return { kind: "failed", text: "no change is waiting for confirmation" };
-    // The next version tells a node that was away during the confirmation from one that was there.
+    // The new version distinguishes this configuration from that of a node that missed the
+    // confirmation.
     const next = result.cib === cib ? nextVersion(cib, cib, stamp) : result.cib;
     const notes = unconfirmed.commands.map((one) => `Confirmed: ${one}`);
     return { kind: "changed", cib: next, notes, cibNotes: { command, unconfirmed: null } };
   }
   if (result.cib === cib) return { ...result, cibNotes: state.cibNotes };
-  const wish = changes.find((change) => change.kind === "awaitConfirmation");
+  const awaiting = changes.find((change) => change.kind === "awaitConfirmation");
   const waiting =
-    wish === undefined
+    awaiting === undefined
       ? keepChange(unconfirmed, changes, context)
       : {
-          unconfirmed: beginWait(state, { wish, command }, now),
-          notes: [`Taken back at ${wish.until} unless confirmed; to keep it: ${CONFIRM}`],
+          unconfirmed: beginWait(state, { awaiting, command }, now),
+          notes: [`Taken back at ${awaiting.until} unless confirmed; to keep it: ${CONFIRM}`],
         };
-  // Nothing is left to take back when somebody has done that already.
+  // Nothing is left to take back if somebody has undone the changes by hand.
   const isOver =
     waiting.unconfirmed === null || hasSameContent(waiting.unconfirmed.without, result.cib);
   return {
@@ -86,13 +87,16 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
   };
 }
 
-/** Changes that wait already wait for the same confirmation from then on. */
+/** Begins the wait. Earlier unconfirmed changes share the new deadline. */
 function beginWait(
   state: AgentState,
-  { wish, command }: { readonly wish: Change & { kind: "awaitConfirmation" }; command: string },
+  {
+    awaiting,
+    command,
+  }: { readonly awaiting: Change & { kind: "awaitConfirmation" }; command: string },
   now: Instant,
 ): Unconfirmed {
-  const { withinMs, until } = wish;
+  const { withinMs, until } = awaiting;
   const { unconfirmed } = state.cibNotes;
   return {
     without: unconfirmed?.without ?? withoutLineage(state.cib),
@@ -114,7 +118,7 @@ export function waitAgain(change: Change): Change {
   return { ...change, until };
 }
 
-/** Makes a change that needs no confirmation where it stays, too. */
+/** Applies a change that needs no confirmation to the fallback copy as well. */
 function keepChange(
   unconfirmed: Unconfirmed | null,
   changes: readonly Change[],
@@ -131,12 +135,12 @@ function keepChange(
   return { unconfirmed, notes: [warning] };
 }
 
-/** It gets the lineage of what it replaces. */
+/** The fallback copy gets its lineage later, from the configuration that it replaces. */
 function withoutLineage(cib: Cib): Cib {
   return { ...cib, lineage: [] };
 }
 
-/** The notes that hold from now on, and the time at which this node takes changes back. */
+/** Stores the notes, with the time at which this node takes unconfirmed changes back. */
 export function withNotes(state: AgentState, cibNotes: CibNotes, now: Instant): AgentState {
   const former = state.cibNotes.unconfirmed?.untilWallMs;
   const isSame = former !== undefined && former === cibNotes.unconfirmed?.untilWallMs;
@@ -144,14 +148,14 @@ export function withNotes(state: AgentState, cibNotes: CibNotes, now: Instant): 
   return { ...state, cibNotes, takeBackAt };
 }
 
-/** A clock that was set cannot make the wait longer than people wanted it. */
+/** The end of the wait. Setting the clock cannot make it longer than was requested. */
 export function endOfWait({ unconfirmed }: CibNotes, now: Instant, wallAheadMs: number): Deadline {
   if (unconfirmed === null) return null;
   const leftMs = unconfirmed.untilWallMs - now - wallAheadMs;
   return now + Math.min(Math.max(leftMs, 0), unconfirmed.withinMs);
 }
 
-/** A disk that did not take the former configuration is asked again later. */
+/** After a failed write, the next attempt to take changes back waits a while. */
 export function delayTakingBack(state: AgentState, now: Instant): AgentState {
   const { takeBackAt } = state;
   return takeBackAt === null
@@ -159,7 +163,7 @@ export function delayTakingBack(state: AgentState, now: Instant): AgentState {
     : { ...state, takeBackAt: Math.max(takeBackAt, now + RETRY_MS) };
 }
 
-/** The time at which this node takes changes back; null while that is not its turn. */
+/** The time at which this node takes changes back; null while it must not. */
 export function takingBackDeadline(state: AgentState, now: Instant): Deadline {
   const isFree = state.openCommit === null && state.adopting === null;
   const isTurn = isFree && isDcHere(state) && isMeetingOver(state);
@@ -179,7 +183,7 @@ export function takeBack(state: AgentState, now: Instant): Commit | undefined {
     asker: { from: "gone", requestId: 0 },
     changes: [],
     by: CLUSTER,
-    // The same on both sides of a split.
+    // This time is the same on both sides of a split.
     atWallMs: takesBack.untilWallMs,
     asked: { command, at: takesBack.until },
     takesBack,
@@ -197,7 +201,7 @@ export function refuseUnconfirmed(state: AgentState, changes: readonly Change[])
   return { kind: "failed", text };
 }
 
-/** Says what waits for a confirmation. */
+/** A finding for the changes that wait for a confirmation. */
 export function explainUnconfirmed({ cibNotes }: AgentState): readonly ClusterFinding[] {
   const { unconfirmed } = cibNotes;
   if (unconfirmed === null) return [];

@@ -10,7 +10,7 @@ import type {
   Transition,
 } from "../../model/index.ts";
 
-/** Operations that people wait for; the others are over in no time, or run beside the service. */
+/** Operations that count towards an outage; the others are instant, or run beside the service. */
 const TIMED: ReadonlySet<string> = new Set([
   "start",
   "stop",
@@ -26,9 +26,9 @@ interface Span {
 }
 
 /**
- * The time from the first stop of what is started again to the last such start, as long as each
- * took the last time. Null: nothing that runs is stopped and started. A migration does not count:
- * it hands over what it moves.
+ * The time from the first stop to the last start of the resources that are restarted or moved, if
+ * each operation takes as long as it did last time. Null: there are none. A migration does not
+ * count, because it has no outage.
  */
 export function foretellAbsence(
   { actions }: Pick<Transition, "actions">,
@@ -66,8 +66,8 @@ export function foretellAbsence(
 }
 
 /**
- * Lists the recurring monitors that a change adds to what runs. A resource that is only being
- * started has nothing to try; for one that is restarted they are tried on what ran before.
+ * Lists the recurring monitors that a change adds to running resources. A resource that is not
+ * running yet has no trial. For one that is restarted, the trial runs on the old copy.
  */
 export function listTrials(
   { actions }: Pick<Transition, "actions">,
@@ -92,8 +92,8 @@ export function listTrials(
 }
 
 /**
- * Lists the starts by which a change moves what runs to another node, or restarts the copies of a
- * clone on both; each as the question to its agent whether it could start there.
+ * Lists the starts by which a change moves a resource to another node, or restarts the copies of a
+ * clone on both. Each is returned as a `validate-all`, which asks whether it could start there.
  */
 export function listArrivals(
   { actions }: Pick<Transition, "actions">,

@@ -17,7 +17,7 @@ const FORWARDED_MAX_MS = 120_000;
 /** Most requests that may wait for the DC's answer. */
 const FORWARDED_MAX = 256;
 
-/** Requests for one node, with the words for people. */
+/** Requests that a particular node has to serve, with their names in messages. */
 const OF_NODE = {
   drill: "drill",
   inspectNow: "check",
@@ -75,10 +75,10 @@ export function failForwarded(state: AgentState): AgentStep {
   return { state: { ...state, forwarded: [] }, effects };
 }
 
-/** Answers for a DC that has taken too long, or that hears nothing. */
+/** Fails the requests for which the DC has taken too long, or which do not reach it. */
 export function settleForwarded(state: AgentState, now: Instant): AgentStep {
   const { channel, forwarded, identity } = state;
-  // Asked after every event, and mostly nothing waits.
+  // This runs after every event, and usually nothing waits.
   if (forwarded.length === 0) return nothing(state);
   const isDeaf = channel !== null && isUnheard(channel);
   const isOver = ({ endsAt }: { readonly endsAt: Instant }): boolean => isDeaf || now >= endsAt;

@@ -4,7 +4,7 @@ import { type ApiReply, type Change, type Cib, joinNewer, splitNewer } from "../
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 
-/** Digest of what the stamp of a configuration leaves out. */
+/** Digest of the newer members, which the stamp of a configuration leaves out. */
 export function digestNewer(cib: Cib): string {
   return digestText(canonicalJson(splitNewer(cib).newer));
 }
@@ -14,7 +14,7 @@ export function cibForPeer(state: AgentState, cib: Cib): Cib {
   return isAllKnown(state) ? cib : splitNewer(cib).known;
 }
 
-/** The configuration that the peer has sent, with what it could not keep. */
+/** The configuration that the peer has sent, plus the members that its release cannot store. */
 export function cibFromPeer(state: AgentState, cib: Cib): Cib {
   const { newer } = splitNewer(state.cib);
   return isAllKnown(state) || newer === null ? cib : joinNewer(cib, newer);
@@ -28,7 +28,9 @@ export function refuseForPeer(state: AgentState, changes: readonly Change[]): Ap
   return { kind: "failed", text: `${what}: ${name} runs a release without them; update it first` };
 }
 
-/** Nothing is sent to the peer before its first message, so this does not matter yet. */
+/**
+ * True when the peer knows all members. Before its hello nothing is sent, so any answer will do.
+ */
 function isAllKnown({ meeting }: AgentState): boolean {
   return meeting.peerHello === null || meeting.peerHello.newer !== undefined;
 }

@@ -1,4 +1,4 @@
-/** Foretells what changes would do, without making them. */
+/** Predicts what changes would do, without making them. */
 import type { Instant } from "../../base/index.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import type {
@@ -16,8 +16,8 @@ import type { AgentState } from "../state.ts";
 import { foretellAbsence, listArrivals, listTrials } from "./foretell.ts";
 
 /**
- * The answer to a dry run: what the scheduler would decide once the changes were made, and what it
- * would decide it from. Every node knows enough to answer by itself.
+ * The answer to a dry run: what the scheduler would decide once the changes were made, and its
+ * input. Every node knows enough to answer by itself.
  */
 export function planChanges(
   state: AgentState,

@@ -1,17 +1,17 @@
 /**
- * A reload that a person asked for, led by the DC: all nodes check first what they would read, then
- * one node after the other reloads, the one that serves last, and never that one when another has
- * failed.
+ * A reload on request, led by the DC. First every node checks the configuration that it would read.
+ * Then the nodes reload one after the other. The serving node comes last, and is skipped if the
+ * other one has failed.
  *
  *   none ──asked──▶ checking on each node ──all passed──▶ reloading on a node ──done──▶ …
  *                        └─one failed: nothing is reloaded        │            ──▶ answered
  *                                   failed, or the membership changed: the rest is left as it is
  *
- * Without the check first, a configuration that is broken on one node alone would be found out when
- * another has reloaded already, and the two would serve differently.
+ * Without the check first, a configuration that is broken on one node alone would be noticed only
+ * after the other has reloaded, and the two would serve differently.
  *
- * Neither leaves a record in the history: after a reload that fails the resource runs on with what
- * it had, and if that counted as a failure of the resource, it would be stopped.
+ * Neither step is recorded in the history. After a failed reload the resource keeps running with
+ * its old configuration, and a recorded failure would stop it.
  */
 
 import { compareText, type Instant } from "../../base/index.ts";
@@ -35,17 +35,17 @@ import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import type { OpenReload, ReloadStep } from "./changes-part.ts";
 
-/** The operation by which an agent looks at what it would read, without touching what runs. */
+/** The operation by which a resource agent checks its configuration without touching what runs. */
 const CHECK = "validate-all";
 const MEMBERSHIP_CHANGED = "the membership changed in the meantime";
 
 /** Begins a reload, or says why there is nothing to reload. */
 export function beginReload(
   state: AgentState,
-  wish: { readonly asker: Asker; readonly resource: ResourceId },
+  wanted: { readonly asker: Asker; readonly resource: ResourceId },
   now: Instant,
 ): AgentStep {
-  const { asker, resource } = wish;
+  const { asker, resource } = wanted;
   const say = (text: string): AgentStep =>
     answer(state, { to: asker, now }, { kind: "failed", text });
   const problem = refuse(state, resource);
@@ -115,9 +115,7 @@ function finish(state: AgentState, reload: OpenReload, now: Instant): AgentStep 
   return answer(over, { to: asker, now }, { kind: "failed", text });
 }
 
-/**
- * Explains what the check found where it failed; a node that was not asked any more has not passed.
- */
+/** Explains why the check failed, and names the nodes that passed it. */
 function explainCheck({ steps, ended }: OpenReload): string {
   const nodesOf = (isWanted: boolean): readonly string[] =>
     ended.flatMap(({ isOk }, index) => (isOk === isWanted ? (steps[index]?.node ?? []) : []));

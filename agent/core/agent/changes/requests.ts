@@ -105,11 +105,11 @@ function isForThisNode(state: AgentState, request: ApiRequest): boolean {
   return request.kind === "command" && LOCAL_COMMANDS.includes(request.command.kind);
 }
 
-/** Attributes and files belong to their node: it is asked itself, whether it is the DC or not. */
+/** True for a request that the peer has to serve, DC or not: its attributes, files and checks. */
 function isForPeer(state: AgentState, request: ApiRequest): boolean {
   if (isOfNode(request)) return request.node === state.identity.peer.name;
   if (request.kind === "fencing") {
-    // A node has itself fenced by the other one.
+    // A node asks the other one to fence it.
     return (
       request.node === state.identity.local.name && hasPeer(state) && request.what !== "forget"
     );

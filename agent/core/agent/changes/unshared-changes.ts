@@ -1,8 +1,7 @@
 /**
- * Changes that were made while the other node could not be told. After a split one configuration
- * wins. The changes that people were promised on the other side are then made again, each in its
- * place among those of the winning side. Where that is not possible they are named, until somebody
- * has settled them.
+ * Changes that were made without the other node. After a split one configuration wins. The changes
+ * that the losing side had acknowledged are then made again, in time order with those of the
+ * winner. A change for which that is not possible is reported until somebody resolves it.
  */
 import { canonicalJson, HIDDEN, type Instant } from "../../base/index.ts";
 import {
@@ -34,13 +33,13 @@ import { type Commit, type Losses, NONE_LOST } from "./changes-part.ts";
 /** Most changes of one split that are remembered; the newest are kept. */
 export const UNSHARED_MAX = 16;
 
-/** Longer changes are named, but it is not found out whether they were made again. */
+/** Longer changes are reported, but not checked for whether they were made again. */
 const CHANGES_TEXT_MAX = 4000;
 
 /** Most copies that are tracked; the files of the others stay. */
 const COPIES_MAX = 16;
 
-/** Losses that are named one by one; the files have the others. */
+/** Most lost changes that are reported one by one; the files have the rest. */
 const SHOWN_MAX = 16;
 
 /** Lists the changes that only this node has once this one is written. */
@@ -62,7 +61,7 @@ function isConfirmation(changes: readonly Change[]): boolean {
   return changes.some(({ kind }) => kind === "confirmChanges");
 }
 
-/** Made again after a split, it must not wait for a second confirmation. */
+/** A confirmed change must not wait for a second confirmation if it is made again after a split. */
 function confirmed(one: UnsharedChange): UnsharedChange {
   return { ...one, changes: one.changes.filter(({ kind }) => kind !== "awaitConfirmation") };
 }
@@ -76,7 +75,7 @@ export function keepUnshared(state: AgentState): AgentStep {
   return perform(kept, { kind: "writeUnshared", changes: unshared });
 }
 
-/** The fate of this node's configuration when that of the DC is adopted. */
+/** The result of replacing this node's configuration by the DC's. */
 export interface GivenWay {
   readonly setAside: readonly SetAsideCopy[];
   /** Changes that the DC is asked to make again. */
@@ -133,13 +132,13 @@ function findMissing(state: AgentState, winner: Cib): readonly MissingChange[] {
   return missing.map((change) => ({ change, isClear: false }));
 }
 
-/** Notes the copies that lie on the disk; the same list again is not news. */
+/** Notes the copies on the disk. An unchanged list keeps the state as it is. */
 export function listSetAside(state: AgentState, copies: readonly SetAsideCopy[]): AgentState {
   const isSame = canonicalJson(copies) === canonicalJson(state.setAside);
   return isSame ? state : { ...state, setAside: copies };
 }
 
-/** The peer has got the whole configuration: no change is on this node only. */
+/** The peer has the whole configuration, so no change exists on this node only. */
 export function forgetUnshared(state: AgentState): AgentState {
   return { ...state, unshared: [] };
 }
@@ -150,11 +149,11 @@ export function notePeerLosses(state: AgentState, there: Losses["there"]): Agent
 }
 
 /**
- * Finds out what is still missing of what was lost, and tells the peer when that has changed. A
- * copy of which nothing is missing goes: a later change would seem to be a loss.
+ * Finds the lost changes that are still missing, and informs the peer when that list changes. A
+ * copy with no missing change is deleted, or a later change would look like a loss.
  */
 export function settleLosses(given: AgentState, now: Instant): AgentStep {
-  // Until the other configuration is in force, nothing seems to be missing.
+  // Until the winning configuration is in force, no change would seem to be missing.
   if (given.adopting !== null) return nothing(given);
   const { losses, settled } = findLosses(given);
   const setAside = given.setAside.filter(({ name }) => !settled.includes(name));
@@ -198,7 +197,7 @@ function findLosses(state: AgentState): {
   return { losses: { ...losses, ...present }, settled };
 }
 
-/** Lists what was set aside and waits for somebody, on this node and on the other. */
+/** Findings for the lost changes of both nodes, and for the copies that need a decision. */
 export function explainSetAside(state: AgentState): readonly ClusterFinding[] {
   const { losses, identity } = state;
   return [

@@ -1,20 +1,20 @@
 /**
- * A readiness check that a person asks for. The node looks when it has no operation under way, as
- * it always does; the person is told when such a look has ended, or that none has.
+ * A readiness check on request. As always, the node inspects itself when no operation is under way.
+ * The client is answered when that inspection has ended, or when the wait is too long.
  */
 import type { Instant } from "../../base/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { inTurn, nothing, perform, takeId } from "../effects.ts";
+import { type Asker, answer, answerEach } from "../asker.ts";
+import { nothing, perform, takeId } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import type { OpenCheck } from "./inspections.ts";
 
-/** Questions that may wait for the same look. */
+/** Most requests that may wait for the same inspection. */
 const CHECKS_MAX = 16;
 
-/** Longest wait for a look: two resources may hang for 15 s each, with a second between looks. */
+/** Longest wait: two resources may hang for 15 s each, with a second between inspections. */
 const CHECK_MAX_MS = 35_000;
 
-/** Asks this node's inspector for a look that begins after this question. */
+/** Asks this node's inspector for an inspection that begins after this request. */
 export function beginCheck(
   state: AgentState,
   { asker, node }: { readonly asker: Asker; readonly node: string },
@@ -30,20 +30,15 @@ export function beginCheck(
   return perform(withChecks(taken, opened), { kind: "inspectNow", askId });
 }
 
-/** A look has ended that began after the question `askId`, and so after all before it. */
+/** An inspection has ended that began after request `askId`, and so after all earlier ones. */
 export function answerChecks(state: AgentState, askId: number, now: Instant): AgentStep {
   const { checks } = state.inspections;
-  const over = checks.filter((check) => check.askId <= askId);
+  const to = checks.filter((check) => check.askId <= askId).map(({ asker }) => asker);
   const left = checks.filter((check) => check.askId > askId);
-  return inTurn(
-    withChecks(state, left),
-    over.map(({ asker }) => (next: AgentState): AgentStep => {
-      return answer(next, { to: asker, now }, { kind: "done", notes: [] });
-    }),
-  );
+  return answerEach(withChecks(state, left), { to, now }, { kind: "done", notes: [] });
 }
 
-/** Tells those who have waited long enough. */
+/** Fails the requests that have waited too long. */
 export function settleChecks(state: AgentState, now: Instant): AgentStep {
   const { checks } = state.inspections;
   const late = checks.filter(({ endsAt }) => now >= endsAt);
@@ -52,15 +47,11 @@ export function settleChecks(state: AgentState, now: Instant): AgentStep {
     `${state.identity.local.name} has not finished checking its resources within ` +
     `${CHECK_MAX_MS / 1000} s: running operations go first, or a check hangs; ` +
     `"lbctl status" shows what is under way`;
-  return inTurn(
-    withChecks(
-      state,
-      checks.filter(({ endsAt }) => now < endsAt),
-    ),
-    late.map(({ asker }) => (next: AgentState): AgentStep => {
-      return answer(next, { to: asker, now }, { kind: "failed", text });
-    }),
+  const left = withChecks(
+    state,
+    checks.filter(({ endsAt }) => now < endsAt),
   );
+  return answerEach(left, { to: late.map(({ asker }) => asker), now }, { kind: "failed", text });
 }
 
 function withChecks(state: AgentState, checks: readonly OpenCheck[]): AgentState {

@@ -3,7 +3,7 @@ import { type DeepQuestions, NO_DEEP_QUESTIONS } from "./deep-questions.ts";
 import { type Inspections, inspectionsAfterRing, NOT_INSPECTED } from "./inspections.ts";
 import type { SlowServer } from "./slow-servers.ts";
 
-/** All that is looked at besides the monitors. */
+/** Everything that is checked besides the monitors. */
 export interface ChecksPart {
   readonly inspections: Inspections;
   readonly deepQuestions: DeepQuestions;
@@ -11,14 +11,14 @@ export interface ChecksPart {
   readonly slowServers: readonly SlowServer[];
 }
 
-/** Nothing has been looked at. */
+/** Nothing has been checked yet. */
 export const NOTHING_CHECKED: ChecksPart = {
   inspections: NOT_INSPECTED,
   deepQuestions: NO_DEEP_QUESTIONS,
   slowServers: [],
 };
 
-/** The ring has ended: the peer says again what it finds. */
+/** The ring has ended: the peer's results are dropped, and it sends them again in the next one. */
 export function checksAfterRing({
   inspections,
   slowServers,

@@ -1,6 +1,7 @@
 /**
- * Ports of servers that one node finds closed at the other, while its own are open: a firewall
- * differs, and clients notice before any monitor does. Where both are closed it is on purpose.
+ * Ports of servers that are closed on one node and open on the other. Then the firewalls differ,
+ * and clients would notice before any monitor does. A port that is closed on both counts as
+ * intended.
  */
 
 import {
@@ -17,8 +18,9 @@ import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 
 /**
- * Null: the other node is not there, or has not told its addresses yet, or leaves connections
- * waiting. The kernel drops those for which its queue has no room, as a firewall does.
+ * The addresses with which to test the peer's ports. Null: the peer is absent, has not reported its
+ * addresses, or has a slow server. The kernel drops connections when a queue is full, as a firewall
+ * does.
  */
 export function wayToPeer(state: AgentState, wallMs: number): ClientsWay | null {
   const peerAddresses = state.inspections.there?.inspection.host?.addresses;

@@ -1,7 +1,6 @@
 /**
- * Deep checks that fail: before that counts as a failure of this node, the peer is asked whether
- * they would pass from there. A check that fails in the same way on both is not this node's fault,
- * and a move would not help: docs/decisions/0013.
+ * Before a failed deep check counts against this node, the peer runs the same check. If it fails
+ * there in the same way, this node is not at fault and a move would not help: docs/decisions/0013.
  *
  *   reported ──no node could take over──▶ degraded
  *      ├──an older peer──▶ counts as reported
@@ -46,22 +45,18 @@ import type { DeepQuestions, HeldReport } from "./deep-questions.ts";
 
 /** The longest wait for the peer's answer; half of the monitor's own timeout where that is less. */
 const ANSWER_MAX_MS = 10_000;
-/** Percentage of it that the peer may use: its answer has to come back in time. */
+/** Percentage of that wait which the peer may use: its answer has to come back in time. */
 const LOOK_PERCENT = 80;
-/** Reports that may wait at once; one more counts as it is. */
+/** Most reports that may wait. Further ones count as reported, without asking the peer. */
 const HELD_MAX = 32;
 const REASON_MAX_CHARACTERS = 512;
-/**
- * Reactions to a failure that move a resource. Where a person has asked for a stop, it is stopped.
- */
+/** Values of `on-fail` that may move a resource. With any other, the operator's choice stands. */
 const MOVING: ReadonlySet<OnFail> = new Set(["restart", "standby"]);
 
 /** Verdict on a deep check that failed here; `alone`: no other node could take over. */
 type Verdict = DeepComparison | "alone";
 
-/**
- * Takes in one report of the executor; that of a failed deep check waits until the peer was asked.
- */
+/** Takes in a report of the executor. A failed deep check is held until the peer was asked. */
 export function acceptOperation(
   state: AgentState,
   report: OperationReport,
@@ -77,7 +72,7 @@ export function acceptOperation(
   return nothing(withQuestions(state, { held: next }));
 }
 
-/** Asks about the next report, and ends a question that will get no answer. */
+/** Asks the peer about the next held report, and gives up on an answer that is overdue. */
 export function settleDeepChecks(state: AgentState, now: Instant): AgentStep {
   const { asked, held } = state.deepQuestions;
   const [first] = held;
@@ -98,7 +93,7 @@ export function deepDeadline({ deepQuestions }: AgentState): Instant | null {
   return deepQuestions.asked?.endsAt ?? null;
 }
 
-/** The peer has found out what fails there. */
+/** Takes in the result of the peer's deep check. */
 export function acceptDeepAnswer(
   state: AgentState,
   answer: { readonly askId: number; readonly finding: DeepFinding | null },
@@ -111,7 +106,7 @@ export function acceptDeepAnswer(
   return conclude(state, answer.finding, now);
 }
 
-/** The peer asks, one question at a time; the answer is null when this node cannot look. */
+/** Runs a deep check for the peer, one at a time. The answer is null when that is not possible. */
 export function acceptDeepQuestion(
   state: AgentState,
   { askId, question }: { readonly askId: number; readonly question: DeepQuestion },
@@ -131,7 +126,7 @@ export function acceptDeepQuestion(
   return perform(asked, { kind: "lookDeep", lookId, order: look });
 }
 
-/** This node has looked for the peer. */
+/** Sends the result of a deep check to the peer that asked for it. */
 export function acceptDeepLook(
   state: AgentState,
   { lookId, finding }: { readonly lookId: number; readonly finding: DeepFinding | null },
@@ -142,7 +137,7 @@ export function acceptDeepLook(
     return dropEvent(state);
   }
   const done = withQuestions(state, { looking: null });
-  // The peer of another ring may have been restarted, and have given the number to another one.
+  // In a new ring the peer may have restarted, and used the id for another question.
   if (looking.ring !== state.ring) return nothing(done);
   return send(done, { kind: "deepAnswer", askId: looking.askId, finding }, now);
 }
@@ -177,7 +172,7 @@ function ask(state: AgentState, order: OperationOrder, now: Instant): AgentStep 
   return send(waiting, { kind: "askDeep", askId, question }, now);
 }
 
-/** The first report counts as what it is found to be; null: the peer said nothing. */
+/** Judges and records the first held report; null: the peer gave no answer. */
 function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): AgentStep {
   const [first] = state.deepQuestions.held;
   const freed = withoutHeld(state, 0);
@@ -247,14 +242,14 @@ function describeSharedFailure({ report, deep }: HeldReport): string {
 }
 
 /**
- * True where the server has clients. One that is on both nodes has them on the node with a resource
- * that is on one node only.
+ * True when the server has clients here. A cloned server has them on the node that also runs an
+ * exclusive resource, such as the address.
  */
 function hasClients(state: AgentState, { resource }: OperationOrder): boolean {
   return cloneOf(state.cib, resource) === null || isServing(state, state.localHistory);
 }
 
-/** True for a failure that is to move what runs, and after which something would run nowhere. */
+/** True when reacting to this failure would leave a running resource without a node. */
 function endsService(
   state: AgentState,
   { order, report }: { readonly order: OperationOrder; readonly report: OperationReport },
@@ -268,9 +263,7 @@ function endsService(
   );
 }
 
-/**
- * True for a failure that is known already: it is reported again and again, but is news only once.
- */
+/** True for a result that is recorded already: monitors repeat it, but it is news only once. */
 function isKnown(
   { localHistory }: AgentState,
   { order, callId }: OpenOrder,
@@ -291,7 +284,7 @@ function cutReason(text: string): string {
   return text.slice(0, REASON_MAX_CHARACTERS);
 }
 
-/** Without the report at this position; the first one takes its question along. */
+/** Removes the held report at this position. The open question belongs to the first one. */
 function withoutHeld(state: AgentState, position: number): AgentState {
   if (position < 0) return state;
   const held = state.deepQuestions.held.filter((_, index) => index !== position);

@@ -1,32 +1,33 @@
 /** The part of the agent's state about deep checks that failed; `deep-checks.ts` changes it. */
+
 import type { Instant } from "../../base/index.ts";
-import type { DeepFinding, OperationReport, RingId } from "../../model/index.ts";
+import type { DeepFinding, OperationReport } from "../../model/index.ts";
+import type { RingState } from "../ring/ring-part.ts";
 
-/** The ring in which something was asked; the same object as in the state. */
-type Membership = { readonly ring: RingId } | null;
-
-/** A report of a deep check that failed here, until it is known what it counts as. */
+/** A report of a deep check that failed here, until it is judged. */
 export interface HeldReport {
   readonly report: OperationReport;
   readonly deep: DeepFinding;
   readonly wallMs: number;
 }
 
-/** Reports that wait for the peer, and the question for whose answer the peer waits. */
+/**
+ * Reports that wait for the peer's answer, and the question that this node answers for the peer.
+ */
 export interface DeepQuestions {
-  /** One for each order, as they came in; the peer is asked about the first. */
+  /** One for each order, oldest first; the peer is asked about the first. */
   readonly held: readonly HeldReport[];
   readonly asked: {
     readonly askId: number;
-    /** In another ring no answer comes any more. */
-    readonly ring: Membership;
+    /** The ring of the question; no answer comes in a later one. */
+    readonly ring: RingState | null;
     readonly endsAt: Instant;
   } | null;
-  /** The peer's question that this node looks into; `askId` is the peer's, `lookId` its own. */
+  /** The check that runs here for the peer; `askId` is the peer's id, `lookId` this node's. */
   readonly looking: {
     readonly lookId: number;
     readonly askId: number;
-    readonly ring: Membership;
+    readonly ring: RingState | null;
   } | null;
 }
 

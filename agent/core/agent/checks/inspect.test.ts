@@ -17,8 +17,8 @@ import { type AgentState, type AgentStep, initialAgent } from "../state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
 import {
-  acceptFiles,
   acceptPeerInspection,
+  closeQuestion,
   inspectedResources,
   warnOfUnusedEntries,
 } from "./inspect.ts";
@@ -357,7 +357,11 @@ suite("texts of files", () => {
     const [effect] = asked.effects;
     assert.ok(effect?.kind === "readFiles");
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const answered = acceptFiles(asked.state, { askId: effect.askId, files }, NOW);
+    const answered = closeQuestion(
+      asked.state,
+      { askId: effect.askId, now: NOW },
+      { kind: "files", files },
+    );
     assert.deepEqual(repliesOf(answered), [{ kind: "files", files }]);
     assert.equal(answered.state.inspections.questions.size, 0);
   });
@@ -407,7 +411,7 @@ suite("texts of files", () => {
     const next = stepAgent(born, { kind: "heartbeat", report }, NOW).state;
     assert.notEqual(next.channel, null);
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const ended = acceptFiles(next, { askId: effect.askId, files }, NOW);
+    const ended = closeQuestion(next, { askId: effect.askId, now: NOW }, { kind: "files", files });
     assert.deepEqual(ended.effects, []);
   });
 

@@ -1,13 +1,13 @@
 /**
- * Keeps what the nodes have found out about the needs of their resources. Each looks at itself
- * again and again and tells the other: all of it when something has changed, otherwise only that it
- * looked.
+ * Results of the readiness checks of both nodes. Each node inspects itself regularly and informs
+ * the peer: with the whole result if it has changed, otherwise only with the time.
  */
 
 import { canonicalJson, type Instant } from "../../base/index.ts";
 import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
 import {
   type AgentEvent,
+  type ApiReply,
   type Cib,
   type Difference,
   DOCTOR_FILE,
@@ -19,7 +19,6 @@ import {
   type ReadinessFinding,
   type ResourceId,
   type ResourceInspection,
-  type ShownFile,
   withoutNumber,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
@@ -35,13 +34,13 @@ import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { type Inspections, inspectionsAfterClockSet } from "./inspections.ts";
 
-/** Questions for files that may wait for the disk. */
+/** Most requests for files that may wait for the disk. */
 const QUESTIONS_MAX = 16;
 /** Longest time that a message takes to arrive, unless it was lost and had to be sent again. */
 const WAY_MAX_MS = 2000;
-/** If more files differ, whoever fixes them will touch one of the first. */
+/** Most differing files that are watched. Whoever fixes more than these will touch one of them. */
 const FILES_WATCHED = 16;
-/** Names in one line of the log. */
+/** Most names in one line of the log. */
 const NAMES_LOGGED = 5;
 
 /** True while operations, a transition or the survey are under way. */
@@ -51,7 +50,7 @@ export function isWorkUnderWay(state: AgentState): boolean {
   return isRunning || isWalking || state.survey !== "done";
 }
 
-/** The resources that this node should look at now; null: it is too busy. */
+/** The resources to inspect now; null: this node is too busy. */
 export function inspectedResources(
   state: AgentState,
   wallMs: number,
@@ -60,8 +59,7 @@ export function inspectedResources(
 }
 
 /**
- * The resources for which nothing is under way on this node, however long others take; null: it is
- * not known yet what runs here.
+ * The resources without an operation under way on this node; null: the survey has not ended yet.
  */
 export function restingResources(
   state: AgentState,
@@ -78,8 +76,8 @@ function listProbes(view: Viewpoint): readonly OperationOrder[] {
 }
 
 /**
- * True when this node has nothing of the resource, as far as the cluster knows: whatever runs of it
- * here was started by somebody else.
+ * True when the cluster knows of no active copy on this node. A copy that runs here anyway was
+ * started by somebody else.
  */
 export function isStoppedHere({ localHistory }: AgentState, id: ResourceId): boolean {
   return !localHistory.resources.some(
@@ -87,7 +85,7 @@ export function isStoppedHere({ localHistory }: AgentState, id: ResourceId): boo
   );
 }
 
-/** This node has looked at itself. */
+/** Takes in the result of this node's own inspection. */
 export function acceptInspection(
   state: AgentState,
   found: Pick<AgentEvent & { readonly kind: "inspected" }, "inspection" | "hostFacts" | "wallMs">,
@@ -107,14 +105,14 @@ export function acceptInspection(
   ]);
 }
 
-/** Tells the peer of this ring what it does not know yet. */
+/** Sends the last inspection to the peer, unless it was sent in this ring already. */
 export function shareInspection(state: AgentState, now: Instant): AgentStep {
   const { here, isShared } = state.inspections;
   if (here === null || isShared || !hasPeer(state) || !isMeetingOver(state)) return nothing(state);
   return tellPeer(withInspections(state, { isShared: true }), here.inspection, now);
 }
 
-/** The peer has looked at itself; null: it found what it found before. */
+/** Takes in the peer's inspection; null: the result is the same as before. */
 export function acceptPeerInspection(
   state: AgentState,
   message: Omit<PeerMessage & { readonly kind: "inspection" }, "kind">,
@@ -132,8 +130,8 @@ export function acceptPeerInspection(
 }
 
 /**
- * A message that had to be sent again looks like one from a clock that is behind. So a clock counts
- * as behind once two messages in a row say so, by the same time.
+ * A retransmitted message makes the peer's clock seem to be behind. So that clock counts as behind
+ * only when two messages in a row show the same gap.
  */
 function judgeClock(
   { peerAheadMs, toldAheadMs: before }: Inspections,
@@ -147,7 +145,7 @@ function judgeClock(
   return { peerAheadMs: isSure ? toldAheadMs : peerAheadMs, toldAheadMs };
 }
 
-/** Somebody has set this node's clock by so much. */
+/** This node's clock was set forward by `byMs`, or back. */
 export function noteClockSet(state: AgentState, byMs: number): AgentState {
   return withInspections(state, inspectionsAfterClockSet(state.inspections, byMs));
 }
@@ -160,7 +158,9 @@ export function compareNodes(state: AgentState): Comparison | null {
   return compareInspections(here.inspection, there.inspection, ignored);
 }
 
-/** A warning about entries of `drift-ignore` that are new and fit nothing that is compared now. */
+/**
+ * A warning about entries of `drift-ignore` that are new and match nothing that is compared now.
+ */
 export function warnOfUnusedEntries(state: AgentState, next: Cib): readonly string[] {
   const declared = next.properties["drift-ignore"] ?? "";
   const { here, there } = state.inspections;
@@ -178,15 +178,18 @@ export function differenceKey({ kind, name }: Pick<Difference, "kind" | "name">)
   return `${kind} ${name}`;
 }
 
-/** Files that differ between the nodes, at most 16: somebody may just be fixing them. */
+/**
+ * The first files that differ between the nodes. They are watched, because somebody may be fixing
+ * them.
+ */
 export function listDifferingFiles({ inspections }: AgentState): readonly string[] {
   const names = [...inspections.differsSince.keys()].map((key) => key.replace(/^\S+ /, ""));
   return names.filter((name) => name.startsWith("/")).slice(0, FILES_WATCHED);
 }
 
 /**
- * Asks the disk for the texts of files; only of those that should be the same on both nodes, and
- * for the report and the events of this node.
+ * Asks the disk for the texts of files. Allowed are the files that are compared between the nodes,
+ * and this node's report and events.
  */
 export function askForFiles(
   state: AgentState,
@@ -207,23 +210,32 @@ export function askForFiles(
         : `${QUESTIONS_MAX} questions for files are already waiting; try again`;
     return answer(state, { to: asker, now }, { kind: "failed", text });
   }
-  const { id: askId, taken } = takeId(state);
-  const waiting = new Map([...questions, [askId, asker] as const]);
-  const asked = withInspections(taken, { questions: waiting });
+  const { askId, asked } = openQuestion(state, asker);
   return perform(asked, { kind: "readFiles", askId, names: wanted });
 }
 
-/** The disk has answered. */
-export function acceptFiles(
+/**
+ * Notes a client that waits for an event of this node: the texts of files, or a monitor's trial.
+ */
+export function openQuestion(
   state: AgentState,
-  { askId, files }: { readonly askId: number; readonly files: readonly ShownFile[] },
-  now: Instant,
+  asker: Asker,
+): { readonly askId: number; readonly asked: AgentState } {
+  const { id: askId, taken } = takeId(state);
+  const questions = new Map(state.inspections.questions).set(askId, asker);
+  return { askId, asked: withInspections(taken, { questions }) };
+}
+
+/** Gives the reply to the client that waits for it; without one the event is dropped. */
+export function closeQuestion(
+  state: AgentState,
+  { askId, now }: { readonly askId: number; readonly now: Instant },
+  reply: ApiReply,
 ): AgentStep {
   const asker = state.inspections.questions.get(askId);
   if (asker === undefined) return dropEvent(state);
   const questions = new Map([...state.inspections.questions].filter(([id]) => id !== askId));
-  const done = withInspections(state, { questions });
-  return answer(done, { to: asker, now }, { kind: "files", files });
+  return answer(withInspections(state, { questions }), { to: asker, now }, reply);
 }
 
 function withInspections(state: AgentState, changes: Partial<Inspections>): AgentState {
@@ -238,9 +250,7 @@ function tellPeer(state: AgentState, inspection: Inspection | null, now: Instant
   return send(state, { kind: "inspection", inspection, wallMs, ...hostFacts }, now);
 }
 
-/**
- * Keeps the time since which each difference is there, and logs when there are others than before.
- */
+/** Notes when each difference was first seen, and logs when the set of differences changes. */
 function noteDifferences(state: AgentState, wallMs: number): AgentStep {
   const differences = compareNodes(state)?.differences;
   if (differences === undefined) return nothing(state);
@@ -262,7 +272,9 @@ function logReadiness(state: AgentState, before: Inspection | null, after: Inspe
   ]);
 }
 
-/** Says each warning once, also if it counts the days until a certificate expires. */
+/**
+ * Logs each warning once, even if its numbers change, such as the days until a certificate expires.
+ */
 function logWarnings(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
   const withoutNumbers = (text: string): string => text.replaceAll(/\d+/g, "");
   const was = new Set(listProblems(before?.resources ?? [], "warns").map(withoutNumbers));

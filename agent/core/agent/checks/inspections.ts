@@ -9,42 +9,40 @@ export interface KnownInspection {
   readonly atWallMs: number;
 }
 
-/** Somebody who waits for a look that begins after the question. */
+/** A client that waits for an inspection that begins after its request. */
 export interface OpenCheck {
   readonly askId: number;
   readonly asker: Asker;
   readonly endsAt: Instant;
 }
 
-/** All that is known of both nodes. */
+/** The inspections of both nodes, and the requests that wait for them. */
 export interface Inspections {
   readonly here: KnownInspection | null;
-  /** Of the peer in this ring; null: it has not said yet. */
+  /** The peer's inspection in this ring; null: none has arrived yet. */
   readonly there: KnownInspection | null;
-  /** Load and free room of the hosts; null: not known. */
+  /** Load and free space of the hosts; null: not known. */
   readonly hostHere: HostFacts | null;
   readonly hostThere: HostFacts | null;
-  /** Hardware addresses of the peer as it said them last, in this ring or a former one. */
+  /** The hardware addresses that the peer reported last, in this ring or an earlier one. */
   readonly peerMacs: readonly string[];
-  /**
-   * Lead of the peer's wall clock over this node's when the peer last told it; null: it has not.
-   */
+  /** Lead of the peer's wall clock over this node's; null: not known. */
   readonly peerAheadMs: number | null;
-  /** The same by its last message alone, which may have been on its way for long. */
+  /** The same according to its last message alone, which may have been delayed. */
   readonly toldAheadMs: number | null;
-  /** False: the peer of this ring has not got what `here` holds. */
+  /** True once `here` was sent to the peer in this ring. */
   readonly isShared: boolean;
-  /** Time since which each thing differs, by kind and name. */
+  /** Time at which each difference was first seen, by kind and name. */
   readonly differsSince: ReadonlyMap<string, number>;
   /**
    * Clients that wait for texts of files, or for the trial of a monitor, by the id of the question.
    */
   readonly questions: ReadonlyMap<number, Asker>;
-  /** Questions that wait for a look, the oldest first. */
+  /** Requests that wait for an inspection, the oldest first. */
   readonly checks: readonly OpenCheck[];
 }
 
-/** Nothing has been looked at. */
+/** Nothing has been inspected yet. */
 export const NOT_INSPECTED: Inspections = {
   here: null,
   there: null,
@@ -59,7 +57,7 @@ export const NOT_INSPECTED: Inspections = {
   checks: [],
 };
 
-/** The ring has ended: what the peer says of itself in the next one is what counts. */
+/** The ring has ended: only what the peer reports in the next one counts. */
 export function inspectionsAfterRing(inspections: Inspections): Inspections {
   const questions = [...inspections.questions].map(
     ([id, asker]) => [id, withoutPeer(asker)] as const,
@@ -76,7 +74,7 @@ export function inspectionsAfterRing(inspections: Inspections): Inspections {
   };
 }
 
-/** Somebody has set this node's clock by so much: what is known stays as old as it was. */
+/** This node's clock was set: the times move with it, so that the ages stay the same. */
 export function inspectionsAfterClockSet(inspections: Inspections, byMs: number): Inspections {
   const { here, there, peerAheadMs, toldAheadMs, differsSince } = inspections;
   const moved = (known: KnownInspection | null): KnownInspection | null =>

@@ -2,8 +2,8 @@ import { type Cib, INFINITY_SCORE, type ResourceId, withContents } from "../../m
 import { settingsOfClone } from "../../scheduler/index.ts";
 
 /**
- * True for a resource with a copy on each node that no colocation ties to another resource: an
- * address that only one node has does not come before each copy starts.
+ * True for a resource with a copy on each node that is not colocated with another resource. Such a
+ * copy has to start even where the address is absent.
  */
 export function runsEverywhere(cib: Cib, id: ResourceId): boolean {
   const clone = cib.resources.find(

@@ -1,7 +1,7 @@
 /**
- * Servers with connections that the kernel has accepted and that they leave waiting. That declares
- * nothing failed: a busy server does it too. It makes this node call the monitor at once, which
- * tells the two apart, and people are told as long as it lasts.
+ * Servers that leave connections waiting in the kernel's queue. That is no failure yet, because a
+ * busy server does it too. This node calls the monitor at once, which tells busy from hung, and the
+ * status shows the server as slow meanwhile.
  *
  *   taken ──waits for `answer-within`──▶ slow ──taken again, or stopped──▶ taken
  */
@@ -23,13 +23,11 @@ import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
 const ANSWER_WITHIN_DEFAULT_MS = 1000;
-/**
- * A monitor that passed is called again after this time, because a busy server has enough to do.
- */
+/** Pause between two extra calls of the monitor, because a busy server has enough to do. */
 const CALL_EVERY_MS = 5000;
 /** The monitor of a server that hangs has failed by then. */
 const JUDGED_AFTER_MS = 15_000;
-/** Nodes tell it every second: what the peer has not repeated for this long is over. */
+/** Nodes report it every second, so a report that is not repeated for this long has expired. */
 const TOLD_FOR_MS = 5000;
 
 /** A server that leaves connections waiting. */
@@ -73,7 +71,7 @@ export function acceptWaiting(
   ]);
 }
 
-/** The same of a server of the peer, for people to read. */
+/** The same for a server of the peer, as the peer reports it. */
 export function acceptPeerWaiting(
   state: AgentState,
   { resource, forMs }: { readonly resource: ResourceId; readonly forMs: number },
@@ -85,7 +83,7 @@ export function acceptPeerWaiting(
   return nothing(withSlow(state, { resource, isHere: false, ...told }));
 }
 
-/** Forgets servers that were slow once they are stopped, or work again. */
+/** Forgets a slow server that has failed, once it is stopped or works again. */
 export function settleSlow(state: AgentState): AgentStep {
   const left = state.slowServers.filter(
     ({ resource, isHere, isBeingStopped }) =>
@@ -108,7 +106,7 @@ export function listSlow(
     });
 }
 
-/** A finding for each of them. */
+/** One finding for each slow server. */
 export function explainSlow(state: AgentState, now: Instant): readonly ClusterFinding[] {
   return listSlow(state, now).map(({ resource, node, forMs }) => {
     const history = historyOf(state, node === state.identity.local.name);

@@ -21,7 +21,7 @@ interface AnyDrill {
 /** A drill that this node measures. */
 export interface WatchedDrill extends AnyDrill {
   readonly phase: "open" | "returning" | "away";
-  /** Reason why what has moved stays here; "": it goes back. */
+  /** The reason why the moved resources stay here; "": they go back. */
   readonly staysFor: string;
   /** Everything that `lbctl` has measured. */
   readonly result: NameValues;

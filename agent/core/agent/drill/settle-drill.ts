@@ -1,12 +1,12 @@
 /**
- * Ends what a drill has done, whether or not a client still waits for it. A node is in standby only
- * while the other one is there: if that fails meanwhile, this one takes over as ever.
+ * Undoes a drill, whether or not a client still waits for it. A node stays in standby only while
+ * its peer is a member, so it still takes over if the peer fails meanwhile.
  */
 import type { Instant } from "../../base/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import { isWorkUnderWay } from "../checks/inspect.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
-import { hasSucceeded, isActive, listActive, newestRecord } from "../operations/active.ts";
+import { hasSucceeded, isActive, listActive, newestRecordOf } from "../operations/active.ts";
 import { forget } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
@@ -60,7 +60,7 @@ export function endStruck(state: AgentState, drill: StruckDrill, now: Instant): 
 }
 
 function settleOpen(state: AgentState, drill: WatchedDrill, now: Instant): AgentStep {
-  // These take no node away. If one goes, it has failed, and nothing may go back to it by itself.
+  // These drills remove no node. If the peer is lost it has really failed, and nothing goes back.
   const isQuiet = drill.scenario === "switchover" || drill.scenario === "server-killed";
   const failed = isQuiet && !hasPeer(state) ? `${state.identity.peer.name} was lost` : "";
   const staysFor = drill.staysFor || failed;
@@ -104,10 +104,7 @@ export function whyNotThere(state: AgentState, now: Instant): string {
 /** True when the other node runs all of this, cannot start it, or is gone. */
 function hasEnded(state: AgentState, had: readonly ResourceId[]): boolean {
   if (!hasPeer(state)) return true;
-  const last = had.map((id) => {
-    const entry = state.peerHistory.resources.find(({ resource }) => resource === id);
-    return entry === undefined ? null : newestRecord(entry);
-  });
+  const last = had.map((id) => newestRecordOf(state.peerHistory, id));
   const isStart = (record: (typeof last)[number]) =>
     record !== null && record.operation !== "stop" && record.outcome.kind !== "pending";
   const started = last.filter(isStart);

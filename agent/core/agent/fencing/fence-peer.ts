@@ -1,6 +1,6 @@
 /**
- * Fencing of the other node, as the agent sees it: who requests it, who is told the result, and
- * what it frees. Devices and their order are the business of `core/fencing`.
+ * Fencing of the peer within the agent: who requests it, who gets the result, and what it frees.
+ * `core/fencing` chooses the devices and their order.
  */
 import { decidePresence } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
@@ -18,7 +18,7 @@ import {
 } from "../../fencing/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import type { Action, ActionTask, FenceOutcome, FencingRecord } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
+import { type Asker, answer, answerEach } from "../asker.ts";
 import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
 import { endAction } from "../operations/end-action.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
@@ -38,23 +38,25 @@ import { usableLevels } from "./usable-devices.ts";
 const TIMEOUT_DEFAULT_MS = 60_000;
 const ATTEMPTS_DEFAULT = 10;
 
-/** The watchdog of the other host, where there is no fence device: that host is told, and waits. */
+/**
+ * Stands in for a device when watchdogs fence: the other host is told to reset, and this one waits.
+ */
 const WATCHDOG: FenceDevice = {
   device: "watchdog",
   agent: { standard: "stonith", provider: null, type: "watchdog" },
   parameters: {},
 };
 
-/** The life of a node that is lost, and may run. */
+/** Stands in for the incarnation of a lost node that may still be running. */
 const DOUBTED = "doubted";
 
 /**
- * Head start of a node that serves over one that does not, as a share of the token timeout: this is
- * how much two nodes that lose each other may differ in noticing it.
+ * Head start of the serving node, as a share of the token timeout. Two nodes that lose each other
+ * may differ by this much in noticing it.
  */
 const HEAD_START = { part: 3, of: 10, leastMs: 250 } as const;
 
-/** Carries out a fencing that a plan wants. */
+/** Begins a fencing that is part of a plan. */
 export function fenceForPlan(
   state: AgentState,
   { task, node }: Pick<Action, "node"> & { readonly task: ActionTask & { readonly kind: "fence" } },
@@ -63,8 +65,8 @@ export function fenceForPlan(
   const { method, delayMs = 0 } = task;
   const letsTargetWin = isPeerToWin(state);
   const delay = { delayMs: delayMs + (letsTargetWin ? headStartMs(state) : 0), isDelayed: true };
-  const wish = { target: node, method, client: CLUSTER, ...delay, letsTargetWin };
-  const fencing = beginFencing(state.fencing, wish, about.now);
+  const request = { target: node, method, client: CLUSTER, ...delay, letsTargetWin };
+  const fencing = beginFencing(state.fencing, request, about.now);
   const waiter: FencingWaiter = { kind: "action", purpose: about.purpose };
   return settleFencing(
     { ...state, fencing, fencingWaiters: [...state.fencingWaiters, waiter] },
@@ -72,13 +74,13 @@ export function fenceForPlan(
   );
 }
 
-/** Carries out a fencing that a person wants. */
+/** Begins a fencing that an operator has requested. */
 export function fenceForPerson(
   state: AgentState,
-  wish: { readonly method: "reboot" | "off"; readonly client: string; readonly asker: Asker },
+  wanted: { readonly method: "reboot" | "off"; readonly client: string; readonly asker: Asker },
   now: Instant,
 ): AgentStep {
-  const { method, client, asker } = wish;
+  const { method, client, asker } = wanted;
   const target = state.identity.peer.name;
   const asked = { target, method, client, delayMs: 0, isDelayed: false, letsTargetWin: false };
   const fencing = beginFencing(state.fencing, asked, now);
@@ -89,7 +91,7 @@ export function fenceForPerson(
   );
 }
 
-/** A person says that the other node can touch nothing. */
+/** An operator confirms that the other node is off. */
 export function confirmByPerson(state: AgentState, client: string, now: Instant): AgentStep {
   const target = state.identity.peer.name;
   const about = { target, client, endedAtWallMs: now + state.wallAheadMs };
@@ -100,13 +102,13 @@ export function confirmByPerson(state: AgentState, client: string, now: Instant)
   ]);
 }
 
-/** Goes on with a fencing; a peer whose time has run out makes the plan change. */
+/** Advances the open fencing, and asks for a new plan when a lost peer becomes due for one. */
 export function settleFencing(state: AgentState, now: Instant): AgentStep {
   const isDue = findFencingDue(state, now);
   const noted =
     isDue === state.isFencingDue ? state : withPlanDue({ ...state, isFencingDue: isDue });
   const answers = !hasPeer(noted) && noted.arbitration.answers.length > 0;
-  // It answers again before a device was told: only the way between the agents is cut.
+  // The peer answers again before a device was used: only the path between the agents is cut.
   const needed = answers ? forgetFencing(noted) : noted;
   const { open } = needed.fencing;
   if (open === null) return nothing(needed);
@@ -117,7 +119,7 @@ export function settleFencing(state: AgentState, now: Instant): AgentStep {
   return take(needed, stepFencing(needed.fencing, seen), now);
 }
 
-/** A device has ended. */
+/** Takes in the result of a call of a fence device. */
 export function acceptFenceEnd(
   state: AgentState,
   event: { readonly callId: number; readonly outcome: FenceOutcome },
@@ -178,12 +180,12 @@ function finish(state: AgentState, ended: FencingRecord, now: Instant): AgentSte
   return ended.method === "on" ? noteUnfenced(state, now) : free(state, now);
 }
 
-/** All that the other node had may be taken over, unless it is back already. */
+/** Frees the resources of the fenced node for a takeover, unless it is back already. */
 function free(state: AgentState, now: Instant): AgentStep {
   if (hasPeer(state)) return endWaiters(state, now);
   const freed = forgetGone(forgetPeerFacts(notePeerFenced({ ...state, isFencingDue: false })));
   const isWaitedFor = state.fencingWaiters.some(({ kind }) => kind === "action");
-  // The plan that waits for it goes on; without one it is news.
+  // A plan that waits for this fencing goes on. Otherwise a new plan is needed.
   return endWaiters(isWaitedFor ? freed : withPlanDue(freed), now);
 }
 
@@ -209,7 +211,7 @@ function endWaiters(state: AgentState, now: Instant): AgentStep {
   );
 }
 
-/** A plan waits until it succeeds; a person hears of the first failure, and may do something. */
+/** Reports a failed attempt to the operators who asked. A plan keeps waiting for success. */
 function tellPersons(state: AgentState, ended: FencingRecord, now: Instant): AgentStep {
   const text = `unable to fence node ${ended.target}: ${ended.reason}`;
   const actions = state.fencingWaiters.filter(({ kind }) => kind === "action");
@@ -217,16 +219,9 @@ function tellPersons(state: AgentState, ended: FencingRecord, now: Instant): Age
     waiter.kind === "person" ? [waiter.asker] : [],
   );
   const left = { ...state, fencingWaiters: actions };
-  // Only that person wanted it.
+  // Without a waiting plan, the fencing ends with this failure.
   const fencing = actions.length === 0 ? cancelFencing(state.fencing) : state.fencing;
-  return inTurn(
-    { ...left, fencing },
-    asked.map(
-      (to): Part =>
-        (next) =>
-          answer(next, { to, now }, { kind: "failed", text }),
-    ),
-  );
+  return answerEach({ ...left, fencing }, { to: asked, now }, { kind: "failed", text });
 }
 
 function factsOf(state: AgentState, now: Instant): FencingFacts {
@@ -255,7 +250,7 @@ function levelsOf(state: AgentState, now: Instant): readonly FencingLevel[] {
   return usableLevels(state, { by: identity.local.name, target }, now);
 }
 
-/** Two nodes that lose each other fence each other: the one that serves is to win. */
+/** Two nodes that lose each other both try to fence. The serving node should win. */
 function isPeerToWin(state: AgentState): boolean {
   if (hasPeer(state) || state.arbitration.reason !== "tokenLost") return false;
   const serves = isServing(state, state.localHistory);

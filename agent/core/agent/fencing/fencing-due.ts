@@ -1,7 +1,4 @@
-/**
- * Decides whether, and when, the other node has to be fenced before anything of it may be taken
- * over.
- */
+/** Decides whether and when the peer has to be fenced before a takeover. */
 import { isPeerSilent } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
@@ -14,37 +11,37 @@ import { addressesElsewhere } from "../takeover/addresses-elsewhere.ts";
 import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
 
 /**
- * True where fencing decides, and not the silence of addresses. A node that was never seen is not
- * fenced where `startup-fencing` is off.
+ * True when a takeover needs fencing, and silent addresses are not enough. A node that was never
+ * seen is not fenced if `startup-fencing` is off.
  */
 export function mustFencePeer({ cib, arbitration }: AgentState): boolean {
   if (!hasFencing(cib)) return false;
   return arbitration.reason !== "started" || readBoolean(cib.properties, "startup-fencing", true);
 }
 
-/** True where fencing is on and there is a device. */
+/** True when fencing is on and there is a device. */
 export function hasFencing(cib: Cib): boolean {
   return isStonithEnabled(cib) && listDevices(cib).length > 0;
 }
 
-/** True where fencing is on without a device to carry it out: then nothing is taken over at all. */
+/** True when fencing is on without a device: then nothing is taken over at all. */
 export function lacksDevice(state: AgentState): boolean {
   const { cib } = state;
   return isStonithEnabled(cib) && listDevices(cib).length === 0 && !usesWatchdog(state);
 }
 
 /**
- * True for a peer that was never seen since this node started. It may serve behind a cut: a node
- * that was fenced and is back would fence it in turn, and so on. A person decides
- * (`quorum unblock`).
+ * True for a peer that was never seen since this node started. It may be serving behind a cut. If
+ * such a peer were fenced, the two nodes would fence each other at every boot, so an operator
+ * decides (`quorum unblock`).
  */
 export function isPeerUnseen({ arbitration, wasUnblocked }: AgentState): boolean {
   return arbitration.reason === "started" && !wasUnblocked;
 }
 
 /**
- * True once nothing is heard of a lost peer and no address that it may have answers; it stays true
- * until something does.
+ * True once a lost peer is silent and none of its addresses answers. It stays true until there is
+ * an answer.
  */
 export function findFencingDue(state: AgentState, now: Instant): boolean {
   const { arbitration } = state;
@@ -55,9 +52,9 @@ export function findFencingDue(state: AgentState, now: Instant): boolean {
 }
 
 /**
- * Lists what is asked for before a lost peer counts as gone: the addresses that it may hold. A peer
- * that holds none is to be fenced before it fences this node, so its host is asked for: while that
- * answers, it hears the addresses of this node too, and will not fence it.
+ * Lists the addresses that are probed before a lost peer counts as gone: those that it may hold.
+ * With fencing, a peer that holds none is probed by its host addresses. While these answer, the
+ * peer can reach this node's addresses too, and will not fence it.
  */
 export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
   if (!mustFencePeer(state) || isServing(state, state.peerHistory)) {

@@ -16,12 +16,12 @@ export type FencingWaiter =
 export interface FencingPart {
   readonly fencing: Fencing;
   readonly fencingWaiters: readonly FencingWaiter[];
-  /** Records of fencings that the peer knows, and the ring in which it was told. */
+  /** The records that were last sent to the peer, and in which ring. */
   readonly fencingsTold: {
     readonly ring: RingState | null;
     readonly records: readonly FencingRecord[];
   } | null;
-  /** True when a lost peer has had its time, and has to be fenced now. */
+  /** True when the wait for a lost peer is over, and it has to be fenced. */
   readonly isFencingDue: boolean;
   readonly selfFencing: SelfFencing;
 }

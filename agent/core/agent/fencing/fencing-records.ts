@@ -1,6 +1,6 @@
 /**
- * Shares the records of fencings, so that both nodes know them: a node that comes back after one
- * needs the reason, and has lost what it knew itself.
+ * Shares the records of fencings between the nodes. A fenced node has lost its own records, and
+ * needs to know why it was reset.
  */
 import type { Instant } from "../../base/index.ts";
 import { mergeRecords } from "../../fencing/index.ts";
@@ -10,7 +10,7 @@ import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
-/** Tells the peer what was fenced, once it is there and each time that there is more. */
+/** Sends the records to the peer when it joins, and whenever they change. */
 export function shareFencings(state: AgentState, now: Instant): AgentStep {
   const { ring, fencingsTold } = state;
   const { records } = state.fencing;
@@ -21,7 +21,7 @@ export function shareFencings(state: AgentState, now: Instant): AgentStep {
   return send(told, { kind: "fencings", records }, now);
 }
 
-/** The peer says what it knows; none at all: a person wants it to be forgotten. */
+/** Takes in the peer's records. An empty list means that an operator has cleared the history. */
 export function acceptFencings(state: AgentState, there: readonly FencingRecord[]): AgentState {
   const records = there.length === 0 ? [] : mergeRecords(state.fencing.records, there);
   const fencingsTold = { ring: state.ring, records };

@@ -1,4 +1,4 @@
-/** Requests of people about fencing, on the node that is not to be fenced. */
+/** Requests of operators about fencing; they are served by the node that is not the target. */
 import type { Instant } from "../../base/index.ts";
 import type { ApiRequest } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
@@ -8,7 +8,7 @@ import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { confirmByPerson, fenceForPerson } from "./fence-peer.ts";
 
-/** Fences the other node, takes it for fenced, or forgets what was fenced. */
+/** Fences the peer, confirms that it is off, or clears the history of fencings. */
 export function acceptFencingRequest(
   state: AgentState,
   asked: { readonly asker: Asker; readonly request: ApiRequest & { readonly kind: "fencing" } },

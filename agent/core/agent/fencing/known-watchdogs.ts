@@ -7,9 +7,9 @@ import type { AgentState } from "../state.ts";
 export interface SelfFencing {
   /** Null: the heartbeat process has not said yet. */
   readonly here: WatchdogFacts | null;
-  /** Facts that the peer told last, kept when it is lost; null: none. */
+  /** The peer's last report, kept when it is lost; null: none. */
   readonly there: WatchdogFacts | null;
-  /** Facts that the peer was told last, and the ring of that time. */
+  /** The report that was last sent to the peer, and in which ring. */
   readonly told: {
     readonly ring: RingState | null;
     readonly facts: WatchdogFacts;
@@ -19,22 +19,19 @@ export interface SelfFencing {
   readonly feeding: WatchdogFeeding;
   /** True once this host has to be reset. */
   readonly isResetting: boolean;
-  /**
-   * Time at which the peer said that it is being reset; null: it has not, or was heard after the
-   * ring.
-   */
+  /** Time at which the peer announced its reset; null: it has not, or it was heard again since. */
   readonly peerResetsSince: Instant | null;
-  /** Time at which a peer that is not a member was heard last, at the latest. */
+  /** Latest time at which a lost peer can have been heard. */
   readonly heardUntil: Instant;
 }
 
-/** A sign of a peer that is not a member: its token, or what it writes for the witness. */
+/** Notes a sign of life from a lost peer: its token, or its record at the witness. */
 export function notePeerSign(state: AgentState, now: Instant): AgentState {
   const { selfFencing } = state;
   return { ...state, selfFencing: { ...selfFencing, heardUntil: now, peerResetsSince: null } };
 }
 
-/** The peer tells of its watchdog, and whether it is being reset. */
+/** Takes in the peer's report of its watchdog, and whether it is being reset. */
 export function acceptPeerWatchdog(
   state: AgentState,
   { facts, isResetting }: { readonly facts: WatchdogFacts; readonly isResetting: boolean },

@@ -23,8 +23,8 @@ export function settleSelfFencing(state: AgentState, now: Instant): AgentStep {
 }
 
 /**
- * Time at which this host has to be reset unless it lets go before; null: it need not let go. The
- * peer counts its wait from the last sign that it has had of this node.
+ * Time at which this host must reset unless it has given up its resources; null: it may keep them.
+ * The peer counts its wait from the last sign of life that it had from this node.
  */
 export function letGoDeadline(state: AgentState, now: Instant): Instant | null {
   const { selfFencing, survey, identity } = state;
@@ -33,15 +33,15 @@ export function letGoDeadline(state: AgentState, now: Instant): Instant | null {
   const apartMs = noticeMs(identity.config.tokenTimeoutMs);
   const signedAt = lastSignAt(state, now);
   if (signedAt === null || hasLetGo(state, now)) return null;
-  // It is not known what the former agent of this host has told the witness, and when.
+  // After a restart it is unknown what the earlier agent wrote to the witness, and when.
   const hasStarted = state.arbitration.reason === "started";
   return signedAt + (hasStarted ? apartMs : spareMs(state) - apartMs);
 }
 
-/** Time of the last sign that the peer has had of this node; null: this node need not let go. */
+/** Time of the last sign of life that the peer had; null: this node may keep its resources. */
 function lastSignAt(state: AgentState, now: Instant): Instant | null {
   const { arbitration, identity } = state;
-  // Its own link is down, or the peer went on without it: what it had was given up at once.
+  // Its own link is down, or the peer went on without it: it began to give everything up at once.
   if (arbitration.peer === "lost" && arbitration.reason === "evicted") {
     return arbitration.lostUntilAt - identity.config.tokenTimeoutMs;
   }
@@ -52,7 +52,9 @@ function lastSignAt(state: AgentState, now: Instant): Instant | null {
   return Math.max(separation.beganAt, renewedAt);
 }
 
-/** Time that the peer waits on top of the watchdog's timeout: it counts as this node does. */
+/**
+ * Time that the peer waits beyond the watchdog's timeout; both nodes compute it in the same way.
+ */
 function spareMs(state: AgentState): number {
   const { here } = state.selfFencing;
   const asPeer = { ...state.selfFencing, there: here };

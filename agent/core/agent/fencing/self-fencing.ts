@@ -1,6 +1,6 @@
 /**
- * A host that cannot stop what it runs is reset by its watchdog. Where this is asked for, and no
- * fence device is there, the other node waits until a lost one has surely been reset
+ * A host that cannot stop its resources is reset by its watchdog. If this is enabled and there is
+ * no fence device, the other node waits until a lost one has surely been reset
  * (docs/decisions/0030).
  */
 import type { Instant } from "../../base/index.ts";
@@ -14,10 +14,10 @@ import type { AgentState, AgentStep } from "../state.ts";
 /** The property that switches it on, and says how long the other node waits. */
 export const WAIT_PROPERTY = "stonith-watchdog-timeout";
 
-/** Its value for twice the timeout of the watchdog. */
+/** The value of that property that means twice the watchdog's timeout. */
 const AUTOMATIC = "-1";
 
-/** The heartbeat process says what has become of the watchdog. */
+/** Takes in the heartbeat process's report of the watchdog. */
 export function acceptWatchdog(state: AgentState, facts: WatchdogFacts): AgentStep {
   const noted = { ...state, selfFencing: { ...state.selfFencing, here: facts } };
   const { timeoutMs, problem } = facts;
@@ -25,7 +25,9 @@ export function acceptWatchdog(state: AgentState, facts: WatchdogFacts): AgentSt
   return perform(noted, line);
 }
 
-/** This host cannot stop what it runs, or a person wants it: its watchdog is no longer fed. */
+/**
+ * Stops feeding the watchdog, because a resource cannot be stopped or an operator wants the reset.
+ */
 export function resetThisHost(state: AgentState, client: string): AgentStep {
   if (!usesWatchdog(state) || state.selfFencing.isResetting) return nothing(state);
   const resetting = { ...state, selfFencing: { ...state.selfFencing, isResetting: true } };
@@ -33,7 +35,7 @@ export function resetThisHost(state: AgentState, client: string): AgentStep {
   return perform(resetting, log("error", "hostResets", { client, timeoutMs }));
 }
 
-/** True where both hosts reset themselves when they must: `cluster.yaml` and the CIB ask for it. */
+/** True when the hosts fence themselves by watchdog: `cluster.yaml` and the CIB ask for it. */
 export function usesWatchdog({ identity, cib }: Pick<AgentState, "identity" | "cib">): boolean {
   return identity.config.watchdog !== undefined && wantsWatchdog(cib);
 }
@@ -43,16 +45,15 @@ export function isStonithEnabled({ properties }: Cib): boolean {
   return readBoolean(properties, "stonith-enabled", true);
 }
 
-/** True where the properties ask for it, and no fence device does more. */
+/** True when the properties ask for watchdogs, and there is no fence device. */
 export function wantsWatchdog(cib: Cib): boolean {
   const isOff = readText(cib.properties, WAIT_PROPERTY) !== AUTOMATIC && askedWaitMs(cib) === 0;
   return !isOff && isStonithEnabled(cib) && listDevices(cib).length === 0;
 }
 
 /**
- * Time after its last sign by which a peer has surely been reset, if it had to be; null: not known,
- * because it has no watchdog that works. For a peer that was never seen, this host's own watchdog
- * counts.
+ * Time from a peer's last sign of life until it has surely been reset; null: unknown, because it
+ * has no working watchdog. For a peer that was never seen, this host's watchdog is assumed.
  */
 export function resetWaitMs(
   state: Pick<AgentState, "cib" | "identity" | "selfFencing" | "wereBothSeen">,
@@ -67,8 +68,8 @@ export function resetWaitMs(
 }
 
 /**
- * The shortest wait: a host that has lost the witness lets go first, before its watchdog is
- * starved.
+ * The shortest safe wait. A host that loses the witness first tries to stop its resources, and only
+ * then starves its watchdog.
  */
 export function leastWaitMs(timeoutMs: number, tokenTimeoutMs: number): number {
   return timeoutMs + 2 * noticeMs(tokenTimeoutMs);
@@ -94,9 +95,7 @@ export function mayPeerStillRun(state: AgentState, now: Instant): boolean {
   return untilAt === null || now < untilAt;
 }
 
-/**
- * Time until which a lost peer may run what it could not stop; null: until a person says otherwise.
- */
+/** Time until which a lost peer may still run resources; null: until an operator confirms. */
 export function peerRunsUntilAt(state: AgentState): Instant | null {
   const waitMs = resetWaitMs(state);
   if (waitMs === null) return null;
@@ -104,12 +103,12 @@ export function peerRunsUntilAt(state: AgentState): Instant | null {
   return (peerResetsSince ?? heardUntil) + waitMs;
 }
 
-/** Time at which a lost peer may be passed; null: nothing is waited for, or the wait has no end. */
+/** End of the wait for a lost peer's reset; null: there is no wait, or it has no end. */
 export function selfFencingDeadline(state: AgentState, now: Instant): Instant | null {
   return mayPeerStillRun(state, now) ? peerRunsUntilAt(state) : null;
 }
 
-/** A person has said that a peer which was never heard is off. */
+/** True when an operator has confirmed that a peer which was never heard is off. */
 function isOverruled({ arbitration, wasUnblocked }: AgentState): boolean {
   return arbitration.reason === "started" && wasUnblocked;
 }

@@ -12,7 +12,7 @@ export interface Unfenceable {
   readonly why: "noDevice" | "noAnswer";
 }
 
-/** Lists them; none where fencing is off, or watchdogs do it. */
+/** Lists such nodes; there are none when fencing is off or done by watchdogs. */
 export function listUnfenceable(state: AgentState, now: Instant): readonly Unfenceable[] {
   if (!isStonithEnabled(state.cib) || usesWatchdog(state)) return [];
   const { local, peer } = state.identity;

@@ -15,8 +15,8 @@ import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState } from "../state.ts";
 
 /**
- * The levels of devices with which one node may fence the other. Constraints may keep a device from
- * a node. Its failures do not: a device that gave no answer once is still the only way.
+ * The levels of devices with which one node may fence the other. Constraints can ban a device from
+ * a node. Failures do not, because a device that failed once may be the only way to fence.
  */
 export function usableLevels(
   state: AgentState,
@@ -47,8 +47,8 @@ function withoutFailures(input: SchedulerInput): SchedulerInput {
 }
 
 /**
- * The configuration without what has nothing to do with fence devices: the status asks often. If
- * constraints name several resources at once, these have to exist.
+ * The configuration reduced to its fence devices, for speed: every status needs this. With resource
+ * sets or tags it stays whole, because their members have to exist.
  */
 function devicesOf(cib: Cib): Cib {
   const constraints = cib.constraints.filter(

@@ -1,5 +1,11 @@
 import { type Instant, OCF_STATUS } from "../../base/index.ts";
-import type { Cib, NodeHistory, OperationRecord, ResourceHistory } from "../../model/index.ts";
+import type {
+  Cib,
+  NodeHistory,
+  OperationRecord,
+  ResourceHistory,
+  ResourceId,
+} from "../../model/index.ts";
 import type { ActiveResource } from "../../replication/index.ts";
 import { cloneOf, findPrimitive, isAnonymousInstance } from "./clone-instances.ts";
 
@@ -34,6 +40,17 @@ export function newestRecord({ records }: ResourceHistory): OperationRecord | nu
   );
 }
 
+/** The last operation on a resource in the history of a node; null: there is none. */
+export function newestRecordOf({ resources }: NodeHistory, id: ResourceId): OperationRecord | null {
+  const own = resources.find(({ resource }) => resource === id);
+  return own === undefined ? null : newestRecord(own);
+}
+
+/** The ids of all resources that are, or may be, active on a node. */
+export function listActiveIds({ resources }: NodeHistory): readonly ResourceId[] {
+  return resources.filter(isActive).map(({ resource }) => resource);
+}
+
 /** True when the operation has ended with status 0. */
 export function hasSucceeded({ outcome }: Pick<OperationRecord, "outcome">): boolean {
   return outcome.kind === "exited" && outcome.status === OCF_STATUS.ok;
@@ -50,8 +67,8 @@ export function isPromoted({ records }: ResourceHistory): boolean {
 }
 
 /**
- * Lists what is active in a history and must be in one place only: resources, and the promoted role
- * of clones; with the time since it came about. Sorted as recorded.
+ * Lists the active resources and promoted roles that must be on one node only, each with the time
+ * since its start or promotion. In the order of the history.
  */
 export function listActive(
   history: NodeHistory,
@@ -73,14 +90,14 @@ export function isFenceDevice(cib: Cib, { resource, lastCall }: ResourceHistory)
   return (findPrimitive(cib, resource)?.agent ?? lastCall?.agent)?.standard === "stonith";
 }
 
-/** True when another node must not have the same, as far as this history tells. */
+/** True when a second copy on the other node is forbidden, as far as this history shows. */
 export function isExclusive(cib: Cib, entry: ResourceHistory): boolean {
   const clone = cloneOf(cib, entry.resource);
   if (clone === null || clone.isUnique) return true;
   return clone.isPromotable && clone.promotedMax < cib.nodes.length && isPromoted(entry);
 }
 
-/** Null: this record tells nothing of the role. */
+/** Whether the resource is promoted after this operation; null: the record does not show it. */
 function tellPromoted(record: OperationRecord): boolean | null {
   const { operation, outcome } = record;
   switch (operation) {

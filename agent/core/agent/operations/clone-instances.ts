@@ -15,7 +15,7 @@ import {
 } from "../../model/index.ts";
 import { settingsOfClone } from "../../scheduler/index.ts";
 
-/** A clone as far as the nodes are concerned that run its instances. */
+/** The facts about a clone that the nodes need in order to run its instances. */
 export interface CloneFacts {
   readonly clone: Clone;
   /** Instances differ, so each has an id of its own. */
@@ -55,7 +55,7 @@ export function isAnonymousInstance(cib: Cib, id: ResourceId): boolean {
   return facts !== null && !facts.isUnique;
 }
 
-/** True when every node may have an instance: then one too many can only be a promoted one. */
+/** True when every node may have an instance: then only the promoted role can be in conflict. */
 export function isForEveryNode(cib: Cib, id: ResourceId): boolean {
   const facts = cloneOf(cib, id);
   return facts !== null && !facts.isUnique && facts.instancesMax >= cib.nodes.length;

@@ -1,4 +1,4 @@
-/** Stops at once what this node must not have, as the other one has it. */
+/** Stops resources on this node at once, outside of any plan, because the peer has them. */
 
 import type { Instant } from "../../base/index.ts";
 import type { OperationOrder, ResourceId } from "../../model/index.ts";
@@ -13,9 +13,8 @@ import { beginOperation } from "./local-operations.ts";
 import type { OpenOrder } from "./operations-part.ts";
 
 /**
- * Gives up on this node at once, all together, what the other side has: addresses must not wait for
- * servers. Used when the other side keeps it, and when this node was outside of the ring for longer
- * than a token. Of a clone whose copies may run on every node only the promoted role is given up.
+ * Gives up resources on this node, all in parallel: addresses must not wait for servers. Used when
+ * the peer keeps them, and after an eviction. A clone that may run on every node is only demoted.
  */
 export function giveUpResources(
   state: AgentState,
@@ -70,7 +69,7 @@ function isUnderWay({ orders }: AgentState, { resource, operation }: OperationOr
   return last?.purpose.kind === "drop" && last.order.operation === operation;
 }
 
-/** A stop with what the resource was started with: the configuration may have changed since. */
+/** A stop with the parameters of the start, because the configuration may have changed since. */
 function planStop(state: AgentState, id: ResourceId, now: Instant): OperationOrder | null {
   const history = state.localHistory.resources.find((entry) => entry.resource === id);
   const { lastCall } = history ?? {};
@@ -80,7 +79,7 @@ function planStop(state: AgentState, id: ResourceId, now: Instant): OperationOrd
   return order === null ? null : { ...order, resource: id };
 }
 
-/** Ends the drop when its last operation has ended, and tells a keeper that waits for it. */
+/** Ends the drop when its last operation has ended, and tells the peer, which may wait for it. */
 export function settleDrop(state: AgentState, now: Instant): AgentStep {
   if (!state.isDropping) return nothing(state);
   const isUnderWay = [...state.orders.values()].some(({ purpose }) => purpose.kind === "drop");

@@ -17,7 +17,7 @@ import { expandResource } from "./clone-instances.ts";
 import { changeHistory, forgetHere } from "./local-operations.ts";
 import { withPeerHistory } from "./peer-history.ts";
 
-/** Forgets what the histories have of resources: failures only, or all that is known. */
+/** Removes resources from the histories: their failures only, or everything. */
 interface Forgetting {
   readonly asker: Asker;
   readonly what: "failures" | "cleanup" | "refresh" | "restart";
@@ -25,16 +25,16 @@ interface Forgetting {
   readonly node: string | null;
 }
 
-/** Forgets on the nodes that are meant, and answers with a line for each. */
-export function forgetOn(state: AgentState, wish: Forgetting, now: Instant): AgentStep {
-  const { asker, what, resource, node } = wish;
+/** Forgets on the nodes that the request names, and answers with a line for each. */
+export function forgetOn(state: AgentState, wanted: Forgetting, now: Instant): AgentStep {
+  const { asker, what, resource, node } = wanted;
   const { local, peer } = state.identity;
   if (resource !== null && targetsOf(state, resource).length === 0) {
     const problems = [unknownResource(state.cib, resource)];
     return answer(state, { to: asker, now }, { kind: "refused", problems });
   }
   const isFor = (name: string): boolean => node === null || node === name;
-  const cleaned = cleanedNotes(state, wish);
+  const cleaned = cleanedNotes(state, wanted);
   return inTurn(state, [
     (next) => (isFor(peer.name) ? forgetThere(next, { what, resource }, now) : nothing(next)),
     (next) => (isFor(local.name) ? forget(next, { what, resource }, now) : nothing(next)),
@@ -68,38 +68,40 @@ export function forget(
 }
 
 /**
- * A peer that is away is not asked: a refresh gives up what is kept for it (shutdown-lock). What
- * was left active there is given up only by name: a cleanup of everything is a habit, and says
- * nothing of what still runs there.
+ * An absent peer is not asked. A refresh releases the resources that are locked to it
+ * (shutdown-lock). A resource that was left active there is released only if it is named: people
+ * run a general cleanup by habit, and that says nothing about what still runs there.
  */
 function forgetThere(
   state: AgentState,
-  wish: Pick<Forgetting, "what" | "resource">,
+  wanted: Pick<Forgetting, "what" | "resource">,
   now: Instant,
 ): AgentStep {
-  if (hasPeer(state)) return send(state, { kind: "forget", ...wish }, now);
-  if (wish.what !== "refresh" && wish.what !== "cleanup") return nothing(state);
-  const ids = targetsOf(state, wish.resource);
+  if (hasPeer(state)) return send(state, { kind: "forget", ...wanted }, now);
+  if (wanted.what !== "refresh" && wanted.what !== "cleanup") return nothing(state);
+  const ids = targetsOf(state, wanted.resource);
   const unlocked =
-    wish.what === "refresh" ? ids.reduce(releaseLocks, state.peerHistory) : state.peerHistory;
-  const peerHistory = wish.resource === null ? unlocked : ids.reduce(giveUpLeftActive, unlocked);
+    wanted.what === "refresh" ? ids.reduce(releaseLocks, state.peerHistory) : state.peerHistory;
+  const peerHistory = wanted.resource === null ? unlocked : ids.reduce(giveUpLeftActive, unlocked);
   return planAgain(withPeerHistory(state, peerHistory));
 }
 
 /** The lines that pcs prints after a cleanup: one for each resource and node. */
-function cleanedNotes(state: AgentState, wish: Forgetting): readonly string[] {
-  if (wish.what !== "cleanup" && wish.what !== "refresh") return [];
+function cleanedNotes(state: AgentState, wanted: Forgetting): readonly string[] {
+  if (wanted.what !== "cleanup" && wanted.what !== "refresh") return [];
   const nodes = state.identity.config.nodes
     .map((entry) => entry.name)
-    .filter((name) => wish.node === null || wish.node === name)
-    .filter((name) => name === state.identity.local.name || hasPeer(state) || isKept(state, wish));
-  if (wish.resource === null) return ["Cleaned up all resources on all nodes"];
-  return targetsOf(state, wish.resource).flatMap((id) =>
+    .filter((name) => wanted.node === null || wanted.node === name)
+    .filter(
+      (name) => name === state.identity.local.name || hasPeer(state) || isKept(state, wanted),
+    );
+  if (wanted.resource === null) return ["Cleaned up all resources on all nodes"];
+  return targetsOf(state, wanted.resource).flatMap((id) =>
     nodes.map((name) => `Cleaned up ${id} on ${name}`),
   );
 }
 
-/** True where something is given up that is kept for the peer that is away. */
+/** True when the request releases a resource that is kept for the absent peer. */
 function isKept(state: AgentState, { what, resource }: Forgetting): boolean {
   const ids = targetsOf(state, resource);
   const isMeant = ({ resource: id, lockedSinceS, wasLeftActive }: ResourceHistory): boolean => {

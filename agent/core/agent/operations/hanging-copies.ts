@@ -18,14 +18,13 @@ import {
 import type { SlowServer } from "../checks/slow-servers.ts";
 import { avoidPeer } from "../ring/unsteady-peer.ts";
 import type { AgentState } from "../state.ts";
-import { hasSucceeded, newestRecord } from "./active.ts";
+import { hasSucceeded, newestRecordOf } from "./active.ts";
 import { cloneOf, findPrimitive, isForEveryNode } from "./clone-instances.ts";
 
 /**
- * The configuration; while a copy hangs, it also keeps that copy away from its node, and from a
- * node whose agent keeps ending all that can run elsewhere. Resources that leave the node are
- * stopped there before they are started elsewhere: connections to a server that hangs are not worth
- * a handover, in which both nodes hold the address.
+ * The configuration with temporary constraints: a copy that hangs or starts slowly is banned from
+ * its node, and resources avoid a node whose agent keeps crashing. Meanwhile there are no
+ * handovers, in which both nodes hold the address: connections to a hung server are not worth that.
  */
 export function withoutTroubledPlaces(state: AgentState): Cib {
   const { cib } = state;
@@ -47,10 +46,11 @@ function withoutHandover(resource: Resource): Resource {
   return { ...resource, meta, members };
 }
 
-/** True when the last monitor found the resource there and failing, and no stop has ended well. */
-export function isFailingThere({ resources }: NodeHistory, resource: ResourceId): boolean {
-  const own = resources.find((entry) => entry.resource === resource);
-  const newest = own === undefined ? null : newestRecord(own);
+/**
+ * True when the last monitor found the resource there and failing, and no stop has succeeded since.
+ */
+export function isFailingThere(history: NodeHistory, resource: ResourceId): boolean {
+  const newest = newestRecordOf(history, resource);
   if (newest === null) return false;
   const { operation, outcome } = newest;
   if (operation === "stop") return !hasSucceeded(newest);
@@ -94,9 +94,8 @@ function stayAway(
 }
 
 /** True when the last thing known of the resource is that it was started, or passed its monitor. */
-export function isWell({ resources }: NodeHistory, resource: ResourceId): boolean {
-  const own = resources.find((entry) => entry.resource === resource);
-  const newest = own === undefined ? null : newestRecord(own);
+export function isWell(history: NodeHistory, resource: ResourceId): boolean {
+  const newest = newestRecordOf(history, resource);
   if (newest === null || newest.operation === "stop") return false;
   const { outcome } = newest;
   const isThere = outcome.kind === "exited" && outcome.status !== OCF_STATUS.notRunning;

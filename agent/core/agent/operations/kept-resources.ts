@@ -1,6 +1,6 @@
 /**
- * Finds the resources that stay on this node whatever becomes of its agent: the configuration takes
- * them out of the cluster's hands, so nothing would start them again, and no peer takes them over.
+ * Finds the unmanaged resources, which stay on this node even if its agent dies. Nothing would
+ * start them again, and the peer does not take them over.
  */
 
 import type { Instant } from "../../base/index.ts";
@@ -11,14 +11,14 @@ import type { AgentState, AgentStep } from "../state.ts";
 import { listAddresses } from "../takeover/addresses-elsewhere.ts";
 import { viewOf } from "./effective-values.ts";
 
-/** Tells the heartbeat process whose addresses need no agent, when that has changed. */
+/** Tells the heartbeat process which addresses to keep without an agent, when that changes. */
 export function settleKept(state: AgentState, now: Instant): AgentStep {
   const { kept, cib, ring } = state;
   const isAgreed = isKnownToPeer(state);
   if (ring === null || (kept.cib === cib && kept.wasAgreed === isAgreed)) return nothing(state);
   const before = kept.ids;
-  // Only a run of the scheduler tells which ones are not managed. After the loss of the peer none
-  // are added, so a takeover does not wait for that run where there were none.
+  // Finding unmanaged resources takes a run of the scheduler. The list cannot grow once the peer is
+  // lost, so a takeover skips that run if it was empty.
   const unmanaged = isAgreed || before.length > 0 ? [...listUnmanaged(state, now)] : [];
   const ids = unmanaged.filter((id) => isAgreed || before.includes(id)).sort();
   const settled = { ...state, kept: { cib, wasAgreed: isAgreed, ids } };
@@ -29,7 +29,9 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   return perform(settled, { kind: "keepAddresses", ips });
 }
 
-/** A peer that has not heard of it might take over what it believes to be managed. */
+/**
+ * A peer that lacks this configuration might take over a resource that it believes to be managed.
+ */
 function isKnownToPeer(state: AgentState): boolean {
   return hasPeer(state) ? isMeetingOver(state) : state.ring?.reason === "goodbye";
 }

@@ -79,10 +79,7 @@ function openOrder(
   ]);
 }
 
-/**
- * True when the resource ran until just now. A stop after a failed start proves nothing of the
- * kind.
- */
+/** True when the resource ran until just now. A stop after a failed start does not show that. */
 function followsStop(state: AgentState, order: OperationOrder, now: Instant): boolean {
   if (order.operation !== "start") return false;
   if (wasJustReleased(state, order, now)) return true;
@@ -91,7 +88,7 @@ function followsStop(state: AgentState, order: OperationOrder, now: Instant): bo
     const own = resources.find(({ resource }) => resource === order.resource);
     const newest = own === undefined ? null : newestRecord(own);
     if (newest?.operation !== "stop" || own?.records.some(isFailedStart)) return false;
-    // A new address may belong to another machine: that this node had the old one says nothing.
+    // A new address may belong to another machine: holding the old one proves nothing.
     const before = own?.lastCall?.parameters["ip"] ?? order.parameters["ip"];
     if (before !== order.parameters["ip"]) return false;
     return hasSucceeded(newest) && now - newest.changedAt <= STOP_FRESH_MS;
@@ -137,7 +134,7 @@ export function acceptReport(
   ]);
 }
 
-/** Records a report. An operation that was held back has told nothing: so its record is removed. */
+/** Records a report. An operation that was held back has no result, so its record is removed. */
 function recordReport(
   state: AgentState,
   open: OpenOrder,
@@ -162,7 +159,7 @@ export function isExpected(order: OperationOrder, { outcome }: OperationReport):
   return !isFailure({ ...order, outcome });
 }
 
-/** Tells the peer what this node's history of one resource is. */
+/** Sends this node's history of one resource to the peer. */
 export function shareResource(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   const history = state.localHistory.resources.find((entry) => entry.resource === resource);
   const failcounts = state.localHistory.failcounts.filter((entry) => entry.resource === resource);
@@ -179,7 +176,7 @@ export function shareResource(state: AgentState, resource: ResourceId, now: Inst
   );
 }
 
-/** Ends the recurring operations of a resource, on the executor and in the books. */
+/** Ends the recurring operations of a resource, in the executor and in the state. */
 export function cancelRecurring(
   state: AgentState,
   which: { readonly resource: ResourceId; readonly matches: (order: OperationOrder) => boolean },
@@ -199,8 +196,8 @@ export function cancelRecurring(
 }
 
 /**
- * Takes orders out of the books for which no report will come. An action that waits for one of them
- * has ended: what it began is no longer wanted.
+ * Removes orders for which no report will come. An action that waits for one of them counts as
+ * done, because its operation is no longer wanted.
  */
 function closeOrders(
   state: AgentState,
@@ -277,8 +274,8 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
 }
 
 /**
- * True when a failure says nothing about an address. The heartbeat process refuses a start that was
- * asked for in a ring that has ended meanwhile, and a monitor finds gone what it has let go of.
+ * True when a failure is not the address's fault: the heartbeat process refuses a start from a ring
+ * that has ended, and a monitor misses an address that this process has released.
  */
 function isNoFault(state: AgentState, { order, purpose }: OpenOrder): boolean {
   if (!isAddressAgent(order.agent)) return false;

@@ -4,7 +4,7 @@ import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
-/** The attributes of a node: those that last until it restarts count before the configured ones. */
+/** The attributes of a node: transient ones take precedence over configured ones. */
 export function nodeAttributes(state: AgentState, name: NodeName): NameValues {
   const { localHistory, peerHistory, identity, cib } = state;
   const history = name === identity.local.name ? localHistory : peerHistory;

@@ -39,7 +39,7 @@ export interface Stopping {
   readonly beganAt: Instant;
   /** Resources that were active here when it began. */
   readonly had: readonly ResourceId[];
-  /** True once the goodbye was said; `tookMs` is the time that it took to come to that. */
+  /** True once the goodbye was sent; `tookMs` is the time from the request until then. */
   readonly hasLeft: boolean;
   readonly tookMs: number;
 }
@@ -61,11 +61,11 @@ export interface OperationsPart {
   readonly localHistory: NodeHistory;
   readonly peerHistory: NodeHistory;
   readonly orders: ReadonlyMap<number, OpenOrder>;
-  /** `due` until the node has looked at what is already active on it. */
+  /** `due` until the node begins to probe which resources are already active on it. */
   readonly survey: "due" | "running" | "done";
-  /** Time at which the node goes on with what it has found; what still hangs counts as active. */
+  /** Deadline of the survey; a resource whose probe still hangs then counts as active. */
   readonly surveyEndsAt: Instant | null;
-  /** True while this node stops at once what it must not have. */
+  /** True while this node drops resources that it must not have. */
   readonly isDropping: boolean;
   readonly kept: KeptResources;
   /** Set while this node stops. */

@@ -1,4 +1,4 @@
-/** The history of the other node: as it tells it, and what is left of it once it is gone. */
+/** The peer's history: as the peer reports it, and what remains of it once the peer is gone. */
 import type { Instant } from "../../base/index.ts";
 import { addLocks, keepFormerLocks, keepLocks, releaseLocks } from "../../history/index.ts";
 import type {
@@ -21,7 +21,7 @@ import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { isActive } from "./active.ts";
 
-/** The peer tells what has become of one resource there. */
+/** Takes in the peer's history of one resource. */
 export function acceptHistory(
   state: AgentState,
   message: PeerMessage & { readonly kind: "history" },
@@ -48,7 +48,7 @@ export function acceptAttributes(state: AgentState, attributes: NameValues): Age
   return planAgain(withPeerHistory(state, { ...state.peerHistory, attributes }));
 }
 
-/** The history in a hello. A node that is back knows nothing of what was kept for it. */
+/** Takes in the history of a hello. A returning node does not know its locks, so they are added. */
 export function greetHistory(state: AgentState, hello: Hello, now: Instant): AgentState {
   const told = unpackHistory(hello.history, now);
   return withPeerHistory(state, addLocks(told, state.peerHistory, isActive));
@@ -64,7 +64,9 @@ export function forgetGone(state: AgentState): AgentState {
   return withPeerHistory(state, historyOfGone(state));
 }
 
-/** Ends the lock of a resource in the books of this node: the other one may be away. */
+/**
+ * Ends the lock of a resource in this node's copies of the histories, because the peer may be away.
+ */
 export function endLockOf(
   state: AgentState,
   { node, resource }: { readonly node: NodeName; readonly resource: ResourceId },

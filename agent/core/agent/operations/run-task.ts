@@ -25,8 +25,8 @@ export interface TaskContext {
 }
 
 /**
- * True for an action of this node. A node is fenced by the other one, even if it is the DC that
- * wants this for itself; it is unfenced by itself.
+ * True for an action of this node. A node is always fenced by the other one, even if it is the DC,
+ * and unfences itself.
  */
 export function isCarriedOutHere({ identity }: AgentState, { node, task }: Action): boolean {
   const isHere = node === identity.local.name;

@@ -6,6 +6,7 @@
  *      ▲                  └─a resource that cannot be stopped: refused─┐
  *      └───────────────────────────────────────────────────────────────┘
  */
+
 import type { Instant } from "../../base/index.ts";
 import { markLeftActive, releaseLocks, unmarkLeftActive } from "../../history/index.ts";
 import { isQuiet, isUnheard } from "../../messaging/index.ts";
@@ -18,28 +19,28 @@ import type {
 } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
-import { type Asker, answer } from "../asker.ts";
+import { type Asker, answerEach } from "../asker.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import { isStartDoubtful } from "../plan/settle-plan.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
-import { isActive } from "./active.ts";
+import { listActiveIds } from "./active.ts";
 import { dropResources } from "./drop-resources.ts";
 import { changeHistory } from "./local-operations.ts";
 import { setAttributes, shareAttributes } from "./node-attributes.ts";
 
 /**
- * This node is to stop: it asks the DC to empty it. Asking again joins the one under way. Its
- * attributes let the scheduler empty it, and people see why; `shutdown` is the time of the request,
- * in wall-clock seconds: the locks of what it had count from then on (shutdown-lock).
+ * Begins to stop this node; a second request joins the first. The attributes make the scheduler
+ * move its resources away, and show people why. `shutdown` is the time of the request in wall-clock
+ * seconds, from which locks count (shutdown-lock).
  */
 export function beginStopping(state: AgentState, asker: Asker | null, now: Instant): AgentStep {
   const under = state.stopping ?? {
     askers: [],
     beganAt: now,
-    had: state.localHistory.resources.filter(isActive).map(({ resource }) => resource),
+    had: listActiveIds(state.localHistory),
     hasLeft: false,
     tookMs: 0,
   };
@@ -53,11 +54,11 @@ export function beginStopping(state: AgentState, asker: Asker | null, now: Insta
   ]);
 }
 
-/** Leaves when nothing is active here any more that the cluster manages. */
+/** Leaves the cluster once no managed resource is active here. */
 export function settleStopping(state: AgentState, now: Instant): AgentStep {
   const { stopping } = state;
   if (stopping === null || stopping.hasLeft || isBusy(state)) return nothing(state);
-  const mine = state.localHistory.resources.filter(isActive).map((entry) => entry.resource);
+  const mine = listActiveIds(state.localHistory);
   const states = describePresent(schedulerInput(state, now));
   // A resource that could not be stopped is left alone like an unmanaged one, and still runs.
   const blocked = mine.find((id) => find(states, id)?.isBlocked === true);
@@ -74,7 +75,7 @@ export function settleStopping(state: AgentState, now: Instant): AgentStep {
 
 /**
  * Leaves unmanaged resources active here. The peer has to know of them before it hears the goodbye,
- * which says that nothing is held: else it would start a second copy.
+ * which says that nothing is held. Otherwise it would start a second copy.
  */
 function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: Instant): AgentStep {
   const untold = state.localHistory.resources.filter(
@@ -95,9 +96,9 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
 function isBusy(state: AgentState): boolean {
   const isWriting = state.openCommit !== null || state.adopting !== null;
   const isSurveying = state.survey !== "done" && state.ring !== null;
-  // The goodbye would overtake what was said before it, and end the ring in which it counts.
+  // The goodbye would overtake earlier messages, and end the ring in which they count.
   const isTalking = state.channel !== null && !isQuiet(state.channel) && !isPeerDeaf(state);
-  // A deaf peer ends no action: only those of this node are waited for.
+  // A peer that gets no messages finishes no action, so only this node's are awaited.
   const isWalking =
     state.walk !== null &&
     isWalkBusy(state.walk) &&
@@ -151,19 +152,15 @@ export function describeLeave(state: AgentState): string {
   return `left the cluster cleanly after ${stopping.tookMs} ms: ${what}`;
 }
 
-/**
- * Sorts the resources that were active when the leave began by what has become of them, as names.
- */
+/** The names of the resources that were active when the leave began, by what became of them. */
 function sortLeft(state: AgentState) {
   const had = state.stopping?.had ?? [];
-  const activeIn = ({ resources }: NodeHistory): ReadonlySet<ResourceId> =>
-    new Set(resources.filter(isActive).map(({ resource }) => resource));
-  const [here, there] = [activeIn(state.localHistory), activeIn(state.peerHistory)];
+  const [here, there] = [listActiveIds(state.localHistory), listActiveIds(state.peerHistory)];
   const names = (ids: readonly ResourceId[]): string => ids.join(" ");
   return {
-    moved: names(had.filter((id) => !here.has(id) && there.has(id))),
-    stopped: names(had.filter((id) => !here.has(id) && !there.has(id))),
-    stayed: names(had.filter((id) => here.has(id))),
+    moved: names(had.filter((id) => !here.includes(id) && there.includes(id))),
+    stopped: names(had.filter((id) => !here.includes(id) && !there.includes(id))),
+    stayed: names(had.filter((id) => here.includes(id))),
   };
 }
 
@@ -197,11 +194,7 @@ function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep
 }
 
 function answerAll(state: AgentState, reply: ApiReply, now: Instant): AgentStep {
-  const askers = state.stopping?.askers ?? [];
-  return inTurn(
-    state,
-    askers.map((to) => (next: AgentState) => answer(next, { to, now }, reply)),
-  );
+  return answerEach(state, { to: state.stopping?.askers ?? [], now }, reply);
 }
 
 /** Copies of a clone are managed or not, each by itself. */

@@ -1,4 +1,4 @@
-/** The first look at what is already active on this node. */
+/** The survey: probes at the agent's start that find the resources already active on this node. */
 
 import type { Instant } from "../../base/index.ts";
 import { listPrimitives, type OperationOrder } from "../../model/index.ts";
@@ -12,18 +12,14 @@ import { instanceIds } from "./clone-instances.ts";
 import { viewOf } from "./effective-values.ts";
 import { beginOperation } from "./local-operations.ts";
 
-/**
- * Longest time for which a node looks at what is active on it before it goes on without the rest.
- */
+/** Longest wait for these probes. */
 const SURVEY_MAX_MS = 5000;
 
-/**
- * At its start the node looks at what is already active on it, before it says hello to the peer.
- */
+/** Begins or ends the survey. It comes before the hello to the peer. */
 export function settleSurvey(state: AgentState, now: Instant): AgentStep {
   if (state.survey === "done") return nothing(state);
   if (state.survey === "running") return endSurvey(state, now);
-  // Not before the heartbeat process is there: an address found here is renewed through it.
+  // It waits for the heartbeat process, which renews the lease of any address that is found.
   if (state.ring === null) return nothing(state);
   const unmanaged = listUnmanaged(state, now);
   const view = viewOf(state, now);

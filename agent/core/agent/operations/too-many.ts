@@ -10,7 +10,7 @@ export function listTooMany({ cib, localHistory }: AgentState): readonly Resourc
     .map(({ resource }) => resource);
 }
 
-/** True when the other node would do harm by running the same meanwhile. */
+/** True when a second active copy would do harm. */
 function mayBeTooMany(cib: Cib, entry: ResourceHistory): boolean {
   return isExclusive(cib, entry) || !isForEveryNode(cib, entry.resource);
 }

@@ -18,8 +18,8 @@ interface OfAddress extends Pick<OperationOrder, "resource" | "operation"> {
 }
 
 /**
- * The same actions, without the orders between stops and handovers of different addresses. All else
- * waits for what it waited for before, directly or through others.
+ * The same actions, without the orders between stops and handovers of different addresses. Every
+ * other direct or indirect order is kept.
  */
 export function addressesAtOnce(actions: readonly Action[]): readonly Action[] {
   const leaving = listLeaving(actions);
@@ -49,7 +49,7 @@ function withoutOrders(
 ): readonly Action[] {
   const points = new Set(actions.filter(({ task }) => task.kind === "point").map(({ id }) => id));
   const isOther = (id: number): boolean => !addressOf.has(id) && !points.has(id);
-  // By action, all that it waits for, as far back as the nearest other actions.
+  // For each action its predecessors, back to the nearest actions that are not about addresses.
   const reach = new Map<number, ReadonlySet<number>>();
   const reachOf = (id: number): Iterable<number> => reach.get(id) ?? [];
   // An action waits for earlier ones only.
@@ -94,7 +94,7 @@ function limitHandovers(
   });
 }
 
-/** By action, the place in the list of the last handover whose beginning it waits for; -1: none. */
+/** For each action, the index of the last handover whose start it waits for; -1: none. */
 function findLastHandovers(
   actions: readonly Action[],
   begins: readonly OfAddress[],

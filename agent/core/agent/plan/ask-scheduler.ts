@@ -60,13 +60,12 @@ export function placementsOf(state: AgentState, now: Instant): Transition["place
 }
 
 /**
- * Lists what the configuration takes out of the cluster's hands on either node, so that no peer
- * takes it over. A resource that is unmanaged only because its node is in maintenance does not
- * count.
+ * Lists the resources that the configuration leaves unmanaged on both nodes, so that neither takes
+ * them over. A resource that is unmanaged only because its node is in maintenance does not count.
  */
 export function listUnmanaged(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
   const input = schedulerInput(state, now);
-  // The maintenance of a node counts for what runs there: so it is asked as if nothing ran.
+  // Maintenance of a node affects only what runs there, so the histories are left out.
   const histories = input.histories.map(({ node }) => emptyHistory(node));
   const states = describePresent({ ...input, histories });
   return new Set(states.filter(({ isManaged }) => !isManaged).map(({ resource }) => resource));

@@ -19,7 +19,7 @@ export interface PlanPart {
   readonly isPlanDue: boolean;
   /** Starts that are no longer awaited. */
   readonly slowStarts: readonly SlowStart[];
-  /** Plans in the present span of time, and the end of the rest that follows too many. */
+  /** The number of recent plans, and the end of the pause that follows too many. */
   readonly planRate: {
     readonly at: Instant;
     readonly count: number;

@@ -32,10 +32,10 @@ import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
 import { startsBehind, startsForPeer } from "./starts-together.ts";
 import { wordsOfDecisions } from "./words-of-decisions.ts";
 
-/** Plans in one span before planning rests: a plan that comes to nothing must not spin. */
+/** Most plans in one period before a pause: a plan without effect must not loop. */
 const PLANS_IN_SPAN_MAX = 32;
 
-/** Length of that span, and of the rest that follows too many plans, in milliseconds. */
+/** Length of that period, and of the pause, in milliseconds. */
 const PLAN_REST_MS = 1000;
 
 /** Goes on with the walk, and plans when that is due and nothing is under way. */
@@ -53,7 +53,7 @@ export function planDeadline(state: AgentState, now: Instant): Instant | null {
   if (!isDcHere(state)) return null;
   if (state.walk !== null) return slowStartDeadline(state, now);
   const restsUntilAt = state.isPlanDue ? state.planRate.restsUntilAt : null;
-  // A plan that is due but may not be made yet waits for an event: its time would wake for nothing.
+  // A plan that is overdue but not allowed yet waits for an event; a timer would fire for nothing.
   return earliest(
     [state.plan?.recheckAt ?? null, restsUntilAt, avoidedUntil(state)].filter(
       (at) => at !== null && at > now,
@@ -64,17 +64,16 @@ export function planDeadline(state: AgentState, now: Instant): Instant | null {
 function mayPlan(state: AgentState, now: Instant): boolean {
   const isReady = state.survey === "done" && !state.isDropping && isMeetingOver(state);
   if (now < state.planRate.restsUntilAt) return false;
-  // A plan of a standby made now would be out of date at once, and hold up the takeover.
+  // A plan that a standby made now would be out of date at once, and delay the takeover.
   const isEarly = isAboutToDecide(state.arbitration, now);
   if (isEarly && !isServing(state, state.localHistory)) return false;
   return isReady && state.ring !== null && !isStartDoubtful(state, now);
 }
 
 /**
- * True while a lone node that has just started, or was outside of the ring, must not act: it waits
- * for its peer, or an address of the configuration answers on the service network, because it is
- * held by a host that this node cannot hear. The same holds for a node that may keep nothing, as
- * the witness says.
+ * True while a node without its peer must not act. It has just started or was evicted, and an
+ * address may be held by a host that it cannot hear. Or it still waits for the peer, or lacks the
+ * witness's consent.
  */
 export function isStartDoubtful(state: AgentState, now: Instant): boolean {
   if (hasPeer(state)) return false;
@@ -143,8 +142,8 @@ function dispatch(state: AgentState, action: Action, now: Instant): AgentStep {
   if (isCarriedOutHere(state, action)) {
     return runTask(state, action, { transitionId, from: "here", now });
   }
-  // A node that is to be fenced goes on waiting until somebody is there who can do it. If the peer
-  // may take over meanwhile, it has to be reset by its watchdog.
+  // Without the peer nothing can fence this node, so the action waits. If the peer may take over
+  // meanwhile, this host resets itself by its watchdog.
   if (!hasPeer(state)) {
     const isOwn = action.node === state.identity.local.name;
     const isHeld = decidePresence(state.arbitration) === "held";

@@ -1,7 +1,6 @@
 /**
- * A server that runs on both nodes and takes long to start on one: what waits there for it goes to
- * the node whose copy works. Without that, an address would be away for as long as the start may
- * take.
+ * If a cloned server starts slowly on one node, the resources that wait for it go to the node whose
+ * copy works. Otherwise the address would be down for the whole start.
  */
 import { earliest, type Instant } from "../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
@@ -38,8 +37,8 @@ export function slowStartDeadline(state: AgentState, now: Instant): Instant | nu
 }
 
 /**
- * The history without the starts that are no longer awaited: as far as the next plan is concerned
- * the copy is stopped, or all that depends on it would wait until it is.
+ * The history without the starts that are no longer awaited. The next plan has to see the copy as
+ * stopped, or everything that depends on it would wait for its stop.
  */
 export function withoutSlowStarts(
   { slowStarts, identity }: Pick<AgentState, "slowStarts" | "identity">,
@@ -93,7 +92,7 @@ function passOne(state: AgentState, { action, resource }: Start): AgentState {
   };
 }
 
-/** True when something that has to be beside a copy waits for this one. */
+/** True when a resource that is colocated with the clone waits for this start. */
 function isWaitedFor({ cib }: AgentState, walk: Walk, { id, node, task }: Action): boolean {
   const resource = task.kind === "operation" ? task.order.resource : "";
   const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "")?.clone;

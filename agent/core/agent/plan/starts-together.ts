@@ -11,7 +11,7 @@ import type { AgentState } from "../state.ts";
 /** Longest JSON of the starts in one message: each character may take three bytes. */
 const STARTS_CHARACTERS_MAX = TEXT_BYTES_MAX / 4;
 
-/** Starts on a node that can be handed over behind the actions that are ready. */
+/** Starts of addresses on a node that can be queued behind the actions that are ready. */
 export function startsBehind(walk: Walk, ready: readonly Action[], node: NodeName): Action[] {
   return actionsBehind(walk, ready, (action) => isAddressStart(action, node)).map(startBehind);
 }

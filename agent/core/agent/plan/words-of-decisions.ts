@@ -11,7 +11,7 @@ export function wordsOfDecisions(
 ): string {
   const ranThere = ({ resource, to }: Decision): boolean =>
     before.some((one) => one.resource === resource && one.activeOn.some((node) => node === to));
-  // After a cleanup nothing is known of a resource that runs: it is looked at, and not started.
+  // After a cleanup nothing is known of a resource that runs: it is probed, not started.
   const isLookedAt = (decision: Decision): boolean =>
     ranThere(decision) && actions.some((action) => isProbeOf(action, decision.resource ?? ""));
   return decisions

@@ -3,7 +3,7 @@ import { decideQuorum, type Quorum } from "../../quorum/index.ts";
 import type { AgentState } from "../state.ts";
 import { hasPeer } from "./ring-part.ts";
 
-/** The count of the votes as things stand. */
+/** The present votes, and whether they make a quorum. */
 export function countVotes(state: AgentState, now: Instant): Quorum {
   const { config, startedAt } = state.identity;
   return decideQuorum(

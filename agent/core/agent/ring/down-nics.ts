@@ -12,12 +12,12 @@ export interface DownNic {
   readonly downAt: Instant;
 }
 
-/** Interfaces that are remembered: those of containers come and go under ever new names. */
+/** Most interfaces that are remembered: those of containers come and go under new names. */
 export const DOWN_NICS_MAX = 64;
 
 /**
- * A network interface has lost its carrier, or has it again. Each is remembered, because it is told
- * only once, and an address may be configured on it later.
+ * A network interface has lost its carrier, or has it again. Every interface is remembered, because
+ * the kernel reports it only once, and an address may be configured on it later.
  */
 export function noteNic(
   state: AgentState,
@@ -36,7 +36,7 @@ export function noteNic(
   return { ...state, downNics: more.toSpliced(Math.max(0, oldest), 1) };
 }
 
-/** Those on which an address is configured. */
+/** The interfaces without a carrier on which an address is configured. */
 export function listDeadNics(state: AgentState, now: Instant): readonly DownNic[] {
   if (state.downNics.length === 0) return [];
   const configured = listConfigured(state, now);
@@ -52,7 +52,10 @@ export function findNic(
   return nic === "" ? addressNics.get(id) : nic;
 }
 
-/** An address is there. It stays noted: on this host it would be there again. */
+/**
+ * Notes the interface on which an address was found. The note stays, because the address would
+ * return to the same one.
+ */
 export function noteAddress(
   state: AgentState,
   { resource, nic }: { readonly resource: ResourceId; readonly nic: string },

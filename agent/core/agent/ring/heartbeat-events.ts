@@ -66,10 +66,7 @@ export function acceptHeartbeat(
   }
 }
 
-/**
- * Notes packets that cannot be believed; a peer with a protocol that this release does not speak is
- * logged once.
- */
+/** Notes refused packets. A peer whose protocol this release does not speak is logged once. */
 function noteRefused(
   state: AgentState,
   { refused, ours }: HeartbeatReport & { readonly kind: "packetsRefused" },

@@ -1,7 +1,7 @@
 /**
- * Addresses that this node has let go of by itself: it stood still for too long, its agent hung, or
- * it gave way to the peer. Their monitors then find them gone. That is not a failure of the
- * address, and must not bar this node from it when the peer is lost as well.
+ * Addresses that this node has released by itself: it was paused for too long, its agent hung, or
+ * it gave way to the peer. Their monitors then find them gone. That is no failure of the address,
+ * and must not ban it from this node when the peer is lost as well.
  */
 import { isAddressAgent, type OperationOrder } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";

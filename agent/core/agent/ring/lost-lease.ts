@@ -8,8 +8,8 @@ import type { AgentState, AgentStep } from "../state.ts";
 import { noteLetGo, wasLetGo } from "./let-go.ts";
 
 /**
- * Notes an address that was let go. If the heartbeat process alone stood still, the monitor has
- * found it gone before: what was counted for that is taken back.
+ * Notes a released address. If only the heartbeat process was paused, the monitor has already found
+ * the address gone, and that failure is taken back.
  */
 export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentStep {
   const noted = noteLetGo(state, ip);

@@ -17,7 +17,7 @@ import {
 import { cibForPeer, digestNewer } from "../changes/older-peer.ts";
 import { forgetUnshared, notePeerLosses } from "../changes/unshared-changes.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
-import { isActive, listActive } from "../operations/active.ts";
+import { listActive, listActiveIds } from "../operations/active.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/peer-history.ts";
 import { planAgain, withPlanDue } from "../plan/plan-again.ts";
@@ -54,22 +54,22 @@ export function greet(state: AgentState, now: Instant): AgentStep {
   return inTurn(greeted, [(next) => send(next, hello, now), (next) => meet(next, now)]);
 }
 
-/** The peer's hello has come. Its release may be another: packets that came are understood. */
+/** Takes in the peer's hello, which may be from another release. */
 export function acceptHello(state: AgentState, hello: Hello, now: Instant): AgentStep {
   const told = notePeerLosses(greetHistory(state, hello, now), []);
   return meet({ ...told, meeting: { ...state.meeting, peerHello: hello } }, now);
 }
 
 /**
- * The peer has the configuration that the DC sent at the beginning of the ring. With a problem it
- * is not on its disk, and so lost there with the next restart.
+ * The peer has the configuration that the DC sent at the beginning of the ring. If it reports a
+ * problem, the configuration is only in its memory and is lost at its next restart.
  */
 export function notePeerSynced(state: AgentState, problem: string | null): AgentStep {
   const shared = problem === null ? forgetUnshared(state) : state;
   return planAgain({ ...shared, meeting: { ...state.meeting, awaitsCib: false } });
 }
 
-/** The DC says what it changed while it was alone; its configuration comes next. */
+/** Takes in the changes that the DC made while it was alone; its configuration comes next. */
 export function noteMadeThere(
   state: AgentState,
   made: readonly ChangeApart[],
@@ -81,18 +81,18 @@ export function noteMadeThere(
 }
 
 /**
- * The peer has dropped what this side keeps. Until then it may have answered for the addresses as
- * well: so they are announced again.
+ * The peer has dropped what this side keeps. Until then it may have answered for the addresses too,
+ * so they are announced again.
  */
 export function notePeerDropped(state: AgentState): AgentStep {
   const noted = withPlanDue({ ...state, meeting: { ...state.meeting, awaitsDrop: false } });
-  const resources = state.localHistory.resources.filter(isActive).map(({ resource }) => resource);
+  const resources = listActiveIds(state.localHistory);
   return resources.length === 0
     ? nothing(noted)
     : perform(noted, { kind: "announceAgain", resources });
 }
 
-/** Says when the nodes take too long to agree: messages may not get through, or a probe hangs. */
+/** Logs when the nodes take too long to agree: messages may not get through, or a probe hangs. */
 export function settleMeeting(state: AgentState, now: Instant): AgentStep {
   const deadline = meetingDeadline(state);
   if (deadline === null || now < deadline) return nothing(state);
@@ -108,7 +108,7 @@ export function settleMeeting(state: AgentState, now: Instant): AgentStep {
   return perform({ ...state, meeting: { ...state.meeting, problem } }, line);
 }
 
-/** Time at which a meeting has taken too long; null: it is over, or that has been said. */
+/** Time at which a meeting has taken too long; null: it is over, or that was logged already. */
 export function meetingDeadline(state: AgentState): Instant | null {
   if (isMeetingOver(state) || state.meeting.problem !== null) return null;
   const limitMs = Math.max(MEETING_MIN_MS, 3 * state.identity.config.tokenTimeoutMs);
@@ -147,7 +147,7 @@ function meet(state: AgentState, now: Instant): AgentStep {
   ]);
 }
 
-/** Sends this DC's configuration, and first what it changed while the peer could not be told. */
+/** Sends the changes that this DC made alone, then its configuration. */
 function shareCib(state: AgentState, now: Instant): AgentStep {
   const cib = cibForPeer(state, state.cib);
   const wallMs = now + state.wallAheadMs;

@@ -1,4 +1,4 @@
-/** Messages of the peer, in order, from the member of this ring. */
+/** Dispatches the peer's messages of this ring, in the order in which they were sent. */
 import { assert, type Instant } from "../../base/index.ts";
 import { receivePacket } from "../../messaging/index.ts";
 import type { Action, MessagePacket } from "../../model/index.ts";
@@ -45,7 +45,7 @@ export function acceptPacket(state: AgentState, packet: MessagePacket, now: Inst
   );
   const ring = state.ring;
   const parts = texts.map((text) => (next: AgentState): AgentStep => {
-    // A message may end the ring for this node: the rest of the packet then belongs to the past.
+    // A message may end the ring for this node: the rest of the packet is then ignored.
     return next.ring === ring ? acceptMessage(next, parseMessage(text), now) : nothing(next);
   });
   const taken = inTurn({ ...state, channel: received.state }, parts);
@@ -112,7 +112,7 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
   }
 }
 
-/** All begin in one step: a start must find those that it is behind still under way. */
+/** All begin in one step, so that each start finds its predecessors still under way. */
 function acceptActions(
   state: AgentState,
   { transitionId, actions }: PeerMessage & { readonly kind: "actions" },

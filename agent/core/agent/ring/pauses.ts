@@ -1,5 +1,5 @@
 /**
- * A node that stood still: both say so for a while, because nothing else explains what followed.
+ * Pauses of a node. Both nodes show them for a while, because nothing else explains what followed.
  */
 import type { Instant } from "../../base/index.ts";
 import { type ClusterFinding, findingOf, type NodeName, type Pause } from "../../model/index.ts";
@@ -8,10 +8,10 @@ import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeer, isMeetingOver } from "./ring-part.ts";
 import { send } from "./send-message.ts";
 
-/** An hour: long enough to be found, and so short that a time of day needs no date. */
+/** An hour is long enough to be noticed, and short enough that a time of day needs no date. */
 const SHOWN_FOR_MS = 3_600_000;
 
-/** This node, or its agent alone, has stood still. */
+/** This node, or only its agent, was paused. */
 export function notePause(state: AgentState, pause: Pause, now: Instant): AgentStep {
   const { gapMs, beganAt, isAgentAlone } = pause;
   const pauses = { ...state.pauses, here: { pause, at: now }, toldIn: null };
@@ -19,7 +19,7 @@ export function notePause(state: AgentState, pause: Pause, now: Instant): AgentS
   return perform({ ...state, pauses }, line);
 }
 
-/** Tells the peer of the last one, as soon as it can be told. */
+/** Reports the last pause to the peer, as soon as the meeting is over. */
 export function settlePauses(state: AgentState, now: Instant): AgentStep {
   const { pauses, ring } = state;
   const { here, toldIn } = pauses;
@@ -29,7 +29,7 @@ export function settlePauses(state: AgentState, now: Instant): AgentStep {
   return send(told, { kind: "stoodStill", pause: here.pause, agoMs: now - here.at }, now);
 }
 
-/** The peer has stood still. */
+/** The peer reports that it was paused. */
 export function acceptPeerPause(
   state: AgentState,
   { pause, agoMs }: { readonly pause: Pause; readonly agoMs: number },

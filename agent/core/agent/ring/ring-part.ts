@@ -1,4 +1,4 @@
-/** The part of the agent's state about the ring: who is in it, and how far the two have met. */
+/** The part of the agent's state about the ring: who is in it, and how far the meeting is. */
 import type { Instant } from "../../base/index.ts";
 import type { KeptChange } from "../../configuration/index.ts";
 import type { Channel } from "../../messaging/index.ts";
@@ -53,7 +53,7 @@ export interface HeartbeatView {
   readonly incarnation: string | null;
   readonly linksUp: readonly boolean[];
   readonly counters: HeartbeatCounters | null;
-  /** Packets that could not be believed since the peer was last heard, and that still come. */
+  /** Packets that were refused since the peer was last heard, and that keep arriving. */
   readonly refused: readonly RefusedPackets[];
   /** Protocol versions of this release; null: the heartbeat process has not said yet. */
   readonly speaks: ProtocolVersions | null;
@@ -82,7 +82,7 @@ export interface RingPart {
   readonly downNics: readonly DownNic[];
   /** The network interface on which each address was found when it was here last. */
   readonly addressNics: ReadonlyMap<ResourceId, string>;
-  /** Addresses that this node has let go of by itself, and has not had again. */
+  /** Addresses that this node has released by itself, and has not held since. */
   readonly letGo: readonly string[];
   /** Times of the last few unannounced ends of the peer's agent. */
   readonly peerEnds: readonly Instant[];
@@ -120,7 +120,7 @@ export function initialRing(now: Instant): RingPart {
   };
 }
 
-/** No hello has been said in this ring. */
+/** A meeting in which no hello has been sent yet. */
 export function newMeeting(now: Instant): Meeting {
   return {
     beganAt: now,

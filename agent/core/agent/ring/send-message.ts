@@ -7,7 +7,8 @@ import { log, nothing, perform } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
 /**
- * Sends a message to the peer; without a peer it is dropped, because the next hello says it all.
+ * Sends a message to the peer; without a peer it is dropped, because the next hello has the whole
+ * state.
  */
 export function send(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
   if (state.channel === null) return nothing(state);

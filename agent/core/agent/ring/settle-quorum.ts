@@ -1,4 +1,4 @@
-/** Reactions to a change of the votes, or to a person's order to go on without them. */
+/** Reactions to a change of the votes, and to an operator's order to go on without them. */
 import type { Instant } from "../../base/index.ts";
 import { log, nothing, perform } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
@@ -8,7 +8,10 @@ import { overruleWitness } from "../takeover/witness-events.ts";
 import { countVotes } from "./count-votes.ts";
 import { hasPeer } from "./ring-part.ts";
 
-/** A lone start waits for its peer; when the wait ends, the addresses are asked for again. */
+/**
+ * Notes a change of quorum. When a node that started alone stops waiting for its peer, the
+ * addresses are probed again.
+ */
 export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   const quorum = countVotes(state, now);
   if (quorum.isQuorate === state.wasQuorate) return nothing(state);
@@ -19,7 +22,7 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   return perform(doubtPeer(changed, { reason: "started", hasPeerReleased: false }, now), line);
 }
 
-/** A person says that the other node is off: this one need not wait for it. */
+/** An operator confirms that the other node is off, so this one need not wait for it. */
 export function unblockQuorum(state: AgentState): AgentState {
   return { ...overruleWitness(state), wasUnblocked: true };
 }

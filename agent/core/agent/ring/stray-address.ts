@@ -3,13 +3,13 @@ import type { Instant } from "../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { inTurn, log, nothing, perform } from "../effects.ts";
-import { hasSucceeded, newestRecord } from "../operations/active.ts";
+import { hasSucceeded, newestRecordOf } from "../operations/active.ts";
 import { dropResources } from "../operations/drop-resources.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeer, isMeetingOver } from "./ring-part.ts";
 
-/** Parts of the state that decide whether an address is one too many. */
+/** Parts of the state that decide whether an address is a stray one. */
 const GROUNDS = [
   "cib",
   "downNics",
@@ -30,8 +30,8 @@ export interface SeenAddress {
 }
 
 /**
- * Removes the address when it surely is one too many; the peer, which is told of the end of each
- * such drop, announces it again. Where that is not sure it stays: see docs/decisions/0023.
+ * Removes the address if it is surely a stray one. The peer is told when the drop has ended, and
+ * announces it again. In doubt the address stays: see docs/decisions/0023.
  */
 export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant): AgentStep {
   if (!isStray(state, seen, now)) return nothing(state);
@@ -39,7 +39,7 @@ export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant
   const runsOn = state.identity.peer.name;
   const line = log("warning", "strayAddress", { resource, ip, nic, runsOn });
   return inTurn(state, [
-    // Two hosts may answer until it has gone: that waits for no log, no message and no stop.
+    // Two hosts may answer until it is gone, so this comes before the log and the stop.
     (next) => perform(next, { kind: "removeStray", ip, prefixLength, nic }),
     (next) => perform(next, line),
     (next) => dropResources(next, [resource], now),
@@ -72,9 +72,9 @@ function isStray(state: AgentState, { resource, ip, nic }: SeenAddress, now: Ins
 }
 
 /**
- * The peer is not a member, and still answers for this address. A node that has not met it since
- * the start knows neither its hardware addresses nor what it runs: whoever answers counts as the
- * peer.
+ * The peer is not a member, and still answers for this address. If the nodes have not met since
+ * this agent started, the peer's hardware addresses are unknown, and any host that answers counts
+ * as the peer.
  */
 function isAnsweredByPeer(
   { arbitration, inspections, wereBothSeen }: AgentState,
@@ -85,9 +85,8 @@ function isAnsweredByPeer(
   return arbitration.answers.some((answer) => answer.ip === ip && isOfPeer(answer.answeredBy));
 }
 
-/** The peer's last word is that it runs there, not that it is being started, moved or stopped. */
+/** True when the peer last reported it as running, not as being started, moved or stopped. */
 function isSurelyStarted({ peerHistory }: AgentState, resource: ResourceId): boolean {
-  const history = peerHistory.resources.find((one) => one.resource === resource);
-  const newest = history === undefined ? null : newestRecord(history);
+  const newest = newestRecordOf(peerHistory, resource);
   return newest !== null && hasSucceeded(newest);
 }

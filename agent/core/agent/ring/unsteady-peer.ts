@@ -1,7 +1,6 @@
 /**
- * A peer whose agent ends again and again, and is back each time: what runs there goes on, but is
- * never monitored for long enough to notice that it fails. So it leaves that node until the agent
- * has kept running for a while.
+ * A peer whose agent keeps crashing and restarting. Its resources keep running, but are never
+ * monitored for long enough to notice a failure. So they leave that node until its agent is stable.
  */
 import type { Instant } from "../../base/index.ts";
 import {
@@ -19,7 +18,7 @@ import { hasPeer } from "./ring-part.ts";
 /** This many ends within that time are not an accident. */
 const ENDS = 5;
 const WITHIN_MS = 10_000;
-/** Time without another one after which the node counts as steady again. */
+/** Time without another end after which the node counts as steady again. */
 const AVOIDED_FOR_MS = 60_000;
 
 /** The times of the last ends, with this one if only the peer's agent is gone. */
@@ -60,7 +59,7 @@ export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
     });
 }
 
-/** Says why nothing runs there. */
+/** A finding that explains why resources avoid the peer. */
 export function explainUnsteadyPeer(state: AgentState): readonly ClusterFinding[] {
   if (avoidedUntil(state) === null || !hasPeer(state)) return [];
   const { name } = state.identity.peer;

@@ -1,4 +1,4 @@
-/** Nodes that could not be fenced, as people are told before one of them is lost. */
+/** Findings about nodes that could not be fenced, shown before one of them is lost. */
 import type { Instant } from "../../base/index.ts";
 import { type ClusterFinding, findingOf, type NodeName } from "../../model/index.ts";
 import { isStonithEnabled } from "../fencing/self-fencing.ts";

@@ -1,4 +1,4 @@
-/** Finds what is wrong with the two hosts, whatever runs there. */
+/** Finds problems of the two hosts that do not depend on what runs there. */
 import { copyCommand, findShortages } from "../../inspection/index.ts";
 import {
   AUTHKEY_CHANGED,
@@ -72,7 +72,7 @@ function findStrays(state: AgentState, { node, known, history }: KnownHost) {
     );
 }
 
-/** The files of the other node are good for this one too. */
+/** Finds damaged or changed cluster files. The other node's copies can replace them. */
 function findClusterFiles(
   state: AgentState,
   { node, known }: KnownHost,
@@ -98,8 +98,8 @@ function findClusterFiles(
 }
 
 /**
- * The command by which the agent takes good files that were changed; null: they are not good. Where
- * the agents run with different ones, the other one has been restarted already.
+ * The command that makes the agent use valid files that were changed; null: they are not valid. If
+ * the agents run with different files, the other one has been restarted already.
  */
 function useFiles(state: AgentState, node: string, problem: string): string | null {
   if (problem !== CLUSTER_FILE_CHANGED && problem !== AUTHKEY_CHANGED) return null;
@@ -126,8 +126,8 @@ function findFullFolder({ node, known }: KnownHost): readonly ClusterFinding[] {
 }
 
 /**
- * The disk of a state folder that cannot be written is named with it, and left out here. A log that
- * cannot be written affects nothing by itself, but its disk may be that of the servers too.
+ * Finds shortages. The disk of an unwritable state folder has its own finding and is left out. That
+ * of the log is not, because the servers may share it.
  */
 function findLittleLeft({ node, known, facts }: KnownHost): readonly ClusterFinding[] {
   const { stateFolder = "" } = known?.inspection.host ?? {};
@@ -154,8 +154,8 @@ function renderGap(ms: number): string {
 }
 
 /**
- * A name may mean any address of its node, such as that of a network for administration; one that
- * the node does not have leads ssh and people to another machine.
+ * Finds wrong entries in /etc/hosts. A name may resolve to any address of its node, such as one for
+ * administration. Any other address leads ssh and people to another machine.
  */
 function findNames(
   { identity }: AgentState,

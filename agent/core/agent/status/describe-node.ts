@@ -1,7 +1,8 @@
 /** This node in one line, for the supervisor that started it. */
+
 import type { Instant } from "../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
-import { isActive } from "../operations/active.ts";
+import { listActiveIds } from "../operations/active.ts";
 import { nodeAttributes } from "../operations/node-attributes.ts";
 import { describeLeave } from "../operations/stopping.ts";
 import { countVotes } from "../ring/count-votes.ts";
@@ -9,13 +10,12 @@ import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 import { explainLoss } from "./describe-loss.ts";
 
-/** A start that takes longer counts as over: whoever waits for it should see what holds it up. */
+/** A start that takes longer counts as over, so that whoever waits for it sees what holds it up. */
 const START_MAX_MS = 30_000;
 
 /**
- * True once this node has joined its peer, or knows that it is alone: it has looked at what runs
- * here, and has agreed with the peer, or has heard none for a token timeout. A meeting that stalls
- * is no reason to wait for longer, nor is anything else after 30 s.
+ * True once the survey is done, and this node has either met its peer or not heard it for a token
+ * timeout. A stalled meeting also ends the wait, and so does `START_MAX_MS`.
  */
 export function isSettled(state: AgentState, now: Instant): boolean {
   const { config, startedAt } = state.identity;
@@ -51,7 +51,7 @@ function describeStart(state: AgentState): string {
 }
 
 function describeOwn(state: AgentState): string {
-  const active = state.localHistory.resources.filter(isActive).map(({ resource }) => resource);
+  const active = listActiveIds(state.localHistory);
   const attributes = nodeAttributes(state, state.identity.local.name);
   if (active.length > 0) return `runs ${active.join(" ")}`;
   return readBoolean(attributes, "standby", false) ? "in standby" : "runs nothing";

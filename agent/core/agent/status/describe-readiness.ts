@@ -22,7 +22,7 @@ import { findWitnessTrouble } from "./describe-witness.ts";
 import { findForbidden } from "./find-forbidden.ts";
 import { whyNothingStarts } from "./why-nothing-starts.ts";
 
-/** A node looks at itself every half minute; what it said longer ago than this no longer counts. */
+/** A node inspects itself every half minute; a result older than this no longer counts. */
 const STALE_AFTER_MS = 120_000;
 /** Differences that a status lists: more of them mean another installation, not drift. */
 const DIFFERENCES_MAX = 200;
@@ -55,7 +55,7 @@ export function describeReadiness(
 interface Standby {
   readonly node: NodeStatus;
   readonly missing: readonly ResourceStatus[];
-  /** Those of them that somebody took out of the cluster's hands. */
+  /** Those of them that are unmanaged or in maintenance. */
   readonly loose: readonly ResourceStatus[];
   readonly plan: Transition;
 }
@@ -108,9 +108,7 @@ function findSlow(state: AgentState, node: string, now: Instant): ReadinessStatu
     }));
 }
 
-/**
- * Resources that the cluster was told to leave alone start nowhere else when their node is lost.
- */
+/** Unmanaged resources are not started elsewhere when their node is lost. */
 function findUnmanaged({ loose }: Standby): ReadinessStatus["findings"] {
   return loose.map(({ id, isInMaintenance }) => ({
     resource: withoutNumber(id),
@@ -120,7 +118,7 @@ function findUnmanaged({ loose }: Standby): ReadinessStatus["findings"] {
   }));
 }
 
-/** The last look may have been at resources that were deleted since. */
+/** The last inspection may include resources that were deleted since. */
 function listFindings(
   { cib }: AgentState,
   { inspection }: KnownInspection,

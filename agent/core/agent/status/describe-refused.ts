@@ -1,4 +1,4 @@
-/** Packets that come and cannot be believed: who sends them, and what to do about it. */
+/** Refused packets: who sends them, and what to do about it. */
 import { copyCommand } from "../../inspection/index.ts";
 import {
   AUTHKEY_CHANGED,
@@ -10,8 +10,7 @@ import type { AgentState } from "../state.ts";
 import { describeVersions, findPeerVersions, renderVersions } from "./describe-versions.ts";
 
 /**
- * One finding for each sender and cause, the peer's own first. Addresses can be forged, like all
- * else.
+ * One finding for each sender and cause, the peer's own first. A sender's address may be forged.
  */
 export function explainRefused(state: AgentState): readonly ClusterFinding[] {
   const { heartbeat, identity } = state;
@@ -74,7 +73,7 @@ function describeOfPeer({ cause, from, count, versions }: RefusedPackets, peer: 
       return `${renderCount(count)} of protocol ${renderOf(versions)} came ${sender}`;
     case "malformed":
       return `${renderCount(count)} in an unknown format came ${sender}`;
-    default: // Late and repeated packets are the network's.
+    default: // Late and repeated packets are normal.
       return "";
   }
 }

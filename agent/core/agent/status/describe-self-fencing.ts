@@ -1,4 +1,4 @@
-/** The watchdogs of both hosts, and what they keep this node from doing, as people are told. */
+/** Status and findings about the watchdogs of both hosts. */
 import { isPeerSilent } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
 import {
@@ -31,7 +31,7 @@ export function describeWatchdogs(state: AgentState): WatchdogsStatus | null {
 
 const UNKNOWN: WatchdogFacts = { timeoutMs: 0, problem: "not known yet" };
 
-/** Its part in what is covered: the wait for a lost node, -1: without end; null: none is used. */
+/** The wait for a lost node, for the coverage; -1: without end; null: watchdogs are not used. */
 export function watchdogCoverage(state: AgentState): number | null {
   return usesWatchdog(state) ? longestWaitMs(state) : null;
 }
@@ -70,7 +70,7 @@ export function explainResetHold(state: AgentState, now: Instant): string | null
   return `its watchdog may need another ${seconds} s to reset it`;
 }
 
-/** Tells people of trouble with a watchdog before it is needed, and of a reset while it happens. */
+/** Findings about a watchdog that does not work, and about a reset in progress. */
 export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
   if (!usesWatchdog(state)) return [];
   const { selfFencing, identity } = state;
@@ -99,7 +99,7 @@ export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
   ];
 }
 
-/** Finds what keeps a node from taking over now, in the words of readiness. */
+/** Readiness findings about watchdogs that would delay or block a takeover by this node. */
 export function findWatchdogTrouble(state: AgentState, node: string): ReadinessStatus["findings"] {
   if (!usesWatchdog(state)) return [];
   const other = listWatchdogs(state).find((each) => each.node !== node);

@@ -12,6 +12,7 @@ import {
   explainOwnConstraints,
   type FailcountStatus,
   type FailureStatus,
+  INFINITY_SCORE,
   type LinkStatus,
   listPrimitives,
   type NodeHistory,
@@ -330,7 +331,7 @@ type Shown = Pick<
   "operation" | "intervalMs" | "callId" | "outcome" | "changedAtWallMs" | "ranForMs" | "ranAs"
 >;
 
-/** A reload is called so, although it counts as a start. */
+/** A reload is shown as a reload, although it counts as a start. */
 function nameOf({ operation, ranAs }: Shown): string {
   return ranAs ?? operation;
 }
@@ -356,10 +357,8 @@ function listFailcounts(state: AgentState, now: Instant): readonly FailcountStat
   return histories(state).flatMap(({ node, failcounts }) =>
     sortedText(new Set(failcounts.map((entry) => entry.resource))).map((resource) => {
       const own = failcounts.filter((entry) => entry.resource === resource);
-      const count = Math.min(
-        own.reduce((sum, entry) => sum + entry.count, 0),
-        1_000_000,
-      );
+      const total = own.reduce((sum, entry) => sum + entry.count, 0);
+      const count = Math.min(total, INFINITY_SCORE);
       const lastFailureWallMs = Math.max(...own.map((entry) => entry.lastFailureAtWallMs));
       return {
         resource,
@@ -400,7 +399,7 @@ function describePending(state: AgentState, plan: Transition): readonly string[]
   return [...survey, ...meeting, ...drop, ...begun, ...new Set(planned), ...commit, ...stopping];
 }
 
-/** Lists what a node has begun: every node is told of it, not only the DC. */
+/** Lists the operations under way on a node; both nodes know them, not only the DC. */
 function listRunning({ node, resources }: NodeHistory): readonly string[] {
   return resources.flatMap(({ resource, records }) =>
     records

@@ -11,8 +11,8 @@ import {
 } from "../../model/index.ts";
 
 /**
- * One finding for each such resource. What is unmanaged is told as that, and a fence device is
- * asked by readiness.
+ * One finding for each such resource. Unmanaged resources have their own finding, and the readiness
+ * check tests fence devices.
  */
 export function explainUnmonitored(
   cib: Cib,

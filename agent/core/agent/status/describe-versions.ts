@@ -2,8 +2,8 @@ import type { ProtocolVersions, RefusedPackets } from "../../model/index.ts";
 import type { Identity } from "../state.ts";
 
 /**
- * A peer of another release sends several tokens a second. A header can be forged, and chance can
- * change a byte: fewer packets than this tell nothing of its release.
+ * A peer of another release sends several tokens a second. A single header may be forged or
+ * damaged, so fewer packets than this prove nothing.
  */
 const PACKETS_MIN = 3;
 

@@ -1,4 +1,4 @@
-/** Lists what is not as it should be, in sentences, most urgent first. */
+/** Findings about the cluster's own state, most urgent first. */
 
 import { decidePresence, explainHold } from "../../arbitration/index.ts";
 import { type Instant, OCF_STATUS, sortedText } from "../../base/index.ts";
@@ -72,7 +72,7 @@ function explainPeer(state: AgentState, now: Instant): readonly ClusterFinding[]
   const what = `${loss}; ${explainProspect(state)}`;
   const held = holding === null ? "" : `. resources of ${peer} are not taken over: ${holding}`;
   const isDeaf = state.arbitration.peerVoice === "deaf";
-  // Whatever it said when it left: a node that is heard again runs.
+  // A node that is heard again is running, even if it said goodbye.
   const hasLeft = reason === "goodbye" && !isPeerRefused(state) && !isDeaf;
   const away = {
     summary: `offline node: ${peer}`,
@@ -137,7 +137,9 @@ function explainFencing(state: AgentState): string | null {
   );
 }
 
-/** A peer that is only not heard may live, and then it takes over what stops answering. */
+/**
+ * Says what happens if this node fails too. A silent peer may be alive, and would then take over.
+ */
 function explainProspect(state: AgentState): string {
   const { ring, identity, arbitration, witness } = state;
   const none = "nothing can take over if this node fails";
@@ -153,7 +155,7 @@ function explainProspect(state: AgentState): string {
   );
 }
 
-/** Lists what the peer was not told to stop: it may still run there. */
+/** Lists the unmanaged resources that the peer left running. */
 function explainLeft({ peerHistory, identity }: AgentState): readonly ClusterFinding[] {
   const peer = identity.peer.name;
   return peerHistory.resources
@@ -226,7 +228,7 @@ function explainQuorum(state: AgentState, now: Instant): readonly ClusterFinding
 }
 
 /**
- * Lists what works, but not fully, such as a balancer whose members are down; in the agent's words.
+ * Lists degraded resources, such as a balancer whose members are down, with the monitor's reason.
  */
 function explainDegraded(state: AgentState): readonly ClusterFinding[] {
   return [state.localHistory, state.peerHistory].flatMap(({ node, resources }) =>
@@ -321,7 +323,7 @@ function explainHeartbeat(state: AgentState): readonly ClusterFinding[] {
   return [...down, ...realtime];
 }
 
-/** Lists what people have left by a move or a ban: it still holds, and is easily forgotten. */
+/** Lists the constraints left by `move` or `ban`: they still apply, and are easily forgotten. */
 function explainLeftovers({ cib }: AgentState): readonly ClusterFinding[] {
   const ids = cib.constraints
     .filter(({ id }) => id.startsWith("cli-prefer-") || id.startsWith("cli-ban-"))

@@ -1,4 +1,4 @@
-/** The witness, and what it keeps this node from doing, for people and programs. */
+/** Status and findings about the witness. */
 import { isPeerSilent } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
 import {
@@ -39,7 +39,7 @@ export function describeWitness(state: AgentState): WitnessStatus | null {
   };
 }
 
-/** Its part in what is covered; null: there is none. */
+/** The facts about the witness that the coverage needs; null: there is none. */
 export function witnessCoverage({ witness, identity }: AgentState) {
   if (witness === null) return null;
   const { tokenTimeoutMs } = identity.config;
@@ -75,7 +75,7 @@ function explainRight(witness: Witness, now: Instant): string {
   return "the witness is being asked";
 }
 
-/** Tells people of trouble with the witness, before it is needed and when it is. */
+/** Findings about a witness that is silent, or that withholds its consent. */
 export function explainWitness(state: AgentState, now: Instant): readonly ClusterFinding[] {
   const witness = witnessInForce(state);
   if (witness === null) return [];
@@ -103,7 +103,7 @@ export function explainWitness(state: AgentState, now: Instant): readonly Cluste
   return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
 }
 
-/** Finds what keeps a node from taking over now, in the words of readiness. */
+/** Readiness findings about a witness that would block a takeover by this node. */
 export function findWitnessTrouble(
   state: AgentState,
   node: string,
@@ -119,7 +119,7 @@ export function findWitnessTrouble(
   const isSilent = trouble !== null || (!isHere && isPeerSilent);
   if (!isSilent) return [];
   const { local } = state.identity;
-  // What this node does not read itself, it cannot know of the other one.
+  // If this node cannot read the witness, it cannot know whether the other one can.
   const doubt = node === local.name ? "" : `, so whether it answers ${node} is unknown`;
   const problem =
     trouble === null ? `does not answer ${node}` : `does not answer ${local.name}${doubt}`;

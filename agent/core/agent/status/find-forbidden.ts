@@ -21,7 +21,7 @@ import type { AgentState } from "../state.ts";
 
 type Findings = ReadinessStatus["findings"];
 
-/** Causes that stay when the other node is lost; company comes along then. */
+/** Causes that remain when the other node is lost. Colocation does not: the partner moves too. */
 const LASTING: readonly PlaceCause["kind"][] = ["failure", "constraint", "capacity"];
 
 /** A node, the primitives that it might have to start, and the present plan. */
@@ -33,7 +33,7 @@ export interface Candidate {
 
 /** Finds what could not run on the node if the other one were lost now, whatever is on the disk. */
 export function findForbidden(state: AgentState, candidate: Candidate, now: Instant): Findings {
-  // While something moves, the agent has no time for a second plan that may find nothing.
+  // During a move the agent has no time for a second plan that may find nothing.
   const isStable = candidate.plan.decisions.every((one) => one.what === "leave" || one.isBlocked);
   if (candidate.ids.size === 0 || (!isStable && listForbidden(candidate).length === 0)) return [];
   const input = inputAlone(state, candidate.node, now);
@@ -43,7 +43,7 @@ export function findForbidden(state: AgentState, candidate: Candidate, now: Inst
   const findings = new Map<string, Findings[number]>();
   for (const { resource, cause } of forbidden) {
     const remedy = remedyOf(state, { resource, cause, node: candidate.node });
-    // Of failures the first cause says what happened, and the others that it counts.
+    // For a failure only the first cause is shown: it says what happened.
     const key = `${resource} ${cause.kind === "failure" ? "" : cause.text}`;
     if (remedy === null || findings.has(key)) continue;
     const problem = forbiddenBy(cause.text);
@@ -124,7 +124,7 @@ function inputAlone(state: AgentState, node: NodeName, now: Instant): SchedulerI
   };
 }
 
-/** Null: the look at the node has found what is wrong, and tells it with its own remedy. */
+/** The remedy for a cause; null: the node's inspection reports the problem with its own remedy. */
 function remedyOf(
   state: AgentState,
   { resource, cause, node }: Forbidden & { readonly node: NodeName },
@@ -135,8 +135,8 @@ function remedyOf(
 }
 
 /**
- * A failure may be cleaned up once its cause has gone; before that it would only happen again. The
- * look at the node after the failure tells, and anything that it still finds has a line of its own.
+ * A cleanup helps only once the cause of the failure is gone. An inspection after the failure shows
+ * that, and whatever it still finds has a line of its own.
  */
 function remedyOfFailure(state: AgentState, resource: string, node: string): string | null {
   const isHere = node === state.identity.local.name;

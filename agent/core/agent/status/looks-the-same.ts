@@ -8,7 +8,7 @@ const UNSHOWN: ReadonlySet<string> = new Set<keyof AgentState>([
   "wallAheadMs",
 ]);
 
-/** True when the status shows the same of two states of one agent, but for the time. */
+/** True when two states of one agent give the same status, apart from the time. */
 export function looksTheSame(one: AgentState, other: AgentState): boolean {
   if (one === other) return true;
   const parts = new Map<string, unknown>(Object.entries(other));

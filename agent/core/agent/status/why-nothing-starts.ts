@@ -13,7 +13,7 @@ export function whyNothingStarts(state: AgentState, now: Instant): string | null
   return lacksFenceDevice(state) ? KEPT_BY.noFenceDevice : null;
 }
 
-/** True where fencing is on for something, and there is nothing to carry it out. */
+/** True when there are resources, fencing is on, and there is no device. */
 export function lacksFenceDevice(state: AgentState): boolean {
   return listPrimitives(state.cib).length > 0 && lacksDevice(state);
 }

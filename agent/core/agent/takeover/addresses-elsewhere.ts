@@ -4,14 +4,13 @@ import {
   type Cib,
   isAddressAgent,
   listPrimitives,
-  type NodeHistory,
   type Primitive,
   type ProbeTarget,
   type ResourceHistory,
   type ResourceId,
 } from "../../model/index.ts";
 import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
-import { hasSucceeded, isActive, newestRecord } from "../operations/active.ts";
+import { hasSucceeded, isActive, listActiveIds, newestRecord } from "../operations/active.ts";
 import { cloneOf } from "../operations/clone-instances.ts";
 import { metaOf, viewOf } from "../operations/effective-values.ts";
 import type { AgentState } from "../state.ts";
@@ -27,19 +26,16 @@ export function listAddressIds(cib: Cib): readonly ResourceId[] {
 }
 
 /**
- * Addresses that may be somewhere else: all of the configuration that are not known to be active
- * here. What the peer's history shows is not enough: its last words may be lost. A resource that is
- * to stay stopped counts only while the history shows it active: its address may belong to somebody
- * else.
+ * Addresses that another host may hold: all configured ones that are not known to be active here.
+ * The peer's history is not enough, because its last messages may be lost. A disabled resource
+ * counts only while that history shows it active, because its address may belong to somebody else.
  */
 export function addressesElsewhere(state: AgentState, now: Instant): readonly ProbeTarget[] {
-  const namesOf = (entries: NodeHistory["resources"]): ReadonlySet<string> =>
-    new Set(entries.filter(isActive).map((entry) => entry.resource));
   const known = state.localHistory.resources.filter(
     (entry) => !hasFailed(entry) && !isBeingProbed(entry),
   );
-  const mine = namesOf(known);
-  const theirs = namesOf(state.peerHistory.resources);
+  const mine = new Set(listActiveIds({ ...state.localHistory, resources: known }));
+  const theirs = new Set(listActiveIds(state.peerHistory));
   const there = listAddresses(viewOf(state, now, state.identity.peer.name));
   const ipThere = new Map(there.map(({ id, parameters }) => [id, parameters["ip"]]));
   return (
@@ -57,8 +53,8 @@ export function addressesElsewhere(state: AgentState, now: Instant): readonly Pr
 }
 
 /**
- * True when the peer surely has an address, by its last words: only then does a silence mean that
- * it is gone. An address that no host has is always silent.
+ * True when the peer last reported that it holds an address. Only then does silence mean that the
+ * peer is gone: an address that no host has is always silent.
  */
 export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
   const ids = new Set(listAddressIds(cib));
@@ -83,7 +79,7 @@ export function hasFailed(history: ResourceHistory): boolean {
   return operation === "monitor" && !(outcome.kind === "exited" && isFoundActive(outcome.status));
 }
 
-/** True until a probe has told whether it is here: after a cleanup nothing else is known of it. */
+/** True while a probe is under way: after a cleanup nothing else is known of the resource. */
 function isBeingProbed(history: ResourceHistory): boolean {
   const newest = newestRecord(history);
   return newest?.operation === "monitor" && newest.outcome.kind === "pending";

@@ -1,7 +1,7 @@
 /**
- * The network believes whoever announced an address last. A peer that is not heard may have taken
- * over and announced it, and then gone: only the node that still has the address can tell the
- * network so (docs/decisions/0024).
+ * Switches and neighbours follow the last announcement of an address. A lost peer may have taken
+ * over, announced the address and then gone down. Only the node that still holds the address can
+ * correct that (docs/decisions/0024).
  *
  *   together ──the peer is lost──▶ apart, announcing now and then ──meeting over──▶ together
  */
@@ -23,7 +23,7 @@ export interface Announcing {
   readonly nextAt: Instant;
 }
 
-/** Announces what is here when somebody else may have done so since. */
+/** Announces this node's addresses when another host may have announced them since. */
 export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   const { announcing } = state;
   if (hasPeer(state)) {
@@ -39,8 +39,8 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   }
   if (now < announcing.nextAt) return nothing(state);
   const { apartSinceAt } = announcing;
-  const wishedMs = Math.floor((now - apartSinceAt) / GAP_SHARE);
-  const gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MIN_MS, wishedMs));
+  const shareMs = Math.floor((now - apartSinceAt) / GAP_SHARE);
+  const gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MIN_MS, shareMs));
   return announce({ ...state, announcing: { apartSinceAt, nextAt: now + gapMs } }, now);
 }
 

@@ -1,6 +1,6 @@
 /**
- * The claim of a node that hears nothing from its peer: it says in its tokens that it takes over,
- * because the peer may hear them. The peer then lets go first (docs/decisions/0021).
+ * A node that does not hear its peer claims the takeover in its tokens. If the peer hears them, it
+ * releases its resources first (docs/decisions/0021).
  */
 import { decidePresence, isClaiming } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
@@ -12,7 +12,7 @@ import { countVotes } from "../ring/count-votes.ts";
 import { asIfAlone, hasOtherFiles } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 
-/** True when this node's tokens say so now. */
+/** True when this node's tokens have to carry the claim now. */
 export function decideClaim(state: AgentState, now: Instant): boolean {
   if (!isClaiming(state.arbitration) || hasOtherFiles(state)) return false;
   if (countVotes(state, now).isWaiting) return false;
@@ -27,7 +27,7 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
 export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
   const arbitration = { ...state.arbitration, peer: "gone" as const };
   const input = schedulerInput({ ...asIfAlone(state), arbitration }, now);
-  // Clients wait meanwhile: the whole plan is made only where the place of an instance counts.
+  // Clients are waiting, so the whole plan is made only if the place of a clone's instance matters.
   const hasCountingClone = listPrimitives(state.cib).some(({ id }) => {
     const clone = cloneOf(state.cib, id);
     return clone !== null && runsOnce(clone);
@@ -49,7 +49,9 @@ function runsOnce({ isUnique, isPromotable }: CloneFacts): boolean {
   return isUnique || isPromotable;
 }
 
-/** Once the peer is gone its place is in the plan, and what was expected before is over. */
+/**
+ * Once the peer counts as gone, the plan itself says what runs here, and the prediction is dropped.
+ */
 export function endProspect(state: AgentState): AgentState {
   const wouldTakeOver = state.wouldTakeOver && decidePresence(state.arbitration) !== "offline";
   return { ...state, wouldTakeOver };

@@ -1,8 +1,7 @@
 /**
- * Resources that were not managed when the nodes lost each other. With a witness each of them has
- * let go of everything else when the other one takes over, but these stay where they are: nothing
- * would start them again. Both found them in the same configuration, whatever is changed on either
- * side later.
+ * Resources that were unmanaged when the nodes lost each other. With a witness a node gives up
+ * everything else before the other one takes over. These stay, because nothing would start them
+ * again. Both nodes derive the list from the same configuration, and later changes do not alter it.
  */
 import type { Instant } from "../../base/index.ts";
 import { markLeftActive } from "../../history/index.ts";
@@ -11,7 +10,7 @@ import { isActive } from "../operations/active.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import type { AgentState } from "../state.ts";
 
-/** Lists what this node keeps although the witness lets it keep nothing else. */
+/** Lists the resources that this node keeps even without the witness's consent. */
 export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
   return state.unmanagedAtLoss ?? listUnmanaged(state, now);
 }

@@ -56,7 +56,7 @@ function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
   return { at: now, resources };
 }
 
-/** Asks from now on whether the peer has what it had, or has taken over. */
+/** Begins to probe whether the peer still holds its addresses, or has taken over this node's. */
 export function doubtPeer(state: AgentState, parting: Parting, now: Instant): AgentState {
   const arbitration = noteLoss(state.arbitration, lossOf(state, parting, now), now);
   return { ...state, arbitration };
@@ -65,7 +65,7 @@ export function doubtPeer(state: AgentState, parting: Parting, now: Instant): Ag
 /** Facts that arbitration has to know when the peer stops being a member. */
 function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
   const { reason, hasPeerReleased } = parting;
-  // Without its agent a node may still run what has no address; one that is restarted is back soon.
+  // A node without its agent may still run servers. An agent that is being restarted is back soon.
   const isUnwell = reason === "peerUnwell";
   const isToBeFenced = isUnwell && mustFencePeer(state);
   const restartTurns = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);

@@ -1,4 +1,4 @@
-/** An address that was here while the peer was lost, and surely is no longer here. */
+/** An address that this node loses while the peer is lost too. */
 import { decidePresence } from "../../arbitration/index.ts";
 import type { Instant } from "../../base/index.ts";
 import {
@@ -19,10 +19,10 @@ import { hasFailed, listAddressIds } from "./addresses-elsewhere.ts";
 import { askAgain } from "./own-at-loss.ts";
 
 /**
- * A recurring monitor has failed and the address could not be put back, or a start has failed,
- * perhaps because somebody answered. The peer may have taken the address over when it ran out here.
- * So it is asked for like all that the peer may have, and started only if no answer comes: the
- * question of a start may get lost. A peer that is heard would say that it has it.
+ * A monitor has failed and the address could not be repaired, or a start has failed, perhaps
+ * because another host answered. The peer may have taken the address over when its lease ran out
+ * here. So it is probed like the peer's addresses, and started only if it stays silent: the single
+ * probe of a start may get lost. If the peer is heard, it would report the address itself.
  */
 export function doubtAddress(
   state: AgentState,
@@ -36,7 +36,7 @@ export function doubtAddress(
   if (!hasFailedHere(state, resource)) return nothing(state);
   const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
   if (state.kept.ids.includes(resource)) return nothing(doubted);
-  // Its monitor would put it back here once the nodes meet, though the peer has it by then.
+  // Its monitor would repair it here once the nodes meet, although the peer may have it by then.
   return cancelRecurring(doubted, { resource, matches: () => true }, now);
 }
 
@@ -44,7 +44,7 @@ function isTelling({ operation, intervalMs }: OperationOrder): boolean {
   return operation === "start" || (operation === "monitor" && intervalMs > 0);
 }
 
-/** The configuration; it keeps such an address away from this node until it was asked for. */
+/** The configuration with a ban of each such address on this node, until it was probed. */
 export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   if (hasPeer(state) || decidePresence(state.arbitration) !== "held") return cib;
   const node = state.identity.local.name;

@@ -3,8 +3,8 @@ import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";
 
 /**
- * True when an address that has gone may be put back in place. A peer that is lost may have taken
- * it over, and has to be asked as often as before a takeover; a repair asks once.
+ * True when an address that has gone may be put back in place. A lost peer may have taken it over.
+ * That needs as many probes as a takeover, and a repair sends only one.
  */
 export function mayRepairHere(state: AgentState): boolean {
   const { arbitration } = state;

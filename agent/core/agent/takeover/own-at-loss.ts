@@ -1,6 +1,6 @@
 /**
- * Finds what a node may start again while its peer is lost and may still run. The peer follows the
- * same rule: so neither starts what the other one may start too, although both know the same.
+ * Finds the resources that a node may restart while its peer is lost and may still be running. The
+ * peer applies the same rule to the same facts, so no resource is on both lists.
  */
 import { noteElsewhere } from "../../arbitration/index.ts";
 import { type Instant, OCF_STATUS } from "../../base/index.ts";
@@ -15,9 +15,9 @@ import type { AgentState } from "../state.ts";
 export const NOTHING_OWN: LeftToOthers = { started: [], promoted: [] };
 
 /**
- * Lists what is only on this node as the ring of two ends, and what the DC here was just restarting
- * in place. The peer has ordered or reported nothing of it: a start here comes after a sure stop
- * there.
+ * Lists the resources that are only on this node when the ring of two ends, and those that the DC
+ * here was restarting in place. The peer cannot have them, because a start here follows a confirmed
+ * stop there.
  */
 export function listOwn(state: AgentState): LeftToOthers {
   const { resources } = state.localHistory;
@@ -30,7 +30,7 @@ export function listOwn(state: AgentState): LeftToOthers {
 
 /**
  * True when the resource was started or found active here, and not stopped for sure since. A probe
- * that has told nothing yet is no claim: the peer may be asking the same.
+ * without a result does not count, because the peer may be probing too.
  */
 function wasStartedHere(history: ResourceHistory): boolean {
   const newest = newestRecord(history);
@@ -43,7 +43,7 @@ function wasStartedHere(history: ResourceHistory): boolean {
   return outcome.kind === "exited" && isFoundActive(outcome.status);
 }
 
-/** Lists what the DC here takes down and up again on this node, however far that has come. */
+/** Lists the resources that the DC here is restarting on this node, at any stage. */
 function listRestarting(state: AgentState, up: "start" | "promote"): readonly string[] {
   if (state.walk === null || !isDcHere(state)) return [];
   const { name } = state.identity.local;
@@ -56,7 +56,7 @@ function listRestarting(state: AgentState, up: "start" | "promote"): readonly st
   return idsOf(up).filter((id) => down.includes(id));
 }
 
-/** An address is no longer surely here: it is asked for like all that the peer may have. */
+/** An address is no longer surely here, so it is probed like those that the peer may hold. */
 export function askAgain(state: AgentState, resource: ResourceId, now: Instant): AgentState {
   const { started, promoted } = state.ownAtLoss;
   return {

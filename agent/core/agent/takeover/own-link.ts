@@ -6,7 +6,8 @@
 import { earliest, type Instant } from "../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
-import { isActive } from "../operations/active.ts";
+import { nothing } from "../effects.ts";
+import { listActiveIds } from "../operations/active.ts";
 import { viewOf } from "../operations/effective-values.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { findNic, listDeadNics } from "../ring/down-nics.ts";
@@ -15,36 +16,36 @@ import type { AgentState, AgentStep } from "../state.ts";
 import { listYielded, yieldToPeer } from "./yield-to-peer.ts";
 
 /**
- * Gives up what is here once its link has been down for most of a token timeout and there is no
- * peer.
+ * Gives up this node's resources when the peer is lost and the link has been down for most of a
+ * token timeout.
  */
 export function settleOwnLink(state: AgentState, now: Instant): AgentStep {
   const dueAt = ownLinkDeadline(state, now);
-  if (dueAt === null || now < dueAt) return { state, effects: [] };
+  if (dueAt === null || now < dueAt) return nothing(state);
   return yieldToPeer(state, listYielded(state, now), now);
 }
 
-/**
- * Time at which that is due; null: nothing that is here, and managed, is on a link that is down.
- */
+/** Time at which that is due; null: no managed address here is on a link that is down. */
 export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null {
   const { arbitration, isDropping, survey } = state;
   const dead = listDeadNics(state, now);
   if (dead.length === 0 || hasPeer(state) || isDropping || survey !== "done") return null;
-  if (arbitration.reason === "evicted" && arbitration.peer === "lost") return null; // It has.
+  // An evicted node has given everything up already.
+  if (arbitration.reason === "evicted" && arbitration.peer === "lost") return null;
   const used = dead.map((one) => ({ ...one, ids: listAddressesOn(state, one.nic, now) }));
   if (used.every(({ ids }) => ids.length === 0)) return null;
   const unmanaged = listUnmanaged(state, now);
   const managed = used.filter(({ ids }) => ids.some((id) => !unmanaged.has(id)));
   const downAt = earliest(managed.map((one) => one.downAt));
   if (downAt === null) return null;
-  // The peer takes over after a token timeout without a token, the last of which came before.
+  // The peer takes over one token timeout after the last token, which was sent before the link
+  // failed.
   return downAt + Math.floor((3 * state.identity.config.tokenTimeoutMs) / 4);
 }
 
 /** Addresses that are active here on this interface. */
 function listAddressesOn(state: AgentState, nic: string, now: Instant): readonly ResourceId[] {
-  const active = state.localHistory.resources.filter(isActive).map(({ resource }) => resource);
+  const active = listActiveIds(state.localHistory);
   return listPrimitivesFor(viewOf(state, now))
     .filter((primitive) => active.includes(primitive.id) && findNic(state, primitive) === nic)
     .map(({ id }) => id);

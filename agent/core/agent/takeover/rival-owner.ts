@@ -1,7 +1,7 @@
 /**
- * An address that both nodes have: while they were cut off from each other, each had to take the
- * other one for dead. Once the service network works again both answer, and without the heartbeat
- * nothing tells them: so one of them gives way to the answer alone.
+ * An address that both nodes hold, because each took the other for dead during a full cut. Once the
+ * service network works again both answer, and without the heartbeat they cannot agree. So one of
+ * them gives way as soon as it sees the other's answer.
  */
 import type { Instant } from "../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
@@ -17,7 +17,7 @@ export interface Rival {
   readonly answeredBy: string;
 }
 
-/** Lets go of all that only one node may have, if the peer answers and comes first by its id. */
+/** Gives up all exclusive resources if the rival is the peer, and the peer has the lower id. */
 export function acceptRival(
   state: AgentState,
   { resource, ip, answeredBy }: Rival,

@@ -12,18 +12,18 @@ export interface TakeoverPart {
   readonly arbitration: Arbitration;
   /** Null: none is configured. */
   readonly witness: Witness | null;
-  /**
-   * Time at which leases end without another word, as the heartbeat process was told; null: never.
-   */
+  /** The end of all leases that the heartbeat process was given; null: they have no end. */
   readonly leasesEndAt: Instant | null;
-  /** Found when the peer's addresses fell silent: without the peer something would run here. */
+  /**
+   * True when something would run here without the peer; computed when its addresses fell silent.
+   */
   readonly wouldTakeOver: boolean;
   /**
    * Resources that were here when the last ring of two ended: the peer starts none of them while it
    * is held.
    */
   readonly ownAtLoss: LeftToOthers;
-  /** With a witness: resources that were not managed then. Null: no ring of two has ended. */
+  /** With a witness: the resources that were unmanaged then. Null: no ring of two has ended yet. */
   readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
   /** The last time that the peer left and said that it holds nothing. Null: it never did. */
   readonly lastRelease: Release | null;

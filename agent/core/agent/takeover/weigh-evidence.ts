@@ -30,7 +30,7 @@ import { markLeftThere } from "./left-at-loss.ts";
 import { listOwn } from "./own-at-loss.ts";
 import { witnessInForce } from "./witness-in-force.ts";
 
-/** Half of the token timeout has passed in silence: its addresses are asked for. */
+/** Half of the token timeout has passed in silence: the peer's addresses are probed. */
 export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
   const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
   return { ...state, arbitration };
@@ -41,7 +41,7 @@ export function notePeerHeard(state: AgentState): AgentState {
   return { ...state, arbitration: noteHeard(state.arbitration) };
 }
 
-/** A peer that was gone is there after all: from now on each keeps to what it has. */
+/** Notes a sign of a lost peer. If it counted as gone, each node keeps what it has from now on. */
 export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant): AgentState {
   const wasGone = decidePresence(state.arbitration) === "offline";
   const ownAtLoss = voice === "deaf" && wasGone ? listOwn(state) : state.ownAtLoss;
@@ -59,12 +59,12 @@ export function acceptProbe(
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
   const arbitration = noteProbed(state.arbitration, probed.answers, now);
   const isSilent = isClaiming(arbitration);
-  // Found once in a silence: the scheduler takes its time.
+  // Computed once for each period of silence, because a run of the scheduler takes time.
   const isFound = isSilent && isClaiming(state.arbitration);
   const wouldTakeOver = isFound
     ? state.wouldTakeOver
     : isSilent && findWhetherTakesOver(state, now);
-  // A host whose addresses answer is there, and has its time from then on.
+  // An answer is a sign of life: the wait for that host's watchdog starts again.
   const isThere = arbitration.answers.length > 0 && !hasPeer(state);
   const signed = isThere ? notePeerSign(state, now) : state;
   const noted = { ...signed, arbitration, wouldTakeOver };
@@ -80,10 +80,12 @@ export function acceptProbe(
   return perform(noted, log("warning", "peerHeld", fields));
 }
 
-/** Asks for addresses when that is due, and frees what the peer had once the evidence allows it. */
+/**
+ * Probes addresses when that is due, and frees the peer's resources once the evidence allows it.
+ */
 export function settleArbitration(state: AgentState, now: Instant): AgentStep {
   const wasHeld = decidePresence(state.arbitration) === "held";
-  // The list is long where there are many addresses, and each event comes by here.
+  // The list is built only while probing: it can be long, and this runs for every event.
   const asked = state.arbitration.isProbing
     ? noteTargets(state.arbitration, listEvidence(state, now))
     : state.arbitration;

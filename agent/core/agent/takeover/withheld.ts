@@ -1,5 +1,5 @@
 /**
- * Says why the resources of a lost peer are not taken over, and when that has ended: nothing else
+ * Logs why the resources of a lost peer are not taken over, and when that ends: nothing else
  * explains an outage in which nothing happens.
  */
 import { decidePresence, STILL_ASKING } from "../../arbitration/index.ts";
@@ -12,11 +12,11 @@ import { explainTakeoverHold } from "../status/describe-warnings.ts";
 /** A takeover that is withheld. */
 export interface Withheld {
   readonly sinceAt: Instant;
-  /** The reason that was said last, and when; null: none yet. */
+  /** The reason that was logged last, and when; null: none yet. */
   readonly said: { readonly reason: string; readonly at: Instant } | null;
 }
 
-/** A takeover that has come by then was not withheld: the evidence takes its time. */
+/** Gathering evidence takes time, so a takeover within this time does not count as withheld. */
 const SAID_AFTER_MS = 1000;
 /** Least time between two reasons. */
 const SAID_EVERY_MS = 10_000;
@@ -40,7 +40,7 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   if (!isDue) return nothing(state);
   const reason = explainTakeoverHold(state, now);
   const isSame = withoutNumbers(reason ?? "") === withoutNumbers(said?.reason ?? "");
-  // Between two answers of an address it is asked for again.
+  // The probe between two answers of an address is no new reason.
   const isNews = reason !== null && !isSame && (reason !== STILL_ASKING || said === null);
   if (!isNews) return nothing(state);
   const noted = { ...state, withheld: { sinceAt, said: { reason, at: now } } };
@@ -48,7 +48,7 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   return perform(noted, log("warning", "takeoverWithheld", fields));
 }
 
-/** A reason that counts attempts or seconds is the same one. */
+/** Reasons that differ only in attempts or seconds count as the same. */
 function withoutNumbers(reason: string): string {
   return reason.replaceAll(/\d+/g, "");
 }

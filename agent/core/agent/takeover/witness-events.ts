@@ -62,17 +62,17 @@ function describeChange(before: Witness, after: Witness): string | null {
   return isWell ? "answers" : before.trouble === null ? "silent" : null;
 }
 
-/** This node has found what is active on it: the witness may count on that. */
+/** The survey has ended, so the witness can be told what this node holds. */
 export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   return { ...state, witness: state.witness && noteFound(state.witness, now) };
 }
 
-/** A person says that the other node is off: the witness need not agree any more. */
+/** An operator confirms that the other node is off, so the witness's consent is not needed. */
 export function overruleWitness(state: AgentState): AgentState {
   return { ...state, witness: state.witness && overrule(state.witness) };
 }
 
-/** Asks the witness when that is due, and lets go of all that it does not let this node keep. */
+/** Asks the witness when that is due, and gives up the resources if its consent is missing. */
 export function settleWitness(state: AgentState, now: Instant): AgentStep {
   if (state.witness === null) return nothing(state);
   const { state: witness, order } = stepWitness(state.witness, factsOf(state, now), now);
@@ -83,9 +83,9 @@ export function settleWitness(state: AgentState, now: Instant): AgentStep {
   ]);
 }
 
-/** The heartbeat process lets go by itself if this agent hangs before it does. */
+/** Limits the leases, so that the heartbeat process releases the addresses if this agent hangs. */
 function boundLeases(state: AgentState, witness: Witness, now: Instant): AgentStep {
-  // Resources that a former agent has left are looked at first, and then have their time.
+  // Resources that an earlier agent left running are probed first; the limit begins after that.
   const isBound = witnessInForce(state) !== null && state.survey === "done";
   const leasesEndAt = isBound ? keepsUntil(witness) : null;
   if (leasesEndAt === state.leasesEndAt) return nothing(state);
@@ -119,8 +119,7 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
   return {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
-    // A resource that is restarted in place belongs to this node between its stop and its start,
-    // too.
+    // A resource that is restarted in place also belongs to this node between stop and start.
     hasOwn: listTooMany(state).length > 0 || state.walk !== null,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
@@ -136,10 +135,10 @@ function isTakeoverReady(state: AgentState, now: Instant): boolean {
   return decidePresence(arbitration) === "offline" || isPeerSilent(arbitration, now);
 }
 
-/** After a goodbye the peer is not there to do it, whatever would run here now. */
+/** True when this node would run anything without the peer; always true once the peer is gone. */
 function wouldTakeOver(state: AgentState, now: Instant): boolean {
   const { arbitration } = state;
   if (decidePresence(arbitration) === "offline") return true;
-  // Found in the silence of its addresses, where there are any.
+  // If the peer has addresses, this was computed when they fell silent.
   return arbitration.targets.length === 0 ? findWhetherTakesOver(state, now) : state.wouldTakeOver;
 }

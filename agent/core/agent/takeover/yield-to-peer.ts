@@ -9,7 +9,7 @@ import { doubtPeer } from "./loss-of-peer.ts";
 import { NOTHING_OWN } from "./own-at-loss.ts";
 
 /**
- * Lists what is here and only one node may have. Unmanaged resources stay: nothing would start them
+ * Lists the exclusive resources on this node. Unmanaged resources stay: nothing would start them
  * again, and no peer takes them over.
  */
 export function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {
@@ -17,7 +17,9 @@ export function listYielded(state: AgentState, now: Instant): readonly ResourceI
   return listTooMany(state).filter((id) => !unmanaged.has(id));
 }
 
-/** Stops these here. As after an eviction, they start again when no answer comes for them. */
+/**
+ * Stops the resources here. As after an eviction, they start again if their addresses stay silent.
+ */
 export function yieldToPeer(
   state: AgentState,
   resources: readonly ResourceId[],
