@@ -144,7 +144,8 @@ function describeOrder(
   const { resource, node, id } = copy;
   // A stop uses the agent and parameters of the start: a changed address must not stay behind.
   const last = task === "stop" ? node.lastCalls.get(id) : undefined;
-  const isKnown = last && (resource.isOrphan || Object.keys(last.parameters).length > 0);
+  // A history of Pacemaker records the agent, but not the parameters.
+  const isKnown = last && (resource.isOrphan || !facts.isForeign);
   const settings = settleOperation(facts, copy, action);
   const order: Draft<OperationOrder> = buildOrder(
     id,
