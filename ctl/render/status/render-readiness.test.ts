@@ -5,7 +5,7 @@ import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/i
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { renderDriftReport } from "./render-drift.ts";
 import { renderMonLine } from "./render-mon.ts";
-import { readinessSection } from "./render-readiness.ts";
+import { readinessSection, renderAge } from "./render-readiness.ts";
 
 const CHECKED: ReadinessStatus = {
   node: "p2",
@@ -180,4 +180,16 @@ suite("drift", () => {
       "Nothing is known about p1 and p2: not compared yet",
     );
   });
+});
+
+test("an age has a blank before each of its units", () => {
+  const ages = [0, 59, 60, 90, 3605, 90_000].map((seconds) => renderAge(0, seconds * 1000));
+  assert.deepEqual(ages, [
+    "0 s ago",
+    "59 s ago",
+    "1 min ago",
+    "1 min 30 s ago",
+    "1 h 5 s ago",
+    "1 d 1 h ago",
+  ]);
 });

@@ -42,10 +42,11 @@ export function renderCheck({ readiness, nowWallMs }: ClusterStatus): string {
     .join("\n");
 }
 
-/** The time since `atWallMs`, in whole seconds. */
+/** The time since `atWallMs`, in whole seconds: `12 s ago`, `1 min 30 s ago`. */
 export function renderAge(atWallMs: number, nowWallMs: number): string {
   const ageMs = Math.max(0, nowWallMs - atWallMs);
-  return `${renderReadable(Math.round(ageMs / SECOND_MS) * SECOND_MS).replace(/s$/, " s")} ago`;
+  const age = renderReadable(Math.round(ageMs / SECOND_MS) * SECOND_MS);
+  return `${age.replace(/[dhms]/g, (unit) => (unit === "m" ? " min " : ` ${unit} `))}ago`;
 }
 
 function renderChecked({ checkedAtWallMs }: ReadinessStatus, nowWallMs: number): string {
