@@ -1,12 +1,14 @@
 /** The plan of a drill: its steps, its cost, and whether it may run now. */
+
 import {
   type Cib,
   type ClusterStatus,
   type DrillScenario,
-  listPrimitives,
+  isAddressAgent,
   WITHOUT_END_MS,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { listPrimitivesFor, viewFromStatus } from "../../agent/core/scheduler/index.ts";
 
 /** Allowance for detecting, planning and announcing on a busy host. */
 const MARGIN_MS = 1000;
@@ -52,10 +54,11 @@ export function planDrill(
 
 /** The page at the first address of the cluster; null: it has none. */
 export function firstPage(status: ClusterStatus, cib: Cib): URL | null {
-  const active = activeIds(status);
-  const [ip] = listPrimitives(cib)
-    .filter(({ id, agent }) => active.has(id) && agent.type === "IPaddr2")
-    .flatMap(({ parameters }) => parameters["ip"] ?? []);
+  const [ip] = status.resources.flatMap(({ id, nodes: [node] }) => {
+    if (node === undefined) return [];
+    const found = listPrimitivesFor(viewFromStatus(cib, status, node)).find((one) => one.id === id);
+    return found !== undefined && isAddressAgent(found.agent) ? (found.parameters["ip"] ?? []) : [];
+  });
   if (ip === undefined) return null;
   return new URL(`http://${ip.includes(":") ? `[${ip}]` : ip}/`);
 }

@@ -13,4 +13,5 @@ export {
   propertiesAt,
   settingsOfClone,
   type Viewpoint,
+  viewFromStatus,
 } from "./values/single-values.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
@@ -9,6 +9,7 @@ import {
   emptyCib,
   type Primitive,
 } from "../../../agent/core/model/index.ts";
+import { onNode, setOf } from "../../../test/agent/example-set.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { renderHandResult } from "./debug-commands.ts";
@@ -57,6 +58,15 @@ suite("operations by hand", () => {
     assert.equal(exitCode, 0);
     assert.match(out, /^Operation force-check for ping \(ocf:heartbeat:Dummy\) returned 7 /);
     assert.match((await run("debug-monitor db-clone")).out, /^Operation force-check for db:1 /);
+  });
+
+  test("the parameters are those that a rule gives on this host", async () => {
+    const state = join(folder, "here.state");
+    const parameterSets = [setOf({ state }, onNode("p2"))];
+    const cib = { ...CIB, resources: [{ ...primitive("own"), parameterSets }] };
+    const agent = { getCib: async () => cib, getStatus: async () => STATUS };
+    await runWithAgent("resource debug-start own", agent, { LB_CLUSTER_RUN: folder });
+    assert.ok(existsSync(state));
   });
 
   test("a group is refused with its members, an unknown name with a near one", async () => {

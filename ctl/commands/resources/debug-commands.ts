@@ -111,8 +111,11 @@ async function findOrder(
     throw refused(`unable to ${verb} a group, ${hint}`);
   }
   const [inner = id] = members;
-  const { planOperation } = await import("../../../agent/core/scheduler/index.ts");
-  const order = planOperation(cib, inner, operation === "monitor" ? "probe" : operation);
+  const { planOperationOn, viewFromStatus } = await import(
+    "../../../agent/core/scheduler/index.ts"
+  );
+  const view = viewFromStatus(cib, status, status.localNode);
+  const order = planOperationOn(view, inner, operation === "monitor" ? "probe" : operation);
   if (order === null) throw refused(unknownResource(id, cib));
   return { ...order, resource: instanceHere(status, inner) };
 }

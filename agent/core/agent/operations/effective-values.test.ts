@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { onNode, setOf } from "../../../../test/agent/example-set.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import type { Cib, Clone, Condition, NameValues, Primitive, ValueSet } from "../../model/index.ts";
+import type { Cib, Clone, Condition, NameValues, Primitive } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import { inspectedResources } from "../checks/inspect.ts";
 import { runsEverywhere } from "../checks/runs-everywhere.ts";
@@ -35,21 +36,6 @@ const SINCE_2029: Condition = {
   spec: null,
 };
 
-function on(node: string): Condition {
-  const comparison = { operation: "eq", type: null, valueSource: "literal" } as const;
-  return { kind: "attribute", attribute: "#uname", value: node, ...comparison };
-}
-
-function setOf(values: NameValues, condition?: Condition): ValueSet {
-  const conditions = condition === undefined ? [] : [condition];
-  return {
-    id: "set",
-    score: 1,
-    rule: { kind: "rule", id: "r", combine: "and", conditions },
-    values,
-  };
-}
-
 /** Node ip1, alone in its ring. */
 function agentWith(changes: Partial<Cib>): AgentState {
   const cib = { ...EXAMPLE_START.cib, properties: { "stonith-enabled": "false" }, ...changes };
@@ -80,7 +66,7 @@ const SOURCES: Readonly<Record<string, Partial<Cib>>> = {
       {
         ...VIP,
         parameters: { ip: IP, nic: "eth0" },
-        parameterSets: [setOf({ nic: "eth1" }, on("ip1"))],
+        parameterSets: [setOf({ nic: "eth1" }, onNode("ip1"))],
       },
     ],
   },
@@ -118,7 +104,7 @@ for (const [source, cib] of Object.entries(SOURCES)) {
 
 test("an address that differs by node is asked for in both forms", () => {
   const other = "192.0.2.11";
-  const parameterSets = [setOf({ ip: IP }, on("ip1")), setOf({ ip: other }, on("ip2"))];
+  const parameterSets = [setOf({ ip: IP }, onNode("ip1")), setOf({ ip: other }, onNode("ip2"))];
   const state = agentWith({ resources: [{ ...VIP, parameters: { nic: "eth0" }, parameterSets }] });
   const asked = addressesElsewhere(state, NOW).map(({ ip }) => ip);
   assert.deepEqual(asked, [IP, other]);

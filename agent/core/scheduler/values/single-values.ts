@@ -5,7 +5,9 @@
 import {
   type Cib,
   type Clone,
+  type ClusterStatus,
   type NameValues,
+  type NodeName,
   type Primitive,
   primitivesOf,
   type ResourceId,
@@ -21,6 +23,12 @@ import { resolveValues } from "./value-sets.ts";
 export interface Viewpoint extends NodeFacts {
   readonly cib: Cib;
   readonly wallMs: number;
+}
+
+/** The viewpoint of a node at the time of a status. */
+export function viewFromStatus(cib: Cib, status: ClusterStatus, node: NodeName): Viewpoint {
+  const transient = status.nodes.find(({ name }) => name === node)?.attributes ?? {};
+  return { cib, node, isDc: status.dc === node, transient, wallMs: status.nowWallMs };
 }
 
 /** The cluster properties at a wall-clock time. */
