@@ -306,6 +306,14 @@ suite("a file that is no whole recording", () => {
     });
   }
 
+  test("findings that refer to a missing line: the place is named", () => {
+    const event = { kind: "inspected", wallMs: 0, askId: 0 } as const;
+    const result = replayRecording(file + sealLine({ kind: "step", at: 3, event, effects: [] }));
+    assert.ok(result.kind === "damaged");
+    assert.equal(result.line, lines.length + 1);
+    assert.equal(result.problem, "an inspection without its findings");
+  });
+
   test("one of another format is not read", () => {
     const [head = ""] = lines;
     const opened = openLine(head);

@@ -111,13 +111,14 @@ export class EventRestorer {
     this.#texts.set(number, new TextEncoder().encode(text));
   }
 
-  /** The whole event. Throws a `TypeError` when the file lacks a part of a packet. */
+  /** The whole event. Throws a `TypeError` when the file lacks a line that it refers to. */
   restore(event: WrittenEvent): AgentEvent {
     if (event.kind === "packetReceived") {
       return { kind: event.kind, packet: this.#restorePacket(event.packet) };
     }
     if (event.kind !== "inspected") return event;
     if (event.inspection !== undefined) this.#inspection = JSON.stringify(event.inspection);
+    if (this.#inspection === "") throw new TypeError("an inspection without its findings");
     return { ...event, inspection: JSON.parse(this.#inspection) };
   }
 
