@@ -12,7 +12,7 @@ export interface Assignment {
   readonly roomOn: (node: Node) => Room;
 }
 
-/** The place of one resource. A group or clone has no node: its primitives have. */
+/** The place of one resource. A group or clone has no node of its own; only its primitives do. */
 export interface Place {
   /** Null: nowhere. */
   readonly node: Node | null;
@@ -20,15 +20,15 @@ export interface Place {
   readonly role: Role;
   readonly reason: string;
   readonly scores: Scores;
-  /** False until it has had its turn; the surplus instances of a clone get none. */
+  /** False until it is assigned; the surplus instances of a clone never are. */
   readonly isDone: boolean;
-  /** Its children; the instances of a clone in the order of their turns. */
+  /** Its children; the instances of a clone in the order in which they are assigned. */
   readonly children: readonly Resource[];
   /** Of an instance of a promotable clone: its node and score when the roles were chosen. */
   readonly promotion: { readonly node: Node | null; readonly score: number } | null;
 }
 
-/** The number of primitives that a node has got, and the capacity that they leave. */
+/** The number of primitives assigned to a node, and the capacity that is left. */
 export interface Room {
   readonly load: number;
   readonly capacity: ReadonlyMap<string, number>;
@@ -124,11 +124,13 @@ interface PartnerSearch {
   readonly clone: Resource;
   /** Role that the instance is to have. Absent: any. */
   readonly role?: Role;
-  /** Looks at where both are, and not at where they are to be. */
+  /** Compares the present nodes of both instead of the assigned ones. */
   readonly isPresent?: boolean;
 }
 
-/** The instance of a clone on the node of a resource; where that has none, on its best node. */
+/**
+ * The instance of a clone on the node of a resource; if the resource has no node, on its best one.
+ */
 export function findPartner(
   state: Assigned,
   resource: Resource,

@@ -61,8 +61,8 @@ export function needsFencing({ settings: { requires } }: Resource): boolean {
 }
 
 /**
- * The node that counts as the present one of a resource: the source of a migration under way; else,
- * where nothing has to be fenced first, a clean node; else the first.
+ * The node on which a resource counts as running: the source of a migration under way, otherwise a
+ * clean node (unless the resource needs fencing), otherwise the first one.
  */
 export function currentNode(resource: Resource): Node | null {
   const { runningOn, migration } = resource;
@@ -142,7 +142,7 @@ export function renderRole(resource: Resource, role: Role): ActiveRole {
   return role === ROLE.unpromoted || isPromotable(resource) ? "Unpromoted" : "Started";
 }
 
-/** Values of the attributes that tell the health of a node, in lower case. */
+/** Values of a node's health attributes, in lower case. */
 export function healthValues(attributes: Node["attributes"]): readonly string[] {
   const told = [...attributes].filter(([name]) => name.startsWith("#health"));
   return told.map(([, text]) => text.toLowerCase());

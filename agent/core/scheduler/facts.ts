@@ -95,12 +95,17 @@ export interface Configured {
   readonly id: string;
   readonly baseId: string;
   readonly kind: Definition["kind"];
-  /** With its template filled in. `primitive` is the same, and null for groups and clones. */
+  /**
+   * The definition with its template filled in. `primitive` is the same, and null for groups and
+   * clones.
+   */
   readonly definition: Definition;
   readonly primitive: Primitive | null;
   readonly parent: Resource | null;
   readonly children: readonly Resource[];
-  /** The resource inside of which it runs (meta attribute `container`), and those inside of it. */
+  /**
+   * The resource that it runs in (meta attribute `container`), and the resources that run in it.
+   */
   readonly container: Resource | null;
   readonly contents: readonly Resource[];
   /** Meta attributes, with those of the parents, the template and the defaults. */
@@ -153,7 +158,7 @@ export interface Observed {
   readonly pinnedTo: readonly Node[];
 }
 
-/** Constraints that bear on a resource. */
+/** Constraints that apply to a resource. */
 export interface Constrained {
   /** Its own; those of its parents count too. */
   readonly locations: readonly Location[];
@@ -222,7 +227,7 @@ export interface Lock {
   readonly reason: string;
 }
 
-/** A node that is forbidden; the reason is empty where another ban has given it. */
+/** A banned node; the reason is empty if another ban already gives it. */
 export interface Ban {
   readonly node: Node;
   readonly reason: string;

@@ -29,7 +29,7 @@ export interface ActionRequest {
   readonly node: Node | null;
   readonly task: string;
   readonly intervalMs?: number;
-  /** Tells it apart among the actions of its resource. Absent: its task does. */
+  /** Its unique name among the actions of its resource. Absent: its task. */
   readonly name?: string;
   /** The task that a notification is about. Absent: it is no notification. */
   readonly about?: string;
@@ -38,10 +38,10 @@ export interface ActionRequest {
 /** One action while the plan is made. */
 export interface Action extends Draft<Required<ActionRequest>> {
   readonly id: number;
-  /** Nothing needs it so far. */
+  /** True while nothing requires it. */
   isOptional: boolean;
   isRunnable: boolean;
-  /** No node carries it out: others wait for it, or a fencing or a migration brings it about. */
+  /** True when no node runs it: others only wait for it, or a fencing or a migration implies it. */
   isPoint: boolean;
   /** Part of the plan although nothing needs it. */
   isShown: boolean;
@@ -129,7 +129,7 @@ export interface Edge {
   readonly first: Action;
   readonly next: Action;
   readonly binding: Binding;
-  /** It has been found not to apply, or another one stands for it. */
+  /** True when it turned out not to apply, or another edge replaces it. */
   isVoid: boolean;
 }
 

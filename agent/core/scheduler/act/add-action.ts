@@ -7,8 +7,8 @@ import type { Action, ActionRequest, Operations } from "../operations.ts";
 import { goesUp, ROLE } from "../role.ts";
 
 /**
- * The action of that name and node, made as an optional one when there is none. One without a node
- * gets this node. Each call judges again whether it can be done.
+ * Finds the action of that name and node, or adds an optional one. An action without a node gets
+ * this node. Each call judges again whether the action is runnable.
  */
 export function addAction(
   operations: Operations,
@@ -112,7 +112,7 @@ function judgeRunnable(operations: Operations, action: Action, resource: Resourc
   action.reason = obstacle ?? action.reason;
 }
 
-/** The policy says what may go on without quorum. */
+/** The reason why `no-quorum-policy` forbids a start or promotion; null: it does not. */
 function lackOfQuorum({ facts, assignment }: Operations, resource: Resource): string | null {
   const policy = quorumPolicy(facts);
   // With `demote`, a promotable resource that runs is demoted and goes on; all others are stopped.
@@ -124,7 +124,9 @@ function lackOfQuorum({ facts, assignment }: Operations, resource: Resource): st
   return isKept ? null : "without quorum nothing more is started (freeze)";
 }
 
-/** Nothing starts here that a lost node may start too, while that is not known to be down. */
+/**
+ * The reason to wait if a lost node, which is not known to be down, may start the same resource.
+ */
 function rivalOf(
   { nodes }: Facts,
   { resource, node }: Copy,

@@ -8,8 +8,8 @@ import { addAction } from "./add-action.ts";
 import { orderAfterUnfencing } from "./unfencing.ts";
 
 /**
- * Asks every node that can answer about every resource that it has not told about yet: a resource
- * that runs unexpectedly has to be found before anything is started.
+ * Probes each resource on every online node where its state is unknown: a resource that runs
+ * unexpectedly has to be found before anything is started.
  */
 export function addProbes(operations: Operations): void {
   const { options, nodes, resources } = operations.facts;
@@ -26,7 +26,7 @@ export function addProbes(operations: Operations): void {
   }
 }
 
-/** One instance answers for an anonymous clone: the one that is known there, or will be there. */
+/** An anonymous clone is probed through one instance: the one that is, or will be, on the node. */
 function listAsked({ assignment }: Operations, { resource, node }: Copy): readonly Resource[] {
   if (resource.isUnique) return primitivesIn(resource);
   const { children } = assignment.of(resource);
@@ -38,7 +38,7 @@ function listAsked({ assignment }: Operations, { resource, node }: Copy): readon
 }
 
 function needsProbe(resource: Resource, node: Node): boolean {
-  // A resource inside another one is known to be there, or nowhere.
+  // A resource in a container runs only where its container does.
   if (resource.container !== null || resource.isOrphan) return false;
   if (resource.knownOn.includes(node) || isExcluded(resource, node)) return false;
   return discoveryOn(resource, node) !== "never";

@@ -37,7 +37,7 @@ export function answerHistories(operations: Operations): Outdated {
   clearFormerFailures(operations);
   for (const history of facts.histories) {
     const { node, source } = history;
-    // A node in maintenance is asked as well: its monitors are to end.
+    // A node in maintenance is included, because its monitors have to be cancelled.
     if (!node.isInMaintenance && !isAvailable(node)) continue;
     // An instance that was probed under another number has not been started under it.
     const isNamed = ({ id, historyId }: Resource) => [id, historyId].includes(source.resource);

@@ -45,7 +45,9 @@ function addFencing(operations: Operations, node: Node): Action {
   return fencing;
 }
 
-/** True for a lost node whose resources weigh most, unless this partition is the larger one. */
+/**
+ * True for a lost node whose resources have the highest priority, unless this partition is larger.
+ */
 function isProtected({ nodes, primitives }: Facts, target: Node): boolean {
   const online = nodes.filter(({ isOnline }) => isOnline).length;
   if (target.isOnline || online > Math.floor(nodes.length / 2)) return false;
@@ -62,7 +64,7 @@ function isProtected({ nodes, primitives }: Facts, target: Node): boolean {
 function orderAfterFencing(operations: Operations, copy: Copy, fencing: Action): void {
   const { resource, node } = copy;
   const { scores } = operations.assignment.of(resource);
-  // Only instances answer for each other: a cloned group may be known in part.
+  // A probe counts for other instances, but not in a cloned group, which may be known only in part.
   const asked = resource.parent?.kind === "clone" ? twinsOf(resource) : [resource];
   const mayBeThere = scoreOn(scores, node) !== null && !asked.some((x) => x.knownOn.includes(node));
   for (const action of [...operations.actionsOf(resource)]) {

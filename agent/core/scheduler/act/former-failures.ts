@@ -26,7 +26,7 @@ export function clearFormerFailures(operations: Operations): void {
         if (!isRemoved || countFailures(facts, request) === 0) continue;
         orderings.push([requireAction(operations, request), [resource, "stop"], ORDER]);
       } else if (!node.isUnclean && !node.isLeaving) {
-        // A node in standby is asked as well: it may be so because of the failure.
+        // A node in standby is included, because the failure may have put it there.
         if (!hasFormerFailure(facts, request, historiesOf(resource.baseId))) continue;
         requireAction(operations, request, "the failed operation has been redefined");
       }

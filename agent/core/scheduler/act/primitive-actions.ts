@@ -8,7 +8,7 @@ import { addAction, addCleanup, requireAction } from "./add-action.ts";
 import { addRecurring, type Outdated } from "./recurring-actions.ts";
 import { orderAfterUnfencing, unfencingOf } from "./unfencing.ts";
 
-/** The way of one primitive from where it is to where it is assigned. */
+/** The path of one primitive from its present node to its assigned one. */
 interface Course {
   readonly operations: Operations;
   readonly resource: Resource;
@@ -21,9 +21,9 @@ interface Course {
 }
 
 /**
- * Makes all actions of one primitive: down from where it is and up again in its present role (which
- * happens only as far as something requires it), on to its next role, its recurring operations, and
- * the migration that may take the place of a stop and a start.
+ * Makes all actions of one primitive. First the stop and the start in its present role, which
+ * happen only if something requires them. Then the change to its next role, its recurring
+ * operations, and a migration that may replace the stop and the start.
  */
 export function addPrimitiveActions(
   operations: Operations,
@@ -65,7 +65,7 @@ function findCourse(operations: Operations, resource: Resource): Course {
     resource,
     kept: policy === "stop_unexpected" && role > ROLE.stopped ? target : null,
     migration: canMigrate ? { source, target } : null,
-    // A migration that turns out impossible leaves the stop and the start.
+    // If a migration turns out to be impossible, the stop and the start remain.
     isDisplaced: isMoving || isUnderWay || policy === "stop_start" || policy === "stop_unexpected",
   };
 }

@@ -52,7 +52,7 @@ export function addCancel(
   return cancel;
 }
 
-/** An operation that is there twice is ignored: it is not clear which of the two is meant. */
+/** An operation that is defined twice is ignored: it is not clear which of the two is meant. */
 function listRecurring(resource: Resource): readonly Recurring[] {
   const all = resource.primitive?.operations ?? [];
   const recurring: Recurring[] = [];

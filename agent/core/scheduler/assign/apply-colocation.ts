@@ -35,7 +35,7 @@ export function applyColocation(run: Assigning, pairing: Pairing): void {
     const members = standIns(dependent, 0, isMandatory);
     for (const member of members) applyColocation(run, { ...pairing, dependent: member });
   } else if (primary.kind === "group") {
-    // A mandatory dependent needs the whole group, another one is content with a part of it.
+    // A mandatory dependent needs the whole group; an advisory one needs only its first member.
     const members = standIns(primary, isMandatory ? -1 : 0, isMandatory);
     for (const member of members) applyColocation(run, { ...pairing, primary: member });
   } else if (primary.kind === "clone") {
@@ -62,7 +62,10 @@ export function fitsRoles(
   return fits(colocation.dependentRole, dependent) && fits(colocation.primaryRole, primary);
 }
 
-/** The members that stand for a group. One whose members may part cannot be tied to anything. */
+/**
+ * The members that represent a group. A group whose members may separate has none in a mandatory
+ * colocation.
+ */
 function standIns(group: Resource, index: number, isMandatory: boolean): readonly Resource[] {
   if (!group.settings.colocatesMembers) return isMandatory ? [] : group.children;
   const member = group.children.at(index);
@@ -99,7 +102,7 @@ function isInterleaved({ dependent: { clone }, primary }: Colocation): boolean {
   return clone?.isInterleaved === true && clone.nodeMax === primary.clone?.nodeMax;
 }
 
-/** Draws a dependent to the instances that are to have the role of a colocation. */
+/** Attracts a dependent to the instances that are to have the role of a colocation. */
 function applyRoleToScores(
   { assignment }: Assigning,
   { dependent, primary, colocation }: Pairing,

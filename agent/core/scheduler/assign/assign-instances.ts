@@ -23,7 +23,9 @@ interface Dealing {
   readonly taken: readonly Node[];
 }
 
-/** Assigns as many instances as the clone wants: first where they are, then the others. */
+/**
+ * Assigns up to `clone-max` instances: first those that can stay where they are, then the others.
+ */
 export function assignInstances(run: Assigning, clone: Resource, assignOne: Assigner): void {
   const { of } = run.assignment;
   const whole = of(clone);
@@ -52,8 +54,8 @@ export function assignInstances(run: Assigning, clone: Resource, assignOne: Assi
 }
 
 /**
- * Orders the instances of a clone by their turns: those that run well where they may come before
- * those that are stopped, failed or out of place.
+ * Orders the instances of a clone for assignment: healthy ones on an allowed node come before those
+ * that are stopped, failed or on a banned node.
  */
 export function compareInstances(run: Assigning, a: Resource, b: Resource): number {
   const { of } = run.assignment;
@@ -99,7 +101,10 @@ function tryToKeep(dealing: Dealing, instance: Resource, home: Node): boolean {
   return chosen !== null && tryToKeep({ ...dealing, taken: [...taken, chosen] }, instance, home);
 }
 
-/** Assigns an instance to a node that is not full; returns that when all of it is on one. */
+/**
+ * Assigns an instance to a node that is not full. Returns the node, unless its members may
+ * separate.
+ */
 function assignInstance(dealing: Dealing, instance: Resource, trial: Node | null): Node | null {
   const { run, clone, taken } = dealing;
   const { of } = run.assignment;

@@ -115,7 +115,7 @@ function chooseNode(run: Assigning, resource: Resource, trial: Node | null): Nod
   return favourites.find((node) => scoreOn(equal, node) !== null) ?? best.node;
 }
 
-/** Gives a role to what has none yet; without quorum a promoted copy may have to be demoted. */
+/** Gives a resource its role if it has none yet. Without quorum a promoted copy may be demoted. */
 function completeRole({ facts, assignment }: Assigning, resource: Resource): void {
   const place = assignment.of(resource);
   if (place.role === ROLE.unknown) place.role = place.node === null ? ROLE.stopped : ROLE.started;

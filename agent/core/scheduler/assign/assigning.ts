@@ -17,7 +17,7 @@ export interface Assigning extends Assigned {
 export interface PlaceDraft extends Draft<Place> {
   /** Score that the resource had for its node when it got it. */
   score: number;
-  /** Its turn among the others: its priority; its promotion score while roles are chosen. */
+  /** Its order among the others: its priority, or its promotion score while roles are chosen. */
   rank: number;
   isUnderWay: boolean;
   /** Steps along colocations that have been followed on its behalf, see `colocation-scores.ts`. */

@@ -17,7 +17,7 @@ import { compareInstances, countOn } from "./assign-instances.ts";
 import { type Assigning, rescore, setRole } from "./assigning.ts";
 import { addDependentScores, addPrimaryScores } from "./colocation-scores.ts";
 
-/** Adds what agents say about promotion to the node scores and ranks of the instances. */
+/** Adds the promotion scores of resource agents to the node scores and ranks of the instances. */
 export function addPromotionScores({ assignment }: Assigning, clone: Resource): void {
   for (const instance of clone.children) {
     const place = assignment.of(instance);
@@ -86,8 +86,9 @@ function promotionScore(assignment: Assignment, instance: Resource, node: Node):
 }
 
 /**
- * The score that an agent left on a node counts for the instance that is active there; if none is,
- * for every instance once the node has been probed; and for all before anything is known at all.
+ * True when a node's promotion score counts for this instance. It counts for the instance that is
+ * active there. If none is, it counts for all once the node was probed, and before any probe at
+ * all.
  */
 function isAddressed(instance: Resource, node: Node): boolean {
   const { runningOn, knownOn } = instance;
@@ -98,7 +99,7 @@ function isAddressed(instance: Resource, node: Node): boolean {
   return !isActive && twins.some((twin) => twin.knownOn.includes(node));
 }
 
-/** Ranks an instance by what agents and constraints say about the node that it has got. */
+/** Ranks an instance by the promotion scores and constraints of its assigned node. */
 function rankInstance(run: Assigning, instance: Resource): void {
   const { assignment } = run;
   const place = assignment.of(instance);

@@ -13,8 +13,9 @@ export interface Lack {
 }
 
 /**
- * Forbids the nodes without enough capacity for a resource and all that must run beside it; if no
- * node has that much, those without enough for it alone. Then it returns the node with the most.
+ * Bans the nodes that lack capacity for a resource and everything colocated with it. If all nodes
+ * do, only those that lack capacity for the resource alone are banned, and the node with the most
+ * capacity is returned.
  */
 export function forbidWithoutCapacity(run: Assigning, resource: Resource): Node | null {
   if (run.facts.options.placementStrategy === "default") return null;
@@ -75,7 +76,7 @@ function isTogether({ kind, settings, parent }: Resource): boolean {
   return kind === "group" && (settings.colocatesMembers || parent !== null);
 }
 
-/** The primitives without a place that one of the company brings, and that are not in it. */
+/** The unassigned primitives inside a member of the company that are not members themselves. */
 function listUnplaced(
   assignment: Assignment,
   one: Resource,
@@ -85,7 +86,7 @@ function listUnplaced(
     const { isDone, children } = assignment.of(resource);
     if (isDone) return [];
     if (resource.kind === "primitive") return [resource];
-    // Of a clone count the instances that are in the company, or else one.
+    // For a clone, the instances in the company count; if there are none, one instance does.
     const isIn = (child: Resource) => withChildren(child).some((part) => company.has(part));
     const named = resource.kind === "clone" ? children.filter(isIn) : [];
     const parts = isTogether(resource) ? children : named.length > 0 ? named : children.slice(0, 1);

@@ -28,7 +28,7 @@ export function digestCall({ agent, parameters }: ResourceAgentCall): string {
 }
 
 /**
- * Digest of all that an operation is told. A change of its timeout, check level or on-fail alone
+ * Digest of all settings of an operation. A change of its timeout, check level or on-fail alone
  * issues a recurring operation again without a restart, and ends a failure.
  */
 export function digestSettings(

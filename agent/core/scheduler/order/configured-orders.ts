@@ -71,7 +71,7 @@ function addOrder(ordering: Ordering, targets: Targets, constraint: OrderConstra
     addOrderOfTags(ordering, targets, constraint);
     return;
   }
-  // Nothing can come before itself; how its own stop and start follow each other is known.
+  // An order of a resource with itself is ignored.
   if (first === next) return;
   const restarts = strength === "Optional" && next.settings.restartsWithFirst;
   const binding: Binding = restarts ? { requires: "next" } : bindingOf(constraint, firstAction);
@@ -147,7 +147,7 @@ function orderSets(ordering: Ordering, { first, next }: TwoSets, strictness: Str
   bindSets(ordering, inverse, inverseOf(strictness.strength));
 }
 
-/** A set on its way back. */
+/** A set for the inverse order. */
 function turned(set: Members): Members {
   return { ...set, resources: set.resources.toReversed(), action: INVERSE[set.action] };
 }
@@ -155,7 +155,7 @@ function turned(set: Members): Members {
 function bindSets(ordering: Ordering, { first, next }: TwoSets, binding: Binding): void {
   const { bind } = ordering;
   const { id, action } = first;
-  // On the way down all are waited for: none may stop while a resource that needs it is there.
+  // When stopping, all are waited for: none may stop while a resource that needs it is there.
   if (!first.needsAll && goesUp(action) && next.resources.length > 0) {
     const point = addFew(ordering, first.resources, {
       name: `one-or-more:${id}`,

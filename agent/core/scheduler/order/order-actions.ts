@@ -29,12 +29,12 @@ export function orderActions(operations: Operations): Plan {
   for (const [first, next, binding] of operations.orderings) ordering.bind(first, next, binding);
   for (const action of actions.toReversed()) blockDependents(ordering, action);
   orderProbes(ordering);
-  // A point that counts the actions before it comes last, when these are settled.
+  // A point that counts its predecessors comes last, when these are settled.
   const turns = actions
     .toReversed()
     .sort((a, b) => Number(a.few !== null) - Number(b.few !== null));
   for (const action of turns) propagate(ordering, action);
-  // Monitors do not know yet of a start that something else made impossible.
+  // Monitors are updated again, because their start may have become impossible since.
   for (const action of actions) if (action.intervalMs > 0) propagate(ordering, action);
   for (const clone of facts.resources.filter(({ kind }) => kind === "clone")) {
     for (const action of operations.actionsOf(clone)) standingOf(ordering, action, null);

@@ -16,7 +16,7 @@ export function orderProbes(ordering: Ordering): void {
   for (const resource of ordering.facts.primitives) {
     for (const probe of probesOf(resource)) {
       const walk = { probe, resource, seen: new Set<Action>() };
-      // Edges that are added meanwhile repeat what is known.
+      // Edges that are added during this loop say nothing new.
       for (const edge of probe.after.toReversed()) {
         if (!probe.isRunnable) blockInstances(edge, topOf(resource));
         orderBeforeRestarts(ordering, walk, edge.next);

@@ -9,8 +9,8 @@ import type { Ordering } from "./ordering.ts";
 import { type Standing, standingFor } from "./standing.ts";
 
 /**
- * Updates an action by what those that come before it mean for it, and them by what it means for
- * them. Actions that change by that are updated again, until nothing changes any more.
+ * Applies the edges into an action to both their ends. Actions that change are updated in turn,
+ * until nothing changes any more.
  */
 export function propagate(ordering: Ordering, next: Action): void {
   const { isOptional, isRunnable, few } = next;
@@ -20,7 +20,7 @@ export function propagate(ordering: Ordering, next: Action): void {
     next.isRunnable = false;
   }
   let isChanged = false;
-  // The standing of a group or clone takes a look at each child, and it has an edge from each.
+  // Cached: the standing of a group or clone visits every child, and each child has an edge to it.
   let known: Map<Node | null, Standing> | null = null;
   const standingOfNext = (node: Node | null): Standing => {
     if (next.resource?.kind === "primitive") return next;

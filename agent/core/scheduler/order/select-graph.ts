@@ -132,7 +132,9 @@ function necessity([{ resource: a }, { resource: b }]: readonly [Action, Action]
   return isPartOf(a, b) || isPartOf(b, a) || (a.parent !== null && a.parent === b.parent) ? 2 : 1;
 }
 
-/** Tells the operations under way. Those in a CIB of Pacemaker are planned again, as there. */
+/**
+ * A test for operations under way. Those in a Pacemaker CIB are planned again, as Pacemaker does.
+ */
 function indexUnderWay({ histories }: Facts): (action: Action) => boolean {
   const open = histories
     .flatMap(({ entries }) => entries)

@@ -21,7 +21,7 @@ import { readNodes } from "./read-nodes.ts";
 import { readResources } from "./read-resources.ts";
 import { markUnclean, type Reading, unmanage } from "./reading.ts";
 
-/** Reads nodes, resources and histories: enough to tell the present state. */
+/** Reads nodes, resources and histories: enough to describe the present state. */
 export function readPresent(input: SchedulerInput): Reading {
   const { cib, now, wallNowMs, histories } = input;
   const rechecks: Instant[] = [];
@@ -85,7 +85,7 @@ export function completeFacts(reading: Reading): Facts {
   return reading;
 }
 
-/** A resource that cannot be stopped, because its node does not answer, ends by fencing. */
+/** A node that does not answer has to be fenced if a resource must be stopped there. */
 function fenceUnreachable({ id, runningOn, leftBehindOn, demands }: Resource): void {
   const stops = demands.filter(({ task }) => task === "stop").map(({ node }) => node);
   for (const node of [...stops, ...leftBehindOn, ...runningOn]) {

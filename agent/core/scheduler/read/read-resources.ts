@@ -59,12 +59,12 @@ export function addResource(
   const isUnique = whole.kind !== "clone" || (mayDiffer && wantsUnique(meta));
   const clone = given.kind === "clone" ? readCloneSettings(meta, nodes.length, mayDiffer) : null;
   if (clone !== null) {
-    // Instances prefer a little to stay, so that none moves for nothing.
+    // Instances are slightly sticky, so that none moves without a reason.
     meta["resource-stickiness"] ??= "1";
     meta["globally-unique"] = String(isUnique);
   }
   const isFenceDevice = primitive?.agent.standard === "stonith";
-  // An instance joins its clone when it is complete, so the others give it its number.
+  // An instance is added to its clone only when it is complete, so the count is its number.
   const number = top?.clone ? top.children.length : null;
   const resource = newResource({
     id: number === null ? definition.id : `${definition.id}:${number}`,
@@ -93,7 +93,7 @@ export function addResource(
   if (definition.kind === "group") {
     resource.children = definition.members.map((member) => addResource(reading, member, resource));
   }
-  // One instance stands for the histories of a clone that may have none.
+  // Even with `clone-max=0` one instance is made, to hold the histories.
   while (clone && resource.children.length < Math.max(1, clone.max)) addInstance(reading, resource);
   return resource;
 }

@@ -16,7 +16,7 @@ export interface Reading extends Draft<Facts> {
   readonly rechecks: Instant[];
 }
 
-/** The wish of a resource that may have any role. */
+/** The wanted role of a resource that may have any. */
 export const ANY_ROLE: Resource["wanted"] = { role: ROLE.unknown, reason: "" };
 
 /** The node of that name; null: it is not in the cluster. */

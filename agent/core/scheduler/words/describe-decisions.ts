@@ -27,8 +27,8 @@ interface Outlook {
 }
 
 /**
- * One decision a resource, or one for each node on which it stops for good; fencing and departures
- * first, loops in the configuration last.
+ * One decision for each resource, or one for each node on which it stops for good; fencing and
+ * departures first, loops in the configuration last.
  */
 export function describeDecisions(plan: Plan): readonly Decision[] {
   const { nodes, primitives } = plan.facts;

@@ -27,7 +27,7 @@ const CONTRACTED_EDGES_MAX = 64;
 /** Most inputs of an action among which it is worthwhile to look for superfluous ones. */
 const REDUCED_INPUTS_MAX = 16;
 
-/** The parts of the scheduler's answer that tell of the plan and of its outcome. */
+/** The parts of the scheduler's answer that describe the plan and its outcome. */
 export function describePlan(plan: Plan): Omit<Transition, "states" | "nodeStates"> {
   const { facts, assignment } = plan;
   const outcome = carryOut(plan);

@@ -60,7 +60,7 @@ function handDown(resource: Draft<Resource>, lists: Lists, inherited: readonly C
   const sorted = inherited.concat(ofMembers).reverse().concat(own);
   if (sorted.length > 1) sorted.sort((a, b) => compareEnds(a[other], b[other]));
   resource[side === "dependent" ? "asDependent" : "asPrimary"] = sorted;
-  // A group goes where its first member goes, and a resource that follows it follows the last one.
+  // A group is placed by its first member; a resource that depends on it follows the last one.
   const speaker = children.at(side === "dependent" ? 0 : -1);
   let isBroken = false;
   for (const child of children) {
@@ -165,7 +165,7 @@ function withinSet(constraint: ColocationSets, set: FoundSet): Colocation[] {
   });
 }
 
-/** A sequential set follows with its first member, and is followed at its last one. */
+/** A sequential set depends on the next set by its first member, and is depended on at its last. */
 function betweenSets(constraint: ColocationSets, first: FoundSet, next: FoundSet): Colocation[] {
   const { id, score, influence } = constraint;
   const [dependentRole, primaryRole] = [constraintRole(first.role), constraintRole(next.role)];

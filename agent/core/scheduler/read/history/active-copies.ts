@@ -26,7 +26,7 @@ export function addActive(facts: Facts, resource: Draft<Resource>, node: Node): 
   else if (isMultiplyActive(resource)) applyMultipleActive(facts, resource);
 }
 
-/** Settles what the results on one node add up to: the state, and the response to a failure. */
+/** Concludes from the results on one node: the state, and the response to a failure. */
 export function settleCopy(replay: Replay): void {
   const { reading, resource, node } = replay;
   const isActive = resource.role > ROLE.stopped;
@@ -35,8 +35,7 @@ export function settleCopy(replay: Replay): void {
   if (isLost && resource.isManaged && reading.options.isFencingEnabled) {
     markUnclean(node, `${resource.id} is thought to be active there`);
   }
-  // After the fencing the resource may start anywhere, whatever failed there before; and nothing
-  // can be asked of a node that must not be touched.
+  // Failures do not count on a node that will be fenced, nor on one that must not be touched.
   const response = node.isUnclean || node.isHeld ? "ignore" : replay.response;
   if (response !== "ignore") respond(replay, isActive);
   if (isActive) {

@@ -49,7 +49,7 @@ export function compareAge({ record: a, node }: Entry, { record: b, node: other 
   if (a.callId === -1 && b.callId === -1) return 0;
   if (a.callId < 0 || b.callId < 0) return compareTransitions(a, b);
   if (node === other && a.callId !== b.callId) return Math.sign(a.callId - b.callId);
-  // Nor does it always record times.
+  // Pacemaker does not always record times either.
   const isUnknown = [a, b].some((each) => each.pacemaker !== undefined && each.changedAt <= 0);
   return isUnknown ? 0 : Math.sign(a.changedAt - b.changedAt);
 }

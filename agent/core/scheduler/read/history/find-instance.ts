@@ -41,7 +41,7 @@ function searchInstances(clone: Resource, node: Node, named: Resource): Resource
     if (place === undefined && !instance.isBlocked) free ??= member;
     if (place !== node) continue;
     if (member.runningOn.length === 0) return member;
-    // This very member is active there already: another copy of it is one too many.
+    // This very member is active there already: another copy would be a surplus one.
     isTaken = true;
   }
   return isTaken ? null : free;

@@ -67,7 +67,7 @@ function readHistory(reading: Reading, node: Node, source: ResourceHistory): voi
     if (result !== null) replayResult(replay, result);
   }
   if (entries.every(({ record }) => record.pacemaker === undefined)) applyStanding(replay);
-  // Whatever its last results were: nothing has stopped it.
+  // A resource that was left active is still active, whatever its last results were.
   if (node.hasLeftActive && !isEmpty) setActive(resource);
   settleCopy(replay);
   // The target role applies again, unless failures ask for a lower one.
