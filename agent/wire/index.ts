@@ -106,4 +106,5 @@ export {
   type TokenCodec,
 } from "./packets/token-packet.ts";
 export { decodeSchedulerInput, encodeSchedulerInput } from "./scheduler-input.ts";
+export { asObject, parseJson } from "./unknown-values.ts";
 export { GraphReader, GraphWriter } from "./value-graph.ts";

@@ -3,6 +3,7 @@ import { readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 import { CRASH_AND_KILL, exampleEvents } from "../../../test/agent/example-events.ts";
 import type { ApiReply, ApiRequest } from "../../core/model/index.ts";
@@ -135,6 +136,25 @@ suite("journal", () => {
         ["ip2", "restarting"],
       ],
     );
+  });
+
+  test("an answer that is not JSON is dropped, and the node is asked again later", async () => {
+    const here = open("ip1");
+    const rejections: unknown[] = [];
+    const note = (reason: unknown): void => void rejections.push(reason);
+    process.on("unhandledRejection", note);
+    let questions = 0;
+    const events = openPeerEvents(here, "ip2", async () => {
+      questions += 1;
+      return { kind: "files", files: [{ name: "events", text: '{"askedAt', problem: "" }] };
+    });
+    while (questions < 2) {
+      events.begin();
+      await sleep(5);
+    }
+    process.off("unhandledRejection", note);
+    assert.deepEqual(rejections, []);
+    assert.deepEqual((await here.read("ip2", ALL)).events, []);
   });
 
   test("a clock that is set while a question waits moves no event by half of that", async () => {

@@ -12,7 +12,7 @@ import {
   type NodeName,
   type ShownFile,
 } from "../../core/model/index.ts";
-import { decodeEvent, encodeEvent } from "../../wire/index.ts";
+import { asObject, decodeEvent, encodeEvent, parseJson } from "../../wire/index.ts";
 import type { Journal } from "./journal.ts";
 
 /** Time for which a question waits for an event: less than the asking node waits for an answer. */
@@ -131,14 +131,7 @@ function readAnswer(text: string, waitedMs: number): readonly ClusterEvent[] | n
 }
 
 function readTimes(line: string): AnswerTimes | null {
-  const found: unknown = line.startsWith("{") ? JSON.parse(line) : null;
-  const isTimes =
-    typeof found === "object" &&
-    found !== null &&
-    "askedAtWallMs" in found &&
-    "answeredAtWallMs" in found;
-  if (!isTimes) return null;
-  const { askedAtWallMs, answeredAtWallMs } = found;
+  const { askedAtWallMs, answeredAtWallMs } = asObject(parseJson(line));
   if (typeof askedAtWallMs !== "number" || typeof answeredAtWallMs !== "number") return null;
   return { askedAtWallMs, answeredAtWallMs };
 }
