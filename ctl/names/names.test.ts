@@ -136,6 +136,7 @@ suite("names of other tools", () => {
 
   for (const line of [
     "crm_failcount -r webserver -N p1 -D",
+    "crm_failcount -r webserver -D",
     "crm_attribute -t status -N p1 -n fail-count-webserver -v 0",
   ]) {
     test(`${line} forgets the failures`, async () => {
