@@ -129,7 +129,7 @@ async function locate(session: Session, given: Given): Promise<undefined> {
   const places = findResources(await readStatus(session), given).flatMap((each) => each.places);
   const shown = new Map(places.map(({ node, role }) => [node, role]));
   if (shown.size === 0 && !given.has("quiet"))
-    session.terminal.out(`resource ${id} is NOT running`);
+    session.terminal.err(`resource ${id} is NOT running`);
   for (const [node, role] of shown) {
     const promoted = role === "Promoted" ? " Promoted" : "";
     const line = `resource ${id} is running on: ${node}${promoted}`;

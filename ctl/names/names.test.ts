@@ -153,6 +153,16 @@ suite("names of other tools", () => {
     });
   }
 
+  test("crm_resource --locate reports a stopped resource on standard error", async () => {
+    const resources = STATUS.resources.map((one) => ({ ...one, nodes: [], places: [] }));
+    const agent = { getStatus: async () => ({ ...STATUS, resources }) };
+    assert.deepEqual(await answerWithAgent("crm_resource -W -r webserver", agent), {
+      exitCode: 0,
+      out: "",
+      err: "resource webserver is NOT running",
+    });
+  });
+
   test("a promotion score that an agent sets in its start waits for no forecast", async () => {
     const given = { OCF_RESOURCE_INSTANCE: "db", OCF_RESKEY_CRM_meta_on_node: "p1" };
     const asked: Command[] = [];
