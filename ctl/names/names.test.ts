@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
@@ -9,10 +9,11 @@ import {
   emptyCib,
   type Primitive,
 } from "../../agent/core/model/index.ts";
+import { cibDocument } from "../../test/ctl/example-documents.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import { answerWithAgent } from "../../test/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { unreachable } from "../ctl-error.ts";
+import { failed, unreachable } from "../ctl-error.ts";
 
 const WEBSERVER: Primitive = {
   kind: "primitive",
@@ -161,6 +162,21 @@ suite("names of other tools", () => {
       out: "",
       err: "resource webserver is NOT running",
     });
+  });
+
+  test("crm_verify accepts warnings, but fails when it could not check", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "lb-verify-"));
+    const [file, loop] = [join(folder, "cib.xml"), join(folder, "loop.xml")];
+    writeFileSync(file, cibDocument({ constraints: "<unknown/>" }));
+    symlinkSync(loop, loop);
+    const warned = await answerWithAgent(`crm_verify -x ${file}`, AGENT);
+    const unread = await answerWithAgent(`crm_verify -x ${loop}`, AGENT);
+    rmSync(folder, { recursive: true });
+    const unanswered = await answerWithAgent("crm_verify -L", {
+      apply: () => Promise.reject(failed("no DC has been elected")),
+    });
+    assert.match(warned.out, /^0 errors, \d+ warnings?$/m);
+    assert.deepEqual([warned.exitCode, unread.exitCode, unanswered.exitCode], [0, 1, 1]);
   });
 
   test("a promotion score that an agent sets in its start waits for no forecast", async () => {

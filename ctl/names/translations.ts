@@ -36,9 +36,15 @@ export const CRM_VERIFY: Tool = {
       throw badUsage("--live-check, --xml-file or --xml-pipe is missing");
     }
     const words = ["verify", ...(file === undefined ? [] : [file])];
-    const status = await runAsWords(words, session);
-    // Warnings are not errors: a cluster accepts a configuration that has some.
-    if (status === STATUS.error) return STATUS.ok;
+    let hasFailed = false;
+    const err = (text: string): void => {
+      hasFailed ||= text.startsWith("Error: ");
+      session.terminal.err(text);
+    };
+    const status = await runAsWords(words, { ...session, terminal: { ...session.terminal, err } });
+    // `verify` exits with 1 for warnings, which a cluster accepts, and when it could not check.
+    // Only the latter prints an error on standard error.
+    if (status === STATUS.error && !hasFailed) return STATUS.ok;
     return status === STATUS.refused ? STATUS.badConfiguration : status;
   },
 };
