@@ -4,9 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { stampOf } from "../../../agent/core/configuration/index.ts";
-import type { Change, UnsharedChange } from "../../../agent/core/model/index.ts";
+import { type Change, findingOf, type UnsharedChange } from "../../../agent/core/model/index.ts";
 import { sealCopy } from "../../../agent/wire/index.ts";
 import { changingAgent } from "../../../test/ctl/changing-agent.ts";
+import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { exampleInput } from "../../../test/what-if/example.ts";
 
@@ -57,6 +58,31 @@ suite("lbctl config conflicts", () => {
     assert.deepEqual([exitCode, existsSync(join(folder, FILE))], [0, false], out);
     assert.equal(world.cib().properties["cluster-delay"], "90s");
     assert.equal((await run("", world)).out, "No conflicts on this host");
+  });
+
+  test("apply --confirm-within keeps the copy, because the change may be reverted", async () => {
+    const world = worldWith([timeout]);
+    const apply: typeof world.agent.apply = (changes, how) =>
+      world.agent.apply(
+        changes.filter(({ kind }) => kind !== "awaitConfirmation"),
+        how,
+      );
+    const agent = { ...world.agent, apply };
+    const { exitCode, out } = await run(" apply --confirm-within 5m", { ...world, agent });
+    assert.deepEqual([exitCode, existsSync(join(folder, FILE))], [0, true], out);
+    assert.match(out, /kept until the changes are confirmed; run "lbctl config conflicts apply"/);
+    assert.equal(world.cib().properties["cluster-delay"], "90s");
+  });
+
+  test("apply removes the copy only once no change waits for a confirmation", async () => {
+    const world = worldWith([timeout]);
+    await world.agent.apply([timeout]);
+    const findings = [findingOf("unconfirmed-change", { text: "", fix: "" })];
+    const getStatus = async () => ({ ...EXAMPLE_STATUS, findings });
+    await run(" apply", { ...world, agent: { ...world.agent, getStatus } });
+    assert.equal(existsSync(join(folder, FILE)), true);
+    await run(" apply", world);
+    assert.equal(existsSync(join(folder, FILE)), false);
   });
 
   for (const missing of [[[timeout]], []]) {

@@ -20,6 +20,9 @@ import {
 import { compareConfigurations } from "../configuration/compare-configurations.ts";
 
 const NONE = "No conflicts on this host";
+const KEPT =
+  'kept until the changes are confirmed; run "lbctl config conflicts apply" again after ' +
+  '"lbctl config confirm"';
 const WAYS =
   '"lbctl config conflicts apply" reapplies the changes, "discard" drops them, "show" shows ' +
   "how the configurations differ";
@@ -133,13 +136,21 @@ function apply(session: Session, words: readonly string[], options: Options): Pr
         const failures = await reapply(session, agent, copy);
         problems.push(...failures);
         // A copy is kept while some of its changes could not be made again.
-        if (failures.length === 0) removeCopy(session.paths.lib, copy);
-        else problems.push(`${copy.name}: kept`);
+        if (failures.length > 0) problems.push(`${copy.name}: kept`);
+        else if (await mayBeReverted(agent, options)) session.terminal.out(`${copy.name}: ${KEPT}`);
+        else removeCopy(session.paths.lib, copy);
       }
       if (problems.length > 0) throw failed(...problems);
     };
     await doAndWait(session, agent, { options, act });
   });
+}
+
+/** True while the cluster may revert the changes: the copy would then be their only record. */
+async function mayBeReverted(agent: AgentClient, options: Options): Promise<boolean> {
+  if (isGiven(options, "confirmWithin")) return true;
+  const { findings } = await agent.getStatus();
+  return findings.some(({ code }) => code === "unconfirmed-change");
 }
 
 async function reapply(
