@@ -81,7 +81,7 @@ function makeContext(agent: ResourceAgent, environment: NodeJS.ProcessEnv): Reso
   };
   return {
     resource: environment["OCF_RESOURCE_INSTANCE"] ?? agent.metadata.type,
-    parameters: readParameters(environment),
+    ...readVariables(environment),
     isProbe: readCount(environment["OCF_RESKEY_CRM_meta_interval"]) === 0,
     checkLevel: readCount(environment["OCF_CHECK_LEVEL"]) ?? 0,
     timeoutMs,
@@ -95,15 +95,16 @@ function makeContext(agent: ResourceAgent, environment: NodeJS.ProcessEnv): Reso
   };
 }
 
-function readParameters(environment: NodeJS.ProcessEnv): Record<string, string> {
+/** The parameters of the resource, and the facts of the cluster that come with the same prefix. */
+function readVariables(environment: NodeJS.ProcessEnv) {
   const parameters: Record<string, string> = {};
-  for (const [name, value] of Object.entries(environment)) {
-    if (value === undefined || !name.startsWith(PARAMETER_PREFIX)) continue;
-    if (!name.startsWith(`${PARAMETER_PREFIX}CRM_meta_`)) {
-      parameters[name.slice(PARAMETER_PREFIX.length)] = value;
-    }
+  const meta: Record<string, string> = {};
+  for (const [variable, value] of Object.entries(environment)) {
+    if (value === undefined || !variable.startsWith(PARAMETER_PREFIX)) continue;
+    const name = variable.slice(PARAMETER_PREFIX.length);
+    (name.startsWith("CRM_meta_") ? meta : parameters)[name] = value;
   }
-  return parameters;
+  return { parameters, meta };
 }
 
 function readCount(text: string | undefined): number | null {

@@ -83,6 +83,17 @@ suite("lb-ocf as an OCF executable", function () {
     assert.deepEqual(actions.map(act), [7, 0, 0, 0, 0, 7]);
   });
 
+  test("IPaddr2 refuses to be cloned, as it does in the daemon", () => {
+    const address = { OCF_RESKEY_ip: "10.99.0.152", OCF_RESKEY_nic: "eth0" };
+    const validate = (max: string) =>
+      invoke([program, "IPaddr2", "validate-all"], {
+        ...address,
+        OCF_RESKEY_CRM_meta_clone_max: max,
+      });
+    assert.equal(validate("1").status, 0);
+    assert.match(validate("2").stderr, /one address cannot be shared/);
+  });
+
   test("an unknown action is unimplemented, an unknown agent a wrong argument", () => {
     assert.equal(invoke([program, "IPaddr2", "promote"]).status, 3);
     assert.equal(invoke([program, "nothing", "start"]).status, 2);
