@@ -23,6 +23,11 @@ suite("IPaddr2: changes of the packet filter", () => {
     assert.deepEqual(inputs, ["a\nb\nc\n", "d\n"]);
   });
 
+  test("a failure without a message is told by its status, not as a timeout", async () => {
+    const run = async () => ({ kind: "exited", status: 3, stdout: "", stderr: "" }) as const;
+    assert.equal(await runNft({ run }, ["a"]), "nft ended with status 3");
+  });
+
   test("one that is refused fails no other", async () => {
     const inputs: string[] = [];
     const nft = mockNft(inputs);

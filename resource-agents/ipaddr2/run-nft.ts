@@ -31,5 +31,8 @@ async function run(context: Runner, input: string): Promise<string | null> {
   if (isDone(result)) return null;
   if (result.kind === "notSpawned") return result.reason;
   const error = result.stderr.trim().split("\n")[0] ?? "";
-  return error === "" ? "nft did not end in time" : error;
+  if (error !== "") return error;
+  return result.kind === "exited"
+    ? `nft ended with status ${result.status}`
+    : "nft did not end in time";
 }
