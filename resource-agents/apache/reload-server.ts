@@ -9,6 +9,7 @@ import {
   showHostPort,
 } from "../host-checks/index.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
+import { signalAll } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { explainEnd } from "../server-process/start-until-serving.ts";
 import { type Listen, toWantedPort } from "./config-facts.ts";
@@ -45,7 +46,7 @@ export async function reloadServer(
   }
   const before = new Set(workersOf(server, parent));
   const log = markLog(server.config?.errorLog ?? null);
-  process.kill(parent.pid, "SIGUSR1");
+  signalAll([parent], "SIGUSR1");
   return untilReloaded(server, { parent, before, log });
 }
 

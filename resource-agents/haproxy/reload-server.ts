@@ -2,7 +2,7 @@ import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
-import { deadlineOf } from "../server-process/processes/end-processes.ts";
+import { deadlineOf, signalAll } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
 import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
@@ -33,7 +33,7 @@ export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgen
   await waitForPeers(server, endsAt - RELOAD_MS);
   await keepState(server);
   const old = await workersOf(server);
-  process.kill(master.pid, "SIGUSR2");
+  signalAll([master], "SIGUSR2");
   const problem = await untilReplaced(server, { master, old: new Set(old), endsAt });
   if (problem === null) return SUCCEEDED;
   return failed(OCF_STATUS.error, explainListening(server, problem));

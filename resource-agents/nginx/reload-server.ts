@@ -2,7 +2,7 @@ import { OCF_STATUS } from "../../agent/core/base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut, withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
-import { deadlineOf } from "../server-process/processes/end-processes.ts";
+import { deadlineOf, signalAll } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
 import { explainServing } from "./check-server.ts";
 import { findMaster, findServingWorkers } from "./processes.ts";
@@ -29,7 +29,7 @@ export async function reloadNginx(server: NginxServer): Promise<ResourceAgentRes
   }
   const old = new Set(findServingWorkers(settings, master));
   const log = markLog(server.config.errorLog);
-  process.kill(master.pid, "SIGHUP");
+  signalAll([master], "SIGHUP");
   const problem = await untilReplaced(server, { master, old, log, endsAt });
   if (problem !== null) {
     return failed(OCF_STATUS.error, explainListening(server, `nginx did not reload: ${problem}`));
