@@ -6,6 +6,7 @@ import {
   type Decision,
   emptyCib,
 } from "../../../agent/core/model/index.ts";
+import { changingAgent } from "../../../test/ctl/changing-agent.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 
@@ -78,8 +79,20 @@ async function runMove(
     before,
     to,
     after,
-  }: { readonly before: ClusterStatus; readonly to: string | null; readonly after: ClusterStatus },
+    earlier = [],
+    meanwhile = [],
+  }: {
+    readonly before: ClusterStatus;
+    readonly to: string | null;
+    readonly after: ClusterStatus;
+    /** Changes that somebody makes before the move, and while it is waited for. */
+    readonly earlier?: readonly Change[];
+    readonly meanwhile?: readonly Change[];
+  },
 ) {
+  const world = changingAgent();
+  await runWithAgent("resource create virtual_ip ocf:heartbeat:Dummy", world.agent);
+  await world.agent.apply(earlier);
   const made: Change["kind"][] = [];
   const from = before.resources[0]?.nodes[0] ?? null;
   const what = to === null ? "stop" : to === from ? "leave" : "move";
@@ -93,12 +106,16 @@ async function runMove(
   } as const;
   const printed = await runWithAgent(`resource ${line}`, {
     getStatus: async () => (made.length === 0 ? before : after),
+    getCib: world.agent.getCib,
     apply: async (changes, { isDryRun = false } = {}) => {
+      const { notes } = await world.agent.apply(changes, { isDryRun });
+      if (!isDryRun && made.length === 0) await world.agent.apply(meanwhile);
       if (!isDryRun) made.push(...changes.map(({ kind }) => kind));
-      return { ...REPLY, decisions: isDryRun && made.length === 0 ? [decision] : [] };
+      return { ...REPLY, notes, decisions: isDryRun && made.length === 0 ? [decision] : [] };
     },
   });
-  return { ...printed, made };
+  const { constraints } = world.cib();
+  return { ...printed, made, constraints, left: constraints.map(({ id }) => id) };
 }
 
 suite("a move that cannot succeed", () => {
@@ -138,14 +155,14 @@ suite("a move that cannot succeed", () => {
   test("only the node that was named is a success", async () => {
     const facts = { before: placed(""), to: "p2", after: placed("p1") };
     const { exitCode, err, made } = await runMove("move virtual_ip p2", facts);
-    assert.deepEqual([exitCode, made], [1, ["moveResource", "clearResource"]]);
+    assert.deepEqual([exitCode, made], [1, ["moveResource", "deleteConstraints"]]);
     assert.match(err, /^Error: resource 'virtual_ip' has not moved: it runs on p1; its constraint/);
   });
 
   test("its constraint goes when the resource has not arrived", async () => {
     const facts = { before: placed("p1"), to: "p2", after: placed("") };
     const { exitCode, err, made } = await runMove("move virtual_ip", facts);
-    assert.deepEqual([exitCode, made], [1, ["moveResource", "clearResource"]]);
+    assert.deepEqual([exitCode, made], [1, ["moveResource", "deleteConstraints"]]);
     assert.equal(
       err,
       "Error: resource 'virtual_ip' has not moved: it runs on no node; " +
@@ -153,7 +170,7 @@ suite("a move that cannot succeed", () => {
     );
     const late = { ...placed("p1"), pending: ["stop virtual_ip on p1"] };
     const slow = await runMove("move virtual_ip --wait=0", { ...facts, after: late });
-    assert.deepEqual([slow.exitCode, slow.made], [1, ["moveResource", "clearResource"]]);
+    assert.deepEqual([slow.exitCode, slow.made], [1, ["moveResource", "deleteConstraints"]]);
     assert.match(slow.err, /not done within 0 s: stop virtual_ip on p1; its constraint has been/);
   });
 
@@ -179,9 +196,43 @@ suite("a move that cannot succeed", () => {
   test("a move that arrives ends as before", async () => {
     const facts = { before: placed("p1"), to: "p2", after: placed("p2") };
     const { exitCode, out, made } = await runMove("move virtual_ip p2", facts);
-    assert.deepEqual([exitCode, made], [0, ["moveResource", "clearResource"]]);
+    assert.deepEqual([exitCode, made], [0, ["moveResource", "deleteConstraints"]]);
     assert.match(out, /resource 'virtual_ip' is running on node 'p2'$/);
   });
+});
+
+suite("a move and the bans of the operator", () => {
+  const ban = { kind: "banResource", id: "virtual_ip", node: "p1", activeOn: [] } as const;
+  const arriving = { before: placed(""), to: "p2", after: placed("p2") };
+
+  for (const when of ["earlier", "meanwhile"]) {
+    test(`a ban from another node that was made ${when} stays`, async () => {
+      const { exitCode, left } = await runMove("move virtual_ip p2", {
+        ...arriving,
+        [when]: [ban],
+      });
+      assert.deepEqual([exitCode, left], [0, ["cli-ban-virtual_ip-on-p1"]]);
+    });
+  }
+
+  test("a ban from the destination is removed, and the move says so", async () => {
+    const earlier = [{ ...ban, node: "p2" }];
+    const { exitCode, out, left } = await runMove("move virtual_ip p2", { ...arriving, earlier });
+    assert.deepEqual([exitCode, left], [0, []]);
+    assert.match(out, /^Removing constraint: cli-ban-virtual_ip-on-p2$/m);
+  });
+
+  for (const end of [{}, { until: "2999-01-01T00:00:00Z" }]) {
+    test(`a move that fails puts back a ban until ${end.until ?? "it is cleared"}`, async () => {
+      const earlier = [{ ...ban, node: "p2", ...end }];
+      const facts = { before: placed("p1"), to: "p2", after: placed("p1"), earlier };
+      const untouched = await runMove("move virtual_ip p1", facts);
+      for (const line of ["move virtual_ip p2", "move virtual_ip"]) {
+        const { exitCode, constraints } = await runMove(line, facts);
+        assert.deepEqual([exitCode, constraints], [1, untouched.constraints]);
+      }
+    });
+  }
 });
 
 test("relocate clear removes what an interrupted run has left, and nothing else", async () => {

@@ -15,7 +15,14 @@ import { nodesOf, resourcesOf } from "../../named-resources.ts";
 import { parsePlacement } from "../../parse/parse-resource.ts";
 import { areExpired } from "../../render/configuration/render-constraints.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, applyAndReport, isGiven, type Options, WAIT } from "../command-kit.ts";
+import {
+  addCommand,
+  applyAndReport,
+  isGiven,
+  type Options,
+  printNotes,
+  WAIT,
+} from "../command-kit.ts";
 import {
   parseWait,
   untilInterrupted,
@@ -86,18 +93,18 @@ function chooseCleared(cib: Cib, all: Change, options: Options): readonly Change
   if (problems.length > 0) throw refusedBy(problems);
   const isChosen = (constraint: Constraint): boolean => {
     if (after.constraints.includes(constraint)) return false;
-    const rules = rulesOf(constraint);
-    const isForPromoted =
-      constraint.kind === "location"
-        ? constraint.role === "Promoted"
-        : rules.some(({ role }) => role === "Promoted");
     return (
-      (isForPromoted || !isGiven(options, "promoted")) &&
-      (areExpired(rules) || !isGiven(options, "expired"))
+      (isForPromoted(constraint) || !isGiven(options, "promoted")) &&
+      (areExpired(rulesOf(constraint)) || !isGiven(options, "expired"))
     );
   };
   const ids = cib.constraints.filter(isChosen).map((constraint) => constraint.id);
   return ids.length === 0 ? [] : [{ kind: "deleteConstraints", ids }];
+}
+
+function isForPromoted(constraint: Constraint): boolean {
+  if (constraint.kind === "location") return constraint.role === "Promoted";
+  return rulesOf(constraint).some(({ role }) => role === "Promoted");
 }
 
 function rulesOf(constraint: Constraint): readonly LocationRule[] {
@@ -198,7 +205,12 @@ function move(session: Session, words: readonly string[], options: Options): Pro
     const others = status.nodes.map(({ name }) => name).filter((name) => !activeOn.includes(name));
     const targets = node === null ? others : [node];
     await checkMove(agent, status, { id, changes: wanted, targets, options });
-    await agent.apply(wanted, { isForced: isGiven(options, "force") });
+    const made = traceMove(await agent.getCib(), id, wanted);
+    const { notes } = await agent.apply(wanted, { isForced: isGiven(options, "force") });
+    printNotes(
+      session,
+      notes.filter((note) => note.startsWith("Removing ")),
+    );
     terminal.out(`Location constraint to move resource '${id}' has been created`);
     terminal.out(WAITING);
     const { status: after, late } = await untilInterrupted(
@@ -210,7 +222,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
     const hasLeft = nodes.length > 0 && !nodes.some((each) => activeOn.includes(each));
     if (!hasLeft || (node !== null && !nodes.includes(node))) {
       const why = `it runs on ${nodes.join(", ") || "no node"}`;
-      return undoMove(agent, id, late === null ? why : `${why}; ${late.message}`);
+      return undoMove(agent, made, late === null ? why : `${why}; ${late.message}`);
     }
     if (late !== null) {
       throw failed(
@@ -218,16 +230,58 @@ function move(session: Session, words: readonly string[], options: Options): Pro
           `the constraint is still in place, remove it with "lbctl resource clear ${id}"`,
       );
     }
-    await removeConstraint(session, agent, { id, limitMs });
+    await removeConstraint(session, agent, { made, limitMs });
     const place = nodes.map((each) => `'${each}'`).join(", ");
     terminal.out(`resource '${id}' is running on node ${place}`);
   });
 }
 
-/** Removes the constraint of a failed move, which could keep the resource from running at all. */
-async function undoMove(agent: AgentClient, id: string, why: string): Promise<never> {
-  const changes: readonly Change[] = [{ kind: "clearResource", id, node: null }];
-  const end = await agent.apply(changes, { isUndo: true }).then(
+/** The constraints that a move adds to the configuration, and those that it removes. */
+interface MadeMove {
+  readonly id: string;
+  readonly added: readonly Constraint[];
+  readonly removed: readonly Constraint[];
+}
+
+function traceMove(cib: Cib, id: string, changes: readonly Change[]): MadeMove {
+  const nodes = cib.nodes.map(({ name }) => name);
+  const { constraints } = editCib(cib, changes, nodes).cib;
+  return {
+    id,
+    added: constraints.filter((each) => !cib.constraints.includes(each)),
+    removed: cib.constraints.filter((each) => !constraints.includes(each)),
+  };
+}
+
+/** The change that removes the move's own constraint; none if somebody has cleared it already. */
+async function removalOf(agent: AgentClient, { added }: MadeMove): Promise<readonly Change[]> {
+  const { constraints } = await agent.getCib();
+  const ids = added.map(({ id }) => id).filter((id) => constraints.some((each) => each.id === id));
+  return ids.length === 0 ? [] : [{ kind: "deleteConstraints", ids }];
+}
+
+/** The change that makes a constraint of `ban` again; none for any other constraint. */
+function banAgain(id: string, constraint: Constraint): readonly Change[] {
+  if (!constraint.id.startsWith("cli-ban-")) return [];
+  const isPromoted = isForPromoted(constraint);
+  const ban = { kind: "banResource", id, activeOn: [], ...(isPromoted && { isPromoted }) } as const;
+  if (constraint.kind === "location") return [{ ...ban, node: constraint.node }];
+  const conditions = rulesOf(constraint).flatMap(({ rule }) => rule.conditions);
+  const node = conditions.find((each) => each.kind === "attribute")?.value ?? null;
+  const until = conditions.find((each) => each.kind === "date")?.end ?? null;
+  return node === null || until === null ? [] : [{ ...ban, node, until }];
+}
+
+/**
+ * Removes the constraint of a failed move, which could keep the resource from running at all, and
+ * puts back the bans that the move has lifted.
+ */
+async function undoMove(agent: AgentClient, made: MadeMove, why: string): Promise<never> {
+  const { id, removed } = made;
+  const bans = removed.flatMap((constraint) => banAgain(id, constraint));
+  const undo = async () =>
+    agent.apply([...(await removalOf(agent, made)), ...bans], { isUndo: true });
+  const end = await undo().then(
     () => "its constraint has been removed again",
     () => `its constraint is still in place, remove it with "lbctl resource clear ${id}"`,
   );
@@ -238,10 +292,11 @@ async function undoMove(agent: AgentClient, id: string, why: string): Promise<ne
 async function removeConstraint(
   session: Session,
   agent: AgentClient,
-  { id, limitMs }: { readonly id: string; readonly limitMs: number },
+  { made, limitMs }: { readonly made: MadeMove; readonly limitMs: number },
 ): Promise<void> {
   const { terminal } = session;
-  const changes: readonly Change[] = [{ kind: "clearResource", id, node: null }];
+  const { id } = made;
+  const changes = await removalOf(agent, made);
   const plan = await agent.apply(changes, { isDryRun: true });
   if (plan.decisions.some(({ what }) => what !== "leave")) {
     terminal.err(

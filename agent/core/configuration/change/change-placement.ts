@@ -26,8 +26,8 @@ import { rulesOf } from "./named-in-constraint.ts";
 
 /**
  * Sends a resource to a node by a constraint `cli-prefer-…`, or away from where it is active by
- * `cli-ban-…`. The constraints of an earlier `move` or `ban` are removed first. No constraint is
- * added when the resource is on the node already.
+ * `cli-ban-…`. An earlier preference of `move` and a `ban` from the destination are removed first.
+ * No constraint is added when the resource is on the node already.
  */
 export function moveResource(
   cib: Cib,
@@ -41,7 +41,9 @@ export function moveResource(
   if (activeOn.length === 1 && activeOn[0] === node && change.isPromoted !== true) {
     return edited(cib, [`Resource ${id} is already on ${node}: nothing to move`]);
   }
-  const cleared = removeConstraints(cib, (constraint) => isCommanded(constraint, id, null));
+  const cleared = removeConstraints(cib, (constraint) =>
+    isCommanded(constraint, id, constraint.id.startsWith("cli-ban-") ? node : null),
+  );
   const added = addCommanded(cleared.cib, `cli-prefer-${id}`, {
     change,
     location: { resource: id, node, score: INFINITY_SCORE, ...roleOf(change) },
