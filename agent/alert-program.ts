@@ -3,7 +3,7 @@
  * delays nothing, and no other process has to load the mail client.
  */
 import { readFileSync } from "node:fs";
-import { messageOf, visibleLine } from "./core/base/index.ts";
+import { messageOf, visibleLine } from "../base/index.ts";
 import type { NewsLetter } from "./core/model/index.ts";
 import { postWebhook, sendMail } from "./shell/alert-agents/index.ts";
 

@@ -1,8 +1,8 @@
 /** lb-agent: reads its files, opens the ports, and runs the core on them until it leaves. */
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { messageOf, visibleLine } from "../base/index.ts";
 import type { AgentStart } from "./core/agent/index.ts";
-import { messageOf, visibleLine } from "./core/base/index.ts";
 import { firstCib, parseCib } from "./core/configuration/index.ts";
 import { type Cib, emptyCib, RELEASE, renderProblem } from "./core/model/index.ts";
 import type { NodeSettings } from "./node/node-parts.ts";

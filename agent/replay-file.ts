@@ -1,6 +1,6 @@
 /** `lb-agent replay FILE`: repeats what an agent decided, from its recording. */
 import { readFileSync } from "node:fs";
-import { messageOf, visibleLine } from "./core/base/index.ts";
+import { messageOf, visibleLine } from "../base/index.ts";
 import { RELEASE } from "./core/model/index.ts";
 import { type RecordingHead, type ReplayResult, replayRecording } from "./recording/index.ts";
 

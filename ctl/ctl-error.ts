@@ -1,5 +1,5 @@
-import { visibleLine } from "../agent/core/base/index.ts";
 import { type Problem, renderProblem } from "../agent/core/model/index.ts";
+import { visibleLine } from "../base/index.ts";
 
 /** Exit codes of `lbctl`, as docs/exit-codes.md lists them. */
 export const EXIT = { done: 0, failed: 1, refused: 2, unreachable: 3, amiss: 4 } as const;

@@ -51,7 +51,7 @@ async function run(session: Session): Promise<number> {
     return EXIT.done;
   }
   if (args[0] === OTHER_NAMES_COMMAND) {
-    const { answerAs } = await import("./names/index.ts");
+    const { answerAs } = await import("./pacemaker-tools/index.ts");
     return answerAs(args.slice(1), session);
   }
   if (args.some((word) => word === "--host" || word.startsWith("--host="))) {

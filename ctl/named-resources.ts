@@ -1,6 +1,5 @@
 /** The resources behind a command's ids: tags, groups and clones stand for their contents. */
 
-import { sortedText } from "../agent/core/base/index.ts";
 import { findResource } from "../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -9,6 +8,7 @@ import {
   type ResourceId,
   type ResourceStatus,
 } from "../agent/core/model/index.ts";
+import { sortedText } from "../base/index.ts";
 import { refuseAll } from "./ctl-error.ts";
 import { belongsTo } from "./render/belongs-to.ts";
 import { unknownResource } from "./unknown-name.ts";

@@ -2,8 +2,9 @@
  * Secrets among the parameters of resources. Some agents call a password `login`, and only their
  * metadata mark it as a secret, so the agents are asked.
  */
-import { HIDDEN, hideSecrets } from "../agent/core/base/index.ts";
+
 import { type ResourceAgentName, renderResourceAgentName } from "../agent/core/model/index.ts";
+import { HIDDEN, hideSecrets } from "../base/index.ts";
 
 /** Longest wait for an agent's metadata. After it, secrets are recognised by name alone. */
 const METADATA_MAX_MS = 5_000;

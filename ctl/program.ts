@@ -1,7 +1,7 @@
 /** The tree of commands. */
 import { Command, CommanderError } from "commander";
-import { secretValues, visibleLine, withoutSecrets } from "../agent/core/base/index.ts";
 import { RELEASE } from "../agent/core/model/index.ts";
+import { secretValues, visibleLine, withoutSecrets } from "../base/index.ts";
 import { addAlertCommands } from "./commands/alerts/alert-commands.ts";
 import { addCibCommands } from "./commands/asking/cib-commands.ts";
 import { addDoctorCommand } from "./commands/asking/doctor-commands.ts";

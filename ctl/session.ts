@@ -1,7 +1,7 @@
 /** Everything that a command works with: the terminal, this host's paths, the agent on request. */
 import { readlinkSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
-import { withoutSecret } from "../agent/core/base/index.ts";
+import { withoutSecret } from "../base/index.ts";
 import type { AgentClient } from "./agent-client/connect.ts";
 import { findAgent } from "./agent-client/find-agent.ts";
 import { commandLine } from "./command-line.ts";

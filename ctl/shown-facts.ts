@@ -1,5 +1,5 @@
 /** Makes facts safe to print, as text or as JSON. */
-import { visibleLine, visibleText } from "../agent/core/base/index.ts";
+import { visibleLine, visibleText } from "../base/index.ts";
 
 /**
  * The facts with each text reduced to one line, so that a stored value cannot forge a line of

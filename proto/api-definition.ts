@@ -1,6 +1,6 @@
 import type { MethodDefinition } from "@grpc/grpc-js";
-import { API_NAMES } from "../agent/wire/index.ts";
 import type { ApiCall, MessageCodec, MessageSource } from "./message-source.ts";
+import { API_NAMES } from "./proto-files.ts";
 import { loadMessages } from "./reflected-messages.ts";
 
 /** The API as the .proto files define it. */

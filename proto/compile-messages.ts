@@ -3,7 +3,7 @@
  * reader and writer. The functions do the same as those that protobufjs would compile at run time.
  */
 import protobuf from "protobufjs";
-import { LOADER_OPTIONS } from "../agent/wire/index.ts";
+import { LOADER_OPTIONS } from "./proto-files.ts";
 import { listCalls, readProtoFiles } from "./reflected-messages.ts";
 
 /** The text of an ES module that exports `loadMessages`, as reflected-messages.ts does. */

@@ -1,8 +1,8 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import protobuf from "protobufjs";
-import { API_NAMES, LOADER_OPTIONS, PROTO_FILE, protoFolders } from "../agent/wire/index.ts";
 import type { ApiCall, MessageSource } from "./message-source.ts";
+import { API_NAMES, LOADER_OPTIONS, PROTO_FILE, protoFolders } from "./proto-files.ts";
 
 /**
  * Loads the messages from the .proto files beside or above the program. The build replaces this

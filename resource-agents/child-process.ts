@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { execa } from "execa";
-import { messageOf } from "../agent/core/base/index.ts";
+import { messageOf } from "../base/index.ts";
 import type { CommandResult, RunOptions } from "./contract.ts";
 
 /** Output kept of each stream; the rest is read and dropped, so that the child never blocks. */

@@ -1,9 +1,9 @@
 /**
  * The contract of every built-in resource agent: metadata and actions with OCF meaning. An agent
- * module imports nothing of the daemon but `agent/core/base`. Everything that it may use of the
+ * module imports nothing of the daemon but `base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
-import { OCF_STATUS, oneLine, parseBoolean, parseMs } from "../agent/core/base/index.ts";
+import { OCF_STATUS, oneLine, parseBoolean, parseMs } from "../base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.

@@ -1,4 +1,4 @@
-import { escapeXml } from "../agent/core/base/index.ts";
+import { escapeXml } from "../base/index.ts";
 import type {
   ResourceAgentActionMetadata,
   ResourceAgentMetadata,

@@ -1,4 +1,4 @@
-import { editDistance } from "../agent/core/model/index.ts";
+import { editDistance } from "../base/index.ts";
 
 /**
  * The name that was probably meant: the one fewest letters away, at most a third of the letters.

@@ -3,7 +3,7 @@
  * API 1.1). Parameters come as OCF_RESKEY_*; the reason goes to standard error as
  * `ocf-exit-reason:…`.
  */
-import { messageOf, OCF_STATUS, visibleLine, visibleText } from "../agent/core/base/index.ts";
+import { messageOf, OCF_STATUS, visibleLine, visibleText } from "../base/index.ts";
 import { runCommand, waitMs } from "./child-process.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import { failed, SUCCEEDED } from "./contract.ts";

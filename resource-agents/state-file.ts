@@ -2,7 +2,7 @@
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { OCF_STATUS } from "../agent/core/base/index.ts";
+import { OCF_STATUS } from "../base/index.ts";
 import type { ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import {
   describeParameter,

@@ -43,7 +43,7 @@ seeds=test/sim/seeds.test.ts
 beside() { begin_part "$@" >"$folder/$1.said" 2>&1; }
 beside seeds "$@" "$seeds"
 # One file at a time in each: some run real processes with deadlines, and need a processor.
-beside programs "$@" '{agent,cockpit,ctl,proto,xml}/**/*.test.ts'
+beside programs "$@" '{agent,base,cockpit,ctl,proto,xml}/**/*.test.ts'
 beside others "$@" --ignore "$with_a_pair" --ignore "$seeds" '{resource-agents,test}/**/*.test.ts'
 begin_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
 wait "${pid_of[pairs]}"

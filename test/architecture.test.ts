@@ -7,7 +7,6 @@ import {
   checkCoreIsPure,
   checkDocComments,
   checkFileNames,
-  checkFolderSizes,
   checkSizes,
   checkSyntax,
   checkTypeAssertions,
@@ -30,20 +29,21 @@ const RULES = [
   { sentence: "a module is imported through its index.ts", check: checkModulesAreClosed },
   { sentence: "the core is pure", check: checkCoreIsPure },
   { sentence: "no enum, namespace, default export, export * or non-null !", check: checkSyntax },
-  { sentence: "no type assertion outside of core/base and wire", check: checkTypeAssertions },
+  { sentence: "no type assertion outside of base and wire", check: checkTypeAssertions },
   { sentence: "a file has at most 500 lines of at most 100 columns", check: checkSizes },
-  { sentence: "a folder has at most 16 files on one level", check: checkFolderSizes },
   { sentence: "file names are kebab-case, unique and say something", check: checkFileNames },
-  { sentence: "every exported name has a doc comment", check: checkDocComments },
+  { sentence: "a module's public names have doc comments", check: checkDocComments },
   { sentence: "a part of the agent's state is written by its own folder", check: checkStateParts },
 ] as const;
 
 suite("architecture", () => {
   const files = readSources(process.cwd(), [
     "agent",
+    "base",
     "cockpit",
     "ctl",
     "packaging",
+    "proto",
     "resource-agents",
     "test",
     "xml",

@@ -10,7 +10,7 @@ function sourceFiles(folder: string): readonly string[] {
 }
 
 test("every code of refused input is explained, and no other", () => {
-  const used = ["agent", "ctl"]
+  const used = ["agent", "base", "ctl"]
     .flatMap(sourceFiles)
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/\bcode: "([a-z]+(?:-[a-z]+)+)"/g)])
     .map((match) => match[1]);

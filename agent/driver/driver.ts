@@ -2,8 +2,9 @@
  * The event loop around the pure core: one event at a time, effects in list order, one timer.
  * Synchronous: an adapter may be asynchronous inside, and ends every path in `post`.
  */
+
+import { assert, assertNever } from "../../base/index.ts";
 import { type AgentState, agentDeadline, stepAgent } from "../core/agent/index.ts";
-import { assert, assertNever } from "../core/base/index.ts";
 import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
 import type {
   AddressProber,

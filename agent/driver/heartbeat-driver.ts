@@ -9,7 +9,7 @@ import {
   NO_PEAK,
   notePeak,
   readPeak,
-} from "../core/base/index.ts";
+} from "../../base/index.ts";
 import {
   type Guard,
   type GuardEffect,

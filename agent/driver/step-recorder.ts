@@ -1,5 +1,5 @@
+import type { Instant, Step } from "../../base/index.ts";
 import type { AgentState } from "../core/agent/index.ts";
-import type { Instant, Step } from "../core/base/index.ts";
 import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
 
 /** Records the core's inputs and decisions. Both calls return at once. */

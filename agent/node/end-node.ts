@@ -1,8 +1,8 @@
 /** The ways in which a node ends: it leaves, is restarted, or fails. */
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf, visibleLine } from "../../base/index.ts";
 import { describeNode, isWorkUnderWay } from "../core/agent/index.ts";
-import { messageOf, visibleLine } from "../core/base/index.ts";
 import { endsInRestart } from "../shell/supervisor/index.ts";
 import type { NodeParts } from "./node-parts.ts";
 

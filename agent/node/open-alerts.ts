@@ -1,5 +1,6 @@
 /** Calls alert agents for events, independently of the cluster's own work. */
 import { join } from "node:path";
+import { messageOf, shownValue } from "../../base/index.ts";
 import {
   type AlertsEvent,
   lineOf,
@@ -8,7 +9,6 @@ import {
   NO_ALERTS,
   stepAlerts,
 } from "../core/agent/index.ts";
-import { messageOf, shownValue } from "../core/base/index.ts";
 import { readDurationMs, readText } from "../core/configuration/index.ts";
 import type { AlertCall, ClusterFinding } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";

@@ -1,6 +1,6 @@
 /** The node and its heartbeat process: starts it, takes its reports, and passes commands on. */
 import { join } from "node:path";
-import { assert } from "../core/base/index.ts";
+import { assert } from "../../base/index.ts";
 import type { HeartbeatCommand, HeartbeatReport } from "../core/model/index.ts";
 import {
   type Heartbeat,

@@ -1,8 +1,8 @@
 /** Records what the agent does, in short slices of spare time. */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { type Instant, messageOf } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import type { AgentState } from "../core/agent/index.ts";
-import { type Instant, messageOf } from "../core/base/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { Recorder } from "../recording/index.ts";

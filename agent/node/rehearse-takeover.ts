@@ -3,8 +3,9 @@
  * be compiled just then. The core is pure, so the loss of the peer can be stepped through in
  * advance.
  */
+
+import { type Instant, messageOf } from "../../base/index.ts";
 import { type AgentState, isWorkUnderWay, stepAgent } from "../core/agent/index.ts";
-import { type Instant, messageOf } from "../core/base/index.ts";
 import { resourcesNamedIn } from "../core/configuration/index.ts";
 import {
   type AgentEffect,

@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/requests/index.ts";

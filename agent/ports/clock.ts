@@ -1,4 +1,4 @@
-import type { Instant } from "../core/base/index.ts";
+import type { Instant } from "../../base/index.ts";
 
 /** This node's monotonic clock, and the one timer of the driver. */
 export interface Clock {

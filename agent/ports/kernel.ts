@@ -1,4 +1,4 @@
-import type { Instant } from "../core/base/index.ts";
+import type { Instant } from "../../base/index.ts";
 import type { KernelAnswer, KernelTask } from "../core/model/index.ts";
 
 /** The addresses of this host, as the heartbeat process holds them. */

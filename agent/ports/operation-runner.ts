@@ -1,4 +1,4 @@
-import type { OperationOrder, OperationReport, ResourceId } from "../core/model/index.ts";
+import type { OperationReport, OperationRequest, ResourceId } from "../core/model/index.ts";
 
 export type { OperationReport };
 
@@ -9,7 +9,7 @@ export type { OperationReport };
  * a report, failures of spawning included; nothing is thrown.
  */
 export interface OperationRunner {
-  run(orderId: number, order: OperationOrder): void;
+  run(orderId: number, order: OperationRequest): void;
   /** Ends a recurring operation: no report follows. Unknown ones are ignored. */
   cancel(resource: ResourceId, operation: string, intervalMs: number): void;
   /** Runs the resource's quickest recurring monitor at once; ignored when it has none. */

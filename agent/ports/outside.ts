@@ -4,7 +4,7 @@ import type {
   FenceOrder,
   HeartbeatCommand,
   MessagePacket,
-  OperationOrder,
+  OperationRequest,
 } from "../core/model/index.ts";
 
 /** The heartbeat process: takes commands; its reports come back as events. */
@@ -39,12 +39,12 @@ export interface FileReader {
  * operations. Each call ends in one `deepLooked` event, within the timeout of the order.
  */
 export interface DeepLooks {
-  look(lookId: number, order: OperationOrder): void;
+  look(lookId: number, order: OperationRequest): void;
 }
 
 /** Runs a monitor once. Each call ends in one `monitorTried` event, in bounded time. */
 export interface MonitorTrials {
-  tryOnce(askId: number, order: OperationOrder): void;
+  tryOnce(askId: number, order: OperationRequest): void;
 }
 
 /** Sends commands to fence devices. Each call ends in one `fenceEnded` event, in bounded time. */

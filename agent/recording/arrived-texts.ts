@@ -2,7 +2,7 @@
  * Messages from the peer, which arrive in packets. A password may begin in one packet and end in
  * the next, so a message's text is recorded as a whole, before its first packet.
  */
-import type { Instant } from "../core/base/index.ts";
+import type { Instant } from "../../base/index.ts";
 import type { MessagePacket } from "../core/model/index.ts";
 import type { RecordedStep } from "./recorded-step.ts";
 import type { StandIns } from "./stand-ins.ts";

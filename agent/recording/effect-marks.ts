@@ -1,5 +1,5 @@
 /** The effects of a step as marks: a few words for people, and a digest of the whole effect. */
-import { canonicalJson, digestText } from "../core/base/index.ts";
+import { canonicalJson, digestText } from "../../base/index.ts";
 import type { AgentEffect } from "../core/model/index.ts";
 
 /** Long enough to detect a difference, because collisions can only be accidental. */

@@ -1,5 +1,5 @@
 /** Replies for read-only clients: the same as for others, but without secrets. */
-import { hideSecrets } from "../core/base/index.ts";
+import { hideSecrets } from "../../base/index.ts";
 import type { ApiReply, Cib, SchedulerInput } from "../core/model/index.ts";
 import { ShownDigests } from "./shown-digests.ts";
 import { StandIns } from "./stand-ins.ts";

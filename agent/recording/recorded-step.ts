@@ -1,5 +1,5 @@
+import type { Instant } from "../../base/index.ts";
 import type { AgentState } from "../core/agent/index.ts";
-import type { Instant } from "../core/base/index.ts";
 import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
 
 /** One step of the driver. It is immutable, so it can be written later. */

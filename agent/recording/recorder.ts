@@ -7,8 +7,9 @@
  *
  *     resting ──begin──▶ writing the state ──all parts──▶ writing steps ──file full──▶ resting
  */
+
+import type { Instant, Step } from "../../base/index.ts";
 import type { AgentState } from "../core/agent/index.ts";
-import type { Instant, Step } from "../core/base/index.ts";
 import {
   type AgentEffect,
   type AgentEvent,

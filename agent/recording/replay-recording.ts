@@ -1,7 +1,7 @@
 /** Repeats the steps of a recording and compares what is decided. */
 
+import { messageOf } from "../../base/index.ts";
 import { type AgentState, initialAgent, stepAgent } from "../core/agent/index.ts";
-import { messageOf } from "../core/base/index.ts";
 import { type AgentEvent, RELEASE } from "../core/model/index.ts";
 import { GraphReader } from "../wire/index.ts";
 import { markEffect, wordsOf } from "./effect-marks.ts";

@@ -7,7 +7,7 @@ import { stampOf } from "../core/configuration/index.ts";
 import {
   type Cib,
   type NodeHistory,
-  type OperationOrder,
+  type OperationRequest,
   primitivesOf,
   type ResourceHistory,
 } from "../core/model/index.ts";
@@ -87,7 +87,7 @@ export class ShownDigests {
     }
   }
 
-  #learnOrder(order: OperationOrder): void {
+  #learnOrder(order: OperationRequest): void {
     const shown = this.#standIns.replace(order);
     if (shown.parameters === order.parameters) return;
     this.#standIns.addDigest(digestCall(order), digestCall(shown));

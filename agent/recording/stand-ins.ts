@@ -1,4 +1,4 @@
-import { HIDDEN, replaceSecret } from "../core/base/index.ts";
+import { HIDDEN, replaceSecret } from "../../base/index.ts";
 import type { CibStamp, ShownFile } from "../core/model/index.ts";
 
 /** A digest in the form of `digestText`. */

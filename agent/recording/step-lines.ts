@@ -3,7 +3,7 @@
  * -c 16-` leaves the JSON. The first line names the node and its release. Then come the parts of
  * the state, then the steps, each with its event and the marks of its effects.
  */
-import { canonicalJson, digestText } from "../core/base/index.ts";
+import { canonicalJson, digestText } from "../../base/index.ts";
 import type { AgentEvent, MessagePacket } from "../core/model/index.ts";
 import type { WrittenBytes } from "./arrived-texts.ts";
 import { FILLER } from "./stand-ins.ts";

@@ -1,6 +1,6 @@
 /** API messages <-> model, by the shapes of the model. */
 
-import { assert } from "../core/base/index.ts";
+import { assert } from "../../base/index.ts";
 import {
   type Absence,
   CHANGE,

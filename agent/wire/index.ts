@@ -14,15 +14,11 @@ export {
   encodeStatus,
 } from "./api-messages.ts";
 export {
-  API_NAMES,
   API_PROTOCOL,
   checkProtocol,
-  LOADER_OPTIONS,
   PROBLEMS_MAX,
   PROBLEMS_METADATA,
-  PROTO_FILE,
   PROTOCOL_METADATA,
-  protoFolders,
   spokenProtocols,
 } from "./api-service.ts";
 export {

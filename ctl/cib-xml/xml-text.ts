@@ -1,6 +1,7 @@
 /** Writes elements as XML text. */
-import { escapeXml } from "../../agent/core/base/index.ts";
+
 import type { Problem } from "../../agent/core/model/index.ts";
+import { escapeXml } from "../../base/index.ts";
 
 /** An element to be written. Attributes that are null or undefined are left out. */
 export interface XmlTree {

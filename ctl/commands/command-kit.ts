@@ -1,12 +1,12 @@
 /** Shared helpers that declare commands, read options, show facts and make changes. */
 import type { Command } from "commander";
-import { HIDDEN, hideSecrets, visibleLine } from "../../agent/core/base/index.ts";
 import { suggestNames } from "../../agent/core/configuration/index.ts";
 import type {
   Change,
   Command as ClusterCommand,
   NameValues,
 } from "../../agent/core/model/index.ts";
+import { HIDDEN, hideSecrets, visibleLine } from "../../base/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { refused, unreachable } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";

@@ -1,12 +1,12 @@
 /** `lbctl node …`: taking a node out of service, and its attributes. */
 import type { Command } from "commander";
-import { hideSecrets } from "../../agent/core/base/index.ts";
 import type {
   Change,
   ClusterStatus,
   NameValues,
   SchedulerInput,
 } from "../../agent/core/model/index.ts";
+import { hideSecrets } from "../../base/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
 import { parseValues } from "../parse/parse-values.ts";

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { digestText } from "../../agent/core/base/index.ts";
 import { parseCib } from "../../agent/core/configuration/index.ts";
 import { type ClusterConfig, listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
 import {
@@ -13,6 +12,7 @@ import {
   findLocalNode,
   isMulticast,
 } from "../../agent/wire/index.ts";
+import { digestText } from "../../base/index.ts";
 import { refused } from "../ctl-error.ts";
 import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-texts.ts";
 import { resolveNodes } from "../host/resolve-nodes.ts";

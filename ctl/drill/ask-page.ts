@@ -1,7 +1,7 @@
 /** Requests a page repeatedly, each time over a new connection, as new clients do. */
 import { request as askHttp } from "node:http";
 import { request as askHttps } from "node:https";
-import { messageOf } from "../../agent/core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { type Answer, type Counted, countAnswer, NOTHING_COUNTED } from "./count-gaps.ts";
 
 /** A request that has no answer after this time is lost. */

@@ -2,7 +2,7 @@
  * Wraps the agent for commands that change something. Before each request, the user is told what it
  * stops or moves, and is asked to agree if that is more than was requested.
  */
-import { messageOf } from "../../agent/core/base/index.ts";
+
 import {
   type Change,
   type Command,
@@ -10,6 +10,7 @@ import {
   type NodeName,
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
+import { messageOf } from "../../base/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";

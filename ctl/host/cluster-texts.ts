@@ -16,7 +16,6 @@ import {
 } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { messageOf } from "../../agent/core/base/index.ts";
 import type { ClusterConfig, ClusterNode } from "../../agent/core/model/index.ts";
 import {
   AUTHKEY_BYTES,
@@ -32,6 +31,7 @@ import {
   parseClusterFile,
   readYaml,
 } from "../../agent/wire/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { failed, refused, refusedBy, systemCode, systemFailure } from "../ctl-error.ts";
 
 const CONFIG_MODE = 0o644;

@@ -2,13 +2,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import {
-  messageOf,
-  OCF_STATUS,
-  secretValues,
-  withoutSecrets,
-} from "../../agent/core/base/index.ts";
-import type { OperationOrder } from "../../agent/core/model/index.ts";
+import type { OperationRequest } from "../../agent/core/model/index.ts";
+import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../base/index.ts";
 import type {
   CommandResult,
   ResourceAgent,
@@ -36,7 +31,7 @@ export interface HandResult {
 interface HandCall {
   readonly agent: ResourceAgent;
   readonly operation: HandOperation;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   readonly node: string;
   readonly runFolder: string;
   /** True: each command that the agent runs is listed, and shell agents trace themselves. */

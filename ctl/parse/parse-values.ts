@@ -1,5 +1,5 @@
-import { parseBoolean } from "../../agent/core/base/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
+import { parseBoolean } from "../../base/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
 
 /** Names and values of words such as `ip=192.0.2.1`. An empty value stays: it removes the name. */

@@ -1,7 +1,7 @@
 /** Resource agents as `pcs resource list` and `describe` print them. */
 
-import { oneLine } from "../../agent/core/base/index.ts";
 import { renderDuration } from "../../agent/core/configuration/index.ts";
+import { oneLine } from "../../base/index.ts";
 import type {
   ResourceAgentMetadata,
   ResourceAgentParameter,

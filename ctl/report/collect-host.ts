@@ -10,8 +10,8 @@ import {
 } from "node:fs";
 import { release, version } from "node:os";
 import { join } from "node:path";
-import { messageOf } from "../../agent/core/base/index.ts";
 import { RELEASE } from "../../agent/core/model/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { systemCode } from "../ctl-error.ts";
 import { clusterFilePaths } from "../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../parameter-secrets.ts";

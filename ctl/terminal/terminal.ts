@@ -1,6 +1,6 @@
 /** The terminal, pipe or file that `lbctl` writes to. */
 import { styleText } from "node:util";
-import { visibleText } from "../../agent/core/base/index.ts";
+import { visibleText } from "../../base/index.ts";
 import { type ShownLine, type Tone, wrapLine } from "../render/shown-line.ts";
 import type { Terminal } from "../session.ts";
 

@@ -2,7 +2,7 @@
  * Carries out a transition on a copy of the scheduler's input, as the nodes would. Every operation
  * succeeds unless a fault is given for it, and its result goes into the history of its node.
  */
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+
 import { readBoolean } from "../../agent/core/configuration/index.ts";
 import {
   clearFailures,
@@ -18,17 +18,18 @@ import {
   emptyHistory,
   type NodeHistory,
   type NodeName,
-  type OperationOrder,
   type OperationRecord,
+  type OperationRequest,
   type ResourceHistory,
   type ResourceId,
   type SchedulerInput,
   type Transition,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { takeNodeDown } from "./change-input.ts";
 import { type Fault, isMeant } from "./fault.ts";
-import { HistoryBooks } from "./history-books.ts";
+import { HistoryIndex } from "./history-books.ts";
 
 /** The outcome of one action. `skipped`: its turn never came. */
 export interface Happening {
@@ -67,7 +68,7 @@ export function carryOutTransition(
   const done = new Set<number>();
   const happenings: Happening[] = [];
   const faults = new Set<Fault>();
-  let books = new HistoryBooks(input);
+  let books = new HistoryIndex(input);
   let waiting = transition.actions;
   for (let isGoingOn = true; isGoingOn; ) {
     const ready = waiting.filter((action) => isReady(action, done));
@@ -113,12 +114,12 @@ interface Turn extends Course {
   readonly callId: number;
 }
 
-function performIn(books: HistoryBooks, action: Action, course: Course) {
+function performIn(books: HistoryIndex, action: Action, course: Course) {
   const { node, task } = action;
   const turn = { ...course, callId: books.nextCallId(node) };
   if (task.kind === "fence" || task.kind === "shutdown") {
     const after = perform(books.whole(), action, turn);
-    return { ...after, books: new HistoryBooks(after.world) };
+    return { ...after, books: new HistoryIndex(after.world) };
   }
   const resource =
     task.kind === "operation" ? task.order.resource : "resource" in task ? task.resource : "";
@@ -177,7 +178,7 @@ function noteUnfenced(world: SchedulerInput, node: NodeName): SchedulerInput {
 
 function performOperation(
   world: SchedulerInput,
-  { action, order }: { readonly action: Action; readonly order: OperationOrder },
+  { action, order }: { readonly action: Action; readonly order: OperationRequest },
   { faults = [], found, callId }: Turn,
 ): Performed {
   const { node } = action;
@@ -199,7 +200,7 @@ function performOperation(
 
 interface Result {
   readonly node: NodeName;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   readonly status: number;
   readonly callId: number;
 }
@@ -284,7 +285,7 @@ function withoutUnordered(
 /** After a reload the resource runs with the new parameters, as if it had started with them. */
 function noteReload(
   history: NodeHistory,
-  { resource, digest }: Pick<OperationOrder, "resource" | "digest">,
+  { resource, digest }: Pick<OperationRequest, "resource" | "digest">,
 ): NodeHistory {
   const resources = history.resources.map((entry) => {
     if (entry.resource !== resource) return entry;

@@ -4,7 +4,7 @@ import { forgetResource } from "../../agent/core/history/index.ts";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
 import { smallInput } from "../../test/scheduler/small-input.ts";
 import { changeHistory } from "./carry-out-transition.ts";
-import { HistoryBooks } from "./history-books.ts";
+import { HistoryIndex } from "./history-books.ts";
 
 const INPUT = smallInput({
   history: {
@@ -19,11 +19,11 @@ function idsOf({ histories }: SchedulerInput): readonly string[] {
 
 suite("histories while a plan is carried out", () => {
   test("an action gets the entries of its resource, with all instances", () => {
-    assert.deepEqual(idsOf(new HistoryBooks(INPUT).about("web")), ["web:0 web:1", ""]);
+    assert.deepEqual(idsOf(new HistoryIndex(INPUT).about("web")), ["web:0 web:1", ""]);
   });
 
   test("what it has changed is in the whole, and all else keeps its place", () => {
-    const books = new HistoryBooks(INPUT);
+    const books = new HistoryIndex(INPUT);
     const forget = (input: SchedulerInput) =>
       changeHistory(input, "alpha", (history) => forgetResource(history, "web:0"));
     books.keep("web", forget(books.about("web")));
@@ -31,7 +31,7 @@ suite("histories while a plan is carried out", () => {
   });
 
   test("operations are numbered on each node, whatever their resource", () => {
-    const books = new HistoryBooks(INPUT);
+    const books = new HistoryIndex(INPUT);
     assert.deepEqual([books.nextCallId("alpha"), books.nextCallId("beta")], [3, 2]);
   });
 });

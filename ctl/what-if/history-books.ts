@@ -20,7 +20,7 @@ interface Book {
 }
 
 /** A scheduler's input that is changed one resource at a time. */
-export class HistoryBooks {
+export class HistoryIndex {
   /** The input without the history entries, which are in the books. */
   #rest: SchedulerInput;
   readonly #books = new Map<NodeName, Book>();

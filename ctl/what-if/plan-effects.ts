@@ -1,5 +1,5 @@
 /** Effects of a change on what runs, found by comparing the ends of two simulations. */
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+
 import { usualTimeMs } from "../../agent/core/history/index.ts";
 import {
   type Action,
@@ -10,6 +10,7 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { Course, Happening } from "./carry-out-transition.ts";
 import { clonedIds, describeDecisions } from "./describe-decisions.ts";
 import { runSteps, type SimulatedStep, type Simulation, STEPS_MAX } from "./run-steps.ts";

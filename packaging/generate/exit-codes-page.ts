@@ -1,6 +1,7 @@
 /** docs/exit-codes.md. A code without a text does not compile. */
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+
 import { describeOutcome } from "../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { EXIT } from "../../ctl/ctl-error.ts";
 import { page, table } from "./reference-pages.ts";
 

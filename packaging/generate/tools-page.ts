@@ -1,12 +1,12 @@
 /** docs/pacemaker-tools.md, from the tables by which `lbctl as` answers. */
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { TOOLS } from "../../ctl/names/index.ts";
+import { TOOLS } from "../../ctl/pacemaker-tools/index.ts";
 import {
   COMMON_OPTIONS,
   describeOption,
   type Tool,
   type ToolOption,
-} from "../../ctl/names/tool.ts";
+} from "../../ctl/pacemaker-tools/tool.ts";
 import { page, table } from "./reference-pages.ts";
 
 const PROGRAMS = [

@@ -1,6 +1,6 @@
 /** ocf:heartbeat:apache, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute } from "node:path";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { CommandResult, ResourceAgentResult } from "../contract.ts";
 import { failed, isDone } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";

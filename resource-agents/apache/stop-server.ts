@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentResult } from "../contract.ts";
 import { signalAll, untilGone } from "../server-process/processes/end-processes.ts";
 import { endServer, type Family } from "../server-process/processes/end-server.ts";

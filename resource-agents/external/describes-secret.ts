@@ -1,4 +1,4 @@
-import { oneLine } from "../../agent/core/base/index.ts";
+import { oneLine } from "../../base/index.ts";
 
 /** Up to this many words may stand before the secret: "MySQL replication user password". */
 const WORDS_BEFORE_MAX = 5;

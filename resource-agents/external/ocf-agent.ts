@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type {
   CommandResult,
   ResourceAgent,

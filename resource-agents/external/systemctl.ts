@@ -1,6 +1,6 @@
 /** Questions about units and commands to systemd, through `systemctl`. */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { isDone } from "../contract.ts";
 

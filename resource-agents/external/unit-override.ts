@@ -8,7 +8,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { messageOf } from "../../agent/core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { overridePath, readText } from "../host-checks/index.ts";
 import { type SystemctlContext, tellSystemd } from "./systemctl.ts";
 

@@ -1,4 +1,4 @@
-import { oneLine } from "../../agent/core/base/index.ts";
+import { oneLine } from "../../base/index.ts";
 import { type DeepFinding, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { isReachedHere } from "../host-checks/index.ts";
 import {

@@ -1,6 +1,6 @@
 /** ocf:lb:haproxy, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
 import { checkInstalled } from "../server-process/installed.ts";

@@ -1,5 +1,5 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
-import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
+import { messageOf, OCF_STATUS } from "../../base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import { deadlineOf, signalAll } from "../server-process/processes/end-processes.ts";

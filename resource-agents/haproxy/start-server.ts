@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { failed, isDone, type ResourceAgentResult } from "../contract.ts";
 import { endMaster } from "../server-process/processes/end-server.ts";
 import { removeForeignPidFile } from "../server-process/processes/run-files.ts";

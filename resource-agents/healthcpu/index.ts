@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, isRecord, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";

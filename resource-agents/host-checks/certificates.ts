@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { messageOf } from "../../agent/core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import type { ReadinessFinding } from "../contract.ts";
 import { blocks, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";

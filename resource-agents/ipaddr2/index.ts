@@ -1,6 +1,6 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type {
   AddressRequest,
   KernelAddress,

@@ -1,7 +1,7 @@
 /** ocf:heartbeat:MailTo, see README.md of this folder. */
 
 import { hostname } from "node:os";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentContext,

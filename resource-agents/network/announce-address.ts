@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { messageOf } from "../../agent/core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
 import type { AddressRequest } from "../contract.ts";
 import { isDone } from "../contract.ts";

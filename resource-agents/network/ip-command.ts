@@ -2,7 +2,7 @@
  * The kernel's address table through single `ip` commands, for agents that run as OCF executables.
  */
 
-import { messageOf } from "../../agent/core/base/index.ts";
+import { messageOf } from "../../base/index.ts";
 import { runCommand } from "../child-process.ts";
 import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
 import { type CommandResult, isDone } from "../contract.ts";

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import {
   type DeepFinding,
   failed,

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { reloadedBut, withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { failed, isDone, type ResourceAgentResult } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { endMaster } from "../server-process/processes/end-server.ts";

@@ -1,6 +1,6 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { blocks, failed, isDone, SUCCEEDED } from "../contract.ts";
 import { findProgram } from "../find-program.ts";

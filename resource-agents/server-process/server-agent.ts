@@ -6,7 +6,7 @@
  * and stop end them).
  */
 
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,

@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, isDone, SUCCEEDED } from "../contract.ts";
 import { readMemory } from "../host-checks/index.ts";

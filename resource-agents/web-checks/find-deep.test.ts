@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import {
   failed,
   type ResourceAgentContext,

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import type { DeepFinding, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { isAddressHere, withoutBrackets } from "../host-checks/index.ts";
 import { findGroupsDown, type MemberGroup } from "./member-groups.ts";

@@ -2,7 +2,7 @@ import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect, isIP } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
-import { oneLine } from "../../agent/core/base/index.ts";
+import { oneLine } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { showHostPort, withoutBrackets } from "../host-checks/index.ts";
 

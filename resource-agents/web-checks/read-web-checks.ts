@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { messageOf, OCF_STATUS } from "../../agent/core/base/index.ts";
+import { messageOf, OCF_STATUS } from "../../base/index.ts";
 import { parseExtendedRegex } from "./extended-regex.ts";
 import { type Expectation, parseStatuses } from "./page.ts";
 

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { OCF_STATUS } from "../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   explainPage,

@@ -1,7 +1,7 @@
-import type { OperationOrder } from "../../agent/core/model/index.ts";
+import type { OperationRequest } from "../../agent/core/model/index.ts";
 
 /** A probe of a resource whose resource agent is in no catalogue. */
-export const EXAMPLE_ORDER: OperationOrder = {
+export const EXAMPLE_ORDER: OperationRequest = {
   resource: "web",
   agent: { standard: "ocf", provider: "test", type: "Web" },
   operation: "monitor",

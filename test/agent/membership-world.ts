@@ -1,13 +1,6 @@
 // For tests: two machines, a network with faults, and virtual time, all from one seed.
 
 import {
-  assert,
-  type Instant,
-  nextRandom,
-  type Random,
-  seededRandom,
-} from "../../agent/core/base/index.ts";
-import {
   initialMembership,
   type Membership,
   type MembershipEvent,
@@ -17,6 +10,7 @@ import {
   stepMembership,
 } from "../../agent/core/membership/index.ts";
 import type { Token, TokenFacts } from "../../agent/core/model/index.ts";
+import { assert, type Instant, nextRandom, type Random, seededRandom } from "../../base/index.ts";
 
 /** Facts of a healthy node. */
 export const WELL: TokenFacts = {

@@ -7,7 +7,6 @@ import {
   checkCoreIsPure,
   checkDocComments,
   checkFileNames,
-  checkFolderSizes,
   checkSizes,
   checkSyntax,
   checkTypeAssertions,
@@ -23,9 +22,14 @@ type Row = readonly [Check, string, string, number];
 
 const rows: readonly Row[] = [
   // Import table: core.
-  [checkImportTable, "agent/core/base/a.ts", 'import { a } from "./b.ts";', 0],
-  [checkImportTable, "agent/core/base/a.ts", 'import { a } from "../model/index.ts";', 1],
-  [checkImportTable, "agent/core/model/a.ts", 'import type { A } from "../base/index.ts";', 0],
+  [checkImportTable, "base/a.ts", 'import { a } from "./b.ts";', 0],
+  [checkImportTable, "base/a.ts", 'import { a } from "../model/index.ts";', 1],
+  [
+    checkImportTable,
+    "agent/core/model/a.ts",
+    'import type { A } from "../../../base/index.ts";',
+    0,
+  ],
   [checkImportTable, "agent/core/model/a.ts", 'import type { A } from "../quorum/index.ts";', 1],
   [checkImportTable, "agent/core/quorum/a.ts", 'import { a } from "../model/index.ts";', 0],
   [checkImportTable, "agent/core/quorum/a.ts", 'import { a } from "../history/index.ts";', 1],
@@ -64,8 +68,8 @@ const rows: readonly Row[] = [
   [checkImportTable, "resource-agents/index.ts", 'export { a } from "./apache/index.ts";', 0],
   [checkImportTable, "test/sim/a.ts", 'import { a } from "../../agent/core/model/index.ts";', 0],
   [checkImportTable, "test/sim/a.ts", 'import { a } from "../../agent/shell/index.ts";', 1],
-  [checkImportTable, "agent/core/base/a.ts", '// import { a } from "node:fs";', 0],
-  [checkImportTable, "agent/core/base/a.ts", 'const a = `import { a } from "node:fs"`;', 0],
+  [checkImportTable, "base/a.ts", '// import { a } from "node:fs";', 0],
+  [checkImportTable, "base/a.ts", 'const a = `import { a } from "node:fs"`;', 0],
   // Closed modules.
   [checkModulesAreClosed, "agent/core/quorum/a.ts", 'import { a } from "./b.ts";', 0],
   [checkModulesAreClosed, "agent/core/quorum/a.ts", 'import { a } from "../base/instant.ts";', 1],
@@ -120,7 +124,7 @@ const rows: readonly Row[] = [
   [checkTypeAssertions, "ctl/a.ts", "// As good as new, as T says.", 0],
   [checkTypeAssertions, "ctl/a.ts", "export const a = b as string;", 1],
   [checkTypeAssertions, "agent/wire/a.ts", "const a = b as string;", 0],
-  [checkTypeAssertions, "agent/core/base/a.ts", "const a = b as string;", 0],
+  [checkTypeAssertions, "base/a.ts", "const a = b as string;", 0],
   // Sizes.
   [checkSizes, "ctl/a.ts", "a();\n".repeat(500), 0],
   [checkSizes, "ctl/a.ts", "a();\n".repeat(501), 1],
@@ -132,14 +136,20 @@ const rows: readonly Row[] = [
   [checkFileNames, "ctl/string-utils.ts", "", 1],
   [checkFileNames, "agent/shell/common/a.ts", "", 1],
   // Doc comments.
-  [checkDocComments, "ctl/a.ts", "/** Does what it says. */\nexport function a() {}", 0],
-  [checkDocComments, "ctl/a.ts", "export function a() {}", 1],
-  [checkDocComments, "ctl/a.ts", "// Does what it says.\nexport const a = 1;", 1],
-  [checkDocComments, "ctl/a.ts", "/* Does what it says. */\nexport const a = 1;", 1],
-  [checkDocComments, "ctl/a.ts", "/** */\nexport const a = 1;", 1],
-  [checkDocComments, "ctl/a.ts", "/** About the file. */\n\nexport type A = 1;", 1],
-  [checkDocComments, "ctl/a.ts", "/** Says it. */\nexport class A {}\nexport interface B {}", 1],
+  [checkDocComments, "ctl/index.ts", "/** Does what it says. */\nexport function a() {}", 0],
+  [checkDocComments, "ctl/index.ts", "export function a() {}", 1],
+  [checkDocComments, "ctl/index.ts", "// Does what it says.\nexport const a = 1;", 1],
+  [checkDocComments, "ctl/index.ts", "/* Does what it says. */\nexport const a = 1;", 1],
+  [checkDocComments, "ctl/index.ts", "/** */\nexport const a = 1;", 1],
+  [checkDocComments, "ctl/index.ts", "/** About the file. */\n\nexport type A = 1;", 1],
+  [
+    checkDocComments,
+    "ctl/index.ts",
+    "/** Says it. */\nexport class A {}\nexport interface B {}",
+    1,
+  ],
   [checkDocComments, "ctl/index.ts", 'export { a } from "./a.ts";', 0],
+  [checkDocComments, "ctl/a.ts", "export const a = 1;", 0],
   [checkDocComments, "ctl/a.test.ts", "export const a = 1;", 0],
 ];
 
@@ -161,11 +171,11 @@ suite("architecture checks", () => {
     );
   });
 
-  test("a folder is too large with its 17th file; tests and folders in it do not count", () => {
-    const full = Array.from({ length: 16 }, (_, index) => `ctl/a${index}.ts`);
-    const found = (more: string) =>
-      checkFolderSizes([...full, more].map((path) => sourceFile(path, ""))).length;
-    assert.deepEqual(["ctl/b.ts", "ctl/b.test.ts", "ctl/c/b.ts"].map(found), [1, 0, 0]);
+  test("a name needs its doc comment once the index.ts of its module re-exports it", () => {
+    const declaring = sourceFile("xml/a.ts", "export const a = 1;\nexport const b = 2;");
+    const index = sourceFile("xml/index.ts", 'export { b } from "./a.ts";');
+    const lines = checkDocComments([declaring, index]).map(({ line }) => line);
+    assert.deepEqual(lines, [2]);
   });
 
   test("a copy of the agent's state changes only what its own folder owns", () => {

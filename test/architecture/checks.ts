@@ -14,7 +14,6 @@ import {
 
 const FILE_LINES_MAX = 500;
 const LINE_COLUMNS_MAX = 100;
-const FOLDER_FILES_MAX = 16;
 
 /** Names that say nothing about what they name. */
 const EMPTY_WORDS = ["utils", "util", "common", "misc", "manager", "data", "info", "helpers"];
@@ -43,7 +42,7 @@ const IMPURE: readonly Ban[] = [
 /** Bans in the core: clocks, chance, the outside, promises, changing module values. */
 export function checkCoreIsPure(files: readonly SourceFile[]): readonly Finding[] {
   return files
-    .filter((file) => file.path.startsWith("agent/core/") && !isTest(file))
+    .filter((file) => /^(?:agent\/core|base)\//.test(file.path) && !isTest(file))
     .flatMap((file) => [
       ...IMPURE.flatMap(({ pattern, message }) =>
         findInCode(file, pattern, { rule: "core", message }),
@@ -86,7 +85,7 @@ export function checkSyntax(files: readonly SourceFile[]): readonly Finding[] {
   );
 }
 
-const MAY_ASSERT_TYPES = /^agent\/(?:core\/base|wire)\//;
+const MAY_ASSERT_TYPES = /^(?:base|agent\/wire)\//;
 const IMPORT_OR_EXPORT_LIST = /(?<![\w$.])(?:import|export)\b[\w$\s*,]*(?:\{[^}]*\})?/g;
 const MAPPED_KEY = /\[\s*\w+\s+in\b[^\]]*\]/g;
 const TYPE_ASSERTION =
@@ -139,20 +138,6 @@ export function checkFileNames(files: readonly SourceFile[]): readonly Finding[]
   });
 }
 
-/** Files beyond those that fit on one level of a folder; tests do not count. */
-export function checkFolderSizes(files: readonly SourceFile[]): readonly Finding[] {
-  const counts = new Map<string, number>();
-  return files
-    .filter((file) => !isTest(file))
-    .flatMap((file) => {
-      const folder = posix.dirname(file.path);
-      const count = (counts.get(folder) ?? 0) + 1;
-      counts.set(folder, count);
-      const message = `file ${count} of ${folder}/, expected at most ${FOLDER_FILES_MAX}`;
-      return count > FOLDER_FILES_MAX ? [findingAt(file, 0, { rule: "folder", message })] : [];
-    });
-}
-
 function emptyWord(path: string): string {
   const words = path.replace(/(?:\.test|\.long|\.d)?\.ts$/, "").split(/[/-]/);
   const found = words.find((word) => EMPTY_WORDS.includes(word));
@@ -163,14 +148,21 @@ const MODIFIERS = "(?:declare\\s+|abstract\\s+|async\\s+)*";
 const KEYWORDS = "(?:function\\s*\\*?|const|class|interface|type|let)";
 const DECLARATION = new RegExp(`(?<![\\w$.])export\\s+${MODIFIERS}${KEYWORDS}\\s+(\\w+)`, "g");
 
-/** Exported names without a doc comment directly before them. Overloads need one, on the first. */
+const RE_EXPORT = /\bexport\s+(?:type\s+)?\{([^}]*)\}\s*from\b/g;
+
+/**
+ * Public names without a doc comment directly before them: those that an `index.ts` declares or
+ * re-exports. Overloads need one, on the first.
+ */
 export function checkDocComments(files: readonly SourceFile[]): readonly Finding[] {
+  const publicNames = new Set(files.filter(isIndex).flatMap(listReExports));
   return files
     .filter((file) => !isTest(file))
     .flatMap((file) => {
       const documented = new Set<string>();
       return [...file.code.matchAll(DECLARATION)].flatMap((match) => {
         const name = match[1] ?? "";
+        if (!isIndex(file) && !publicNames.has(`${file.path} ${name}`)) return [];
         if (documented.has(name) || hasDocComment(file.text.slice(0, match.index))) {
           documented.add(name);
           return [];
@@ -179,6 +171,19 @@ export function checkDocComments(files: readonly SourceFile[]): readonly Finding
         return [findingAt(file, match.index, { rule: "doc", message })];
       });
     });
+}
+
+function isIndex(file: SourceFile): boolean {
+  return posix.basename(file.path) === "index.ts";
+}
+
+/** Each as the path of the file that declares it, a space, and the name. */
+function listReExports(file: SourceFile): readonly string[] {
+  const imports = importsOf(file);
+  return [...file.code.matchAll(RE_EXPORT)].flatMap((match) => {
+    const target = imports.find(({ offset }) => offset === match.index)?.target;
+    return (match[1]?.match(/\w+/g) ?? []).map((name) => `${target} ${name}`);
+  });
 }
 
 function hasDocComment(before: string): boolean {

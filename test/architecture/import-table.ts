@@ -12,11 +12,11 @@ import {
 interface Row {
   /** A file, or a folder and all below it; `*` stands for one name. The first match counts. */
   readonly files: string;
-  /** Prefixes of what may be imported besides the own folder; `node:` and `library:` too. */
+  /** Prefixes of what may be imported besides the own folder and `base`, such as `library:`. */
   readonly mayImport: readonly string[];
 }
 
-const BASE = "agent/core/base/";
+const BASE = "base/";
 const MODEL = "agent/core/model/";
 const CORE = "agent/core/";
 const PORTS = "agent/ports/";
@@ -28,9 +28,8 @@ const API = "proto/";
 const XML = "xml/";
 const OUTSIDE = ["node:", "library:"];
 
-/** Of the daemon, resource agents have only `base`: exit statuses, true words, helpers for text. */
+/** Resource agents import nothing of the daemon. */
 const SHARED_BY_AGENTS = [
-  BASE,
   "resource-agents/contract.ts",
   "resource-agents/find-program.ts",
   "resource-agents/node-attributes.ts",
@@ -42,26 +41,26 @@ const SHARED_BY_AGENTS = [
 
 const IMPORT_TABLE: readonly Row[] = [
   { files: BASE, mayImport: [] },
-  { files: MODEL, mayImport: [BASE] },
+  { files: MODEL, mayImport: [] },
   // Composes the modules into one step; a folder, because a single file would be too long.
   { files: "agent/core/agent/", mayImport: [CORE] },
-  { files: "agent/core/*/", mayImport: [BASE, MODEL] },
+  { files: "agent/core/*/", mayImport: [MODEL] },
   { files: CORE, mayImport: [CORE] },
-  { files: PORTS, mayImport: [BASE, MODEL] },
+  { files: PORTS, mayImport: [MODEL] },
   { files: DRIVER, mayImport: [CORE, PORTS, WIRE] },
-  { files: WIRE, mayImport: [BASE, MODEL, "node:crypto", "node:zlib"] },
+  { files: WIRE, mayImport: [MODEL, "node:crypto", "node:zlib"] },
   // Steps of the driver as files that can be repeated; as pure as the core but for its own memory.
   { files: RECORDING, mayImport: [CORE, DRIVER, WIRE] },
   // The agent's end of the process that guards the addresses asks by the rules of the guard.
   {
     files: "agent/shell/heartbeat-process/",
-    mayImport: ["agent/core/guard/", "agent/shell/", BASE, MODEL, WIRE, ...OUTSIDE],
+    mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, ...OUTSIDE],
   },
-  { files: "agent/shell/", mayImport: [BASE, MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
+  { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
   { files: "agent/", mayImport: ["agent/", AGENTS, ...OUTSIDE] },
   // The definition of the API, and how both sides find it.
-  { files: API, mayImport: [WIRE, ...OUTSIDE] },
+  { files: API, mayImport: OUTSIDE },
   // Lists and runs the agents of this host by itself, also while no daemon runs.
   { files: "ctl/local-agents/", mayImport: [CORE, AGENTS, ...OUTSIDE] },
   // Looks at this host as the agents do, also before there is a cluster.
@@ -113,11 +112,9 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "resource-agents/external/", mayImport: [...SHARED_BY_AGENTS, XML, ...OUTSIDE] },
   // Code that the agents of servers share: their processes and pages, and checks of the host.
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
-  // Suggests names to people, by the same measure as the checks of the configuration.
-  { files: "resource-agents/nearest-name.ts", mayImport: [MODEL] },
-  { files: AGENTS, mayImport: [AGENTS, BASE, ...OUTSIDE] },
+  { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
   { files: XML, mayImport: ["library:saxes"] },
-  { files: "test/conformance/", mayImport: [AGENTS, BASE, ...OUTSIDE] },
+  { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 
@@ -128,7 +125,6 @@ const TESTS_MAY_IMPORT = ["node:", "library:mocha", "library:fast-check", "test/
 const CORE_MODULES = [
   "agent",
   "arbitration",
-  "base",
   "configuration", // Pure changes to the CIB and their validation.
   "fencing",
   "guard", // Decides when the heartbeat process may hold an address.
@@ -146,7 +142,7 @@ const CORE_MODULES = [
 ];
 
 /** Folders whose files other than `index.ts` are private to them. */
-const MODULES = /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|xml)\//;
+const MODULES = /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|base|xml)\//;
 
 /** Imports that the table does not allow. Files outside of the table are not looked at. */
 export function checkImportTable(files: readonly SourceFile[]): readonly Finding[] {
@@ -155,7 +151,8 @@ export function checkImportTable(files: readonly SourceFile[]): readonly Finding
       (each) => each !== null,
     );
     if (row === undefined || row === null) return [];
-    const allowed = [row.folder, ...row.mayImport, ...(isTest(file) ? TESTS_MAY_IMPORT : [])];
+    const forTests = isTest(file) ? TESTS_MAY_IMPORT : [];
+    const allowed = [row.folder, BASE, ...row.mayImport, ...forTests];
     return importsOf(file)
       .filter(({ target }) => !allowed.some((prefix) => matches(target, prefix)))
       .map((each) => report(file, each, `${row.folder} may not import ${each.target}`));

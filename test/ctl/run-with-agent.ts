@@ -1,7 +1,7 @@
 /** Runs `lbctl` in this process with an agent that answers what a test says. */
 import { emptyCib } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../../ctl/agent-client/connect.ts";
-import { answerAs } from "../../ctl/names/index.ts";
+import { answerAs } from "../../ctl/pacemaker-tools/index.ts";
 import { readPaths } from "../../ctl/paths.ts";
 import { runProgram } from "../../ctl/program.ts";
 import type { Session, Terminal } from "../../ctl/session.ts";

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { basename } from "node:path";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { TOOLS } from "../../ctl/names/index.ts";
+import { TOOLS } from "../../ctl/pacemaker-tools/index.ts";
 import { BUILD_MAX_MS, type BuiltPackages, buildTwice } from "./built-packages.ts";
 import { Overlay } from "./overlay.ts";
 

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { nextRandom, type Random, seededRandom } from "../../agent/core/base/index.ts";
 import {
   clearFailures,
   forgetOperation,
@@ -16,6 +15,7 @@ import {
   type Transition,
 } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
+import { nextRandom, type Random, seededRandom } from "../../base/index.ts";
 import { buildInput, CASE_NOW, type WrittenCase } from "./golden-case.ts";
 
 // Random two-node clusters are planned, the plan is carried out in a copy of the state, and so on

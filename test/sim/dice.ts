@@ -1,4 +1,4 @@
-import { digestText, nextRandom, type Random, seededRandom } from "../../agent/core/base/index.ts";
+import { digestText, nextRandom, type Random, seededRandom } from "../../base/index.ts";
 
 /** Chance from a seed: the same seed gives the same throws. */
 export class Dice {

@@ -1,6 +1,6 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { ApiReply } from "../model/index.ts";
-import { inTurn, nothing, perform } from "./effects.ts";
+import { inTurn, perform, withoutEffects } from "./effects.ts";
 import { send } from "./ring/send-message.ts";
 import type { AgentState, AgentStep } from "./state.ts";
 
@@ -25,7 +25,7 @@ export function answer(
   reply: ApiReply,
 ): AgentStep {
   const { from, requestId } = context.to;
-  if (from === "gone") return nothing(state);
+  if (from === "gone") return withoutEffects(state);
   if (from === "here") return perform(state, { kind: "reply", requestId, reply });
   return send(state, { kind: "forwardReply", requestId, reply }, context.now);
 }

@@ -1,9 +1,8 @@
-import { inTurn as runInTurn } from "../base/index.ts";
+import { inTurn as runInTurn } from "../../../base/index.ts";
 import type { AgentEffect, LogEventName } from "../model/index.ts";
 import type { AgentState, AgentStep, Part } from "./state.ts";
 
-/** A step that changes nothing and does nothing. */
-export function nothing(state: AgentState): AgentStep {
+export function withoutEffects(state: AgentState): AgentStep {
   return { state, effects: [] };
 }
 
@@ -14,7 +13,7 @@ export function perform(state: AgentState, ...effects: readonly AgentEffect[]): 
 
 /** An event that is no longer awaited: it is only counted. */
 export function dropEvent(state: AgentState): AgentStep {
-  return nothing({ ...state, droppedEvents: state.droppedEvents + 1 });
+  return withoutEffects({ ...state, droppedEvents: state.droppedEvents + 1 });
 }
 
 /** The number of the next request, write or operation, and the state in which it is taken. */

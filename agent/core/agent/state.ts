@@ -4,7 +4,7 @@
  * what a new ring changes. Every folder may read all parts. It writes only its own, and calls
  * functions of the owner to change another.
  */
-import type { Instant, Step } from "../base/index.ts";
+import type { Instant, Step } from "../../../base/index.ts";
 import type {
   AgentEffect,
   Cib,

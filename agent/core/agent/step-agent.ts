@@ -5,8 +5,9 @@
  * clients), `checks` (needs of resources, deep checks, slow servers), `fencing` and `drill`;
  * `status` describes the state to people.
  */
+
+import { earliest, type Instant } from "../../../base/index.ts";
 import { arbitrationDeadline } from "../arbitration/index.ts";
-import { earliest, type Instant } from "../base/index.ts";
 import { fencingDeadline } from "../fencing/index.ts";
 import { nextDeadline as channelDeadline } from "../messaging/index.ts";
 import type { AgentEvent } from "../model/index.ts";
@@ -33,7 +34,7 @@ import {
 import { acceptWaiting, settleSlow } from "./checks/slow-servers.ts";
 import { endTrial } from "./checks/try-monitor.ts";
 import { settleDrill } from "./drill/settle-drill.ts";
-import { dropEvent, inTurn, nothing } from "./effects.ts";
+import { dropEvent, inTurn, withoutEffects } from "./effects.ts";
 import { acceptFenceEnd, settleFencing } from "./fencing/fence-peer.ts";
 import { shareFencings } from "./fencing/fencing-records.ts";
 import { letGoDeadline, settleSelfFencing } from "./fencing/reset-host.ts";
@@ -56,7 +57,7 @@ import { settleQuorum } from "./ring/settle-quorum.ts";
 import { acceptAddress } from "./ring/stray-address.ts";
 import type { AgentState, AgentStep } from "./state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { doubtAddress } from "./takeover/lost-address.ts";
+import { reprobeAfterFailure } from "./takeover/lost-address.ts";
 import { ownLinkDeadline, settleOwnLink } from "./takeover/own-link.ts";
 import { acceptRival } from "./takeover/rival-owner.ts";
 import { acceptProbe, settleArbitration } from "./takeover/weigh-evidence.ts";
@@ -133,7 +134,7 @@ function acceptEvent(state: AgentState, event: AgentEvent, now: Instant): AgentS
     case "operationReported":
       return inTurn(state, [
         (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),
-        (next) => doubtAddress(next, state.orders.get(event.report.orderId), now),
+        (next) => reprobeAfterFailure(next, state.orders.get(event.report.orderId), now),
       ]);
     case "cibWritten":
       return acceptWritten(state, event, now);
@@ -146,9 +147,9 @@ function acceptEvent(state: AgentState, event: AgentEvent, now: Instant): AgentS
     case "witnessAnswered":
       return acceptWitness(state, event, now);
     case "nicChanged":
-      return nothing(noteNic(state, event, now));
+      return withoutEffects(noteNic(state, event, now));
     case "addressPlaced":
-      return nothing(noteAddress(state, event));
+      return withoutEffects(noteAddress(state, event));
     case "inspected":
       return inTurn(state, [
         (next) => acceptInspection(next, event, now),
@@ -169,7 +170,7 @@ function acceptEvent(state: AgentState, event: AgentEvent, now: Instant): AgentS
     case "fenceEnded":
       return acceptFenceEnd(state, event, now);
     case "setAsideListed":
-      return nothing(listSetAside(state, event.copies));
+      return withoutEffects(listSetAside(state, event.copies));
     case "requested":
       return acceptRequest(state, event, now);
     case "timePassed":
@@ -182,9 +183,9 @@ const CLOCK_JUMP_MS = 1000;
 /** Rules about dates are checked again when somebody sets the clock. */
 function noteWallClock(state: AgentState, wallAheadMs: number): AgentStep {
   const byMs = wallAheadMs - state.wallAheadMs;
-  if (Math.abs(byMs) < CLOCK_JUMP_MS) return nothing(state);
+  if (Math.abs(byMs) < CLOCK_JUMP_MS) return withoutEffects(state);
   const noted = { ...noteClockSet(state, byMs), wallAheadMs };
-  return nothing(state.plan === null ? noted : withPlanDue(noted));
+  return withoutEffects(state.plan === null ? noted : withPlanDue(noted));
 }
 
 function acceptWritten(

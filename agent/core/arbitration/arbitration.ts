@@ -16,7 +16,7 @@
  * Packets get lost, so one silence proves little: an address is asked for many times
  * (docs/decisions/0022).
  */
-import { canonicalJson, earliest, type Instant } from "../base/index.ts";
+import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
 import {
   isQuick,
   leaseLifetimeSec,

@@ -62,7 +62,7 @@ suite("what is covered", () => {
     );
   });
 
-  test("the wait for a watchdog gives no end to an outage that has none", () => {
+  test("an unbounded outage stays unbounded with a watchdog", () => {
     const witness = { ...WITNESS, isSilent: true };
     const all = describeCoverage({ ...FACTS, witness, resetWaitMs: 10_000 });
     const crash = all.find(({ failure }) => failure === "host crash");

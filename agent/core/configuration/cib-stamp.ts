@@ -1,4 +1,4 @@
-import { canonicalJson, digestText } from "../base/index.ts";
+import { canonicalJson, digestText } from "../../../base/index.ts";
 import {
   type Cib,
   type CibStamp,

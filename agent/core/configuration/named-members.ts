@@ -1,5 +1,5 @@
 /** Members as texts: the options of commands on constraints, the attributes of CIB files. */
-import { assert } from "../base/index.ts";
+import { assert } from "../../../base/index.ts";
 import {
   CONSTRAINT,
   CONSTRAINT_OPTIONS,

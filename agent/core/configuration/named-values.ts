@@ -1,4 +1,4 @@
-import { isShownValue, shownValue } from "../base/index.ts";
+import { isShownValue, shownValue } from "../../../base/index.ts";
 import type { Assignments, NameValues, Problem } from "../model/index.ts";
 import { quote, renderNearNames } from "./near-names.ts";
 import { findDefinition, storedName } from "./value-tables.ts";

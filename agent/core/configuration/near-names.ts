@@ -1,7 +1,6 @@
-import { compareText } from "../base/index.ts";
-import { editDistance } from "../model/index.ts";
+import { compareText, editDistance } from "../../../base/index.ts";
 
-export { quote } from "../base/index.ts";
+export { quote } from "../../../base/index.ts";
 
 /** Longest list of names that is shown whole; from a longer one only close names are shown. */
 export const NAMES_SHOWN_MAX = 12;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseBoolean } from "../base/index.ts";
+import { parseBoolean } from "../../../base/index.ts";
 import { renderScore } from "../model/index.ts";
 import {
   normalValue,

@@ -1,4 +1,4 @@
-import { parseBoolean, parseMs } from "../base/index.ts";
+import { parseBoolean, parseMs } from "../../../base/index.ts";
 import { INFINITY_SCORE, type NameValues, renderScore } from "../model/index.ts";
 
 /** Longest duration that is accepted, in milliseconds: what a 32-bit timer can wait, 24.8 days. */

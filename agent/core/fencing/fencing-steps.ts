@@ -8,7 +8,7 @@
  * Levels are tried one after the other; all devices of one must succeed. It goes on until it
  * succeeds or is no longer needed: without it none of that node's resources may be taken over.
  */
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { FenceOrder, FenceOutcome, FencingMethod, FencingRecord } from "../model/index.ts";
 
 /** Number of records that are kept. */

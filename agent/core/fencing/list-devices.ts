@@ -1,5 +1,5 @@
 /** Lists the devices of the configuration that are tried for a node, in their order. */
-import { compareText } from "../base/index.ts";
+import { compareText } from "../../../base/index.ts";
 import {
   type Cib,
   type FencingLevel as ConfiguredLevel,

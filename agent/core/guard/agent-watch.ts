@@ -3,7 +3,7 @@
 //   answered ──ping──▶ asked ──answer──▶ answered
 //                        └──no answer in time──▶ unwell ──answer──▶ answered
 
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import { TOKENS_PER_TIMEOUT } from "../model/index.ts";
 
 /** This long after a ping the next one goes out as soon as anything wakes the process. */

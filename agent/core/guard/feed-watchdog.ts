@@ -3,7 +3,7 @@
  * ends without a goodbye leaves it running: the next agent of this host feeds it again, or the host
  * is reset (docs/decisions/0030).
  */
-import { type Instant, unchanged } from "../base/index.ts";
+import { type Instant, unchanged } from "../../../base/index.ts";
 import type { WatchdogFeeding } from "../model/index.ts";
 import type { Guard, GuardStep } from "./guard.ts";
 

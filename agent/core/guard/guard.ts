@@ -1,4 +1,10 @@
-import { type Instant, NO_PEAK, type RecentPeak, readPeak, type Step } from "../base/index.ts";
+import {
+  type Instant,
+  NO_PEAK,
+  type RecentPeak,
+  readPeak,
+  type Step,
+} from "../../../base/index.ts";
 import {
   type AddressPlace,
   type HeartbeatReport,

@@ -4,7 +4,7 @@
  *
  * Such a lease counts as renewed that much later than it was, so every other rule holds unchanged.
  */
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Guard, Holding } from "./guard.ts";
 import { RENEW_AFTER_MS } from "./take-turns.ts";
 

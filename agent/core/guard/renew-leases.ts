@@ -1,4 +1,4 @@
-import { earlier, type Instant, inTurn, notePeak, unchanged } from "../base/index.ts";
+import { earlier, type Instant, inTurn, notePeak, unchanged } from "../../../base/index.ts";
 import { FOREVER_SEC, type KernelTask } from "../model/index.ts";
 import {
   type Guard,

@@ -6,7 +6,14 @@
 // An address:  asked for ──added──▶ leased ──renewed──▶ leased ──released, lost──▶ removed
 //                                     └──leaving──▶ extended: it stays for whoever renews it next
 
-import { andThen, assertNever, earlier, type Instant, inTurn, unchanged } from "../base/index.ts";
+import {
+  andThen,
+  assertNever,
+  earlier,
+  type Instant,
+  inTurn,
+  unchanged,
+} from "../../../base/index.ts";
 import { FOREVER_SEC, leaseLifetimeSec } from "../model/index.ts";
 import { lookAtAgent, lookDueAt, noteAnswer } from "./agent-watch.ts";
 import { changeFeeding, feedDue, feedDueAt, feedOnceMore, stopFeeding } from "./feed-watchdog.ts";

@@ -4,7 +4,7 @@
 //
 // Renewals wait for no turn: one that overlaps with a turn is dropped with the lease.
 
-import { type Instant, unchanged } from "../base/index.ts";
+import { type Instant, unchanged } from "../../../base/index.ts";
 import type { AddressPlace, KernelAnswer, KernelTask } from "../model/index.ts";
 import {
   type Guard,

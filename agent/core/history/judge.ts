@@ -1,4 +1,4 @@
-import { assertNever, OCF_STATUS } from "../base/index.ts";
+import { assertNever, OCF_STATUS } from "../../../base/index.ts";
 import type { OperationOutcome, OperationRecord } from "../model/index.ts";
 
 /**

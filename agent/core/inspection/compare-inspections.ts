@@ -1,4 +1,4 @@
-import { compareText, sortedText } from "../base/index.ts";
+import { compareText, sortedText } from "../../../base/index.ts";
 import {
   type ComparedFact,
   type Difference,

@@ -5,4 +5,9 @@
 export { type Comparison, compareInspections, listUnusedEntries } from "./compare-inspections.ts";
 export { copyCommand } from "./copy-command.ts";
 export { findShortages } from "./find-shortages.ts";
-export { isLoose, listFindings, listSwitchedOff, type StatusFacts } from "./list-findings.ts";
+export {
+  isUnmanagedByOperator,
+  listFindings,
+  listSwitchedOff,
+  type StatusFacts,
+} from "./list-findings.ts";

@@ -94,7 +94,7 @@ function tellMaintenance({ name }: NodeStatus): ClusterFinding {
  * True for a resource that a person took out of the cluster's control. Resources that a lost node
  * may still run are unmanaged too, but no command changes that.
  */
-export function isLoose(
+export function isUnmanagedByOperator(
   { isManaged, nodes: activeOn }: ResourceStatus,
   nodes: readonly NodeStatus[],
 ): boolean {
@@ -108,7 +108,7 @@ function listUnmanaged({ nodes, resources }: StatusFacts): readonly ClusterFindi
   const isWholeNode = (resource: ResourceStatus): boolean =>
     resource.nodes.some((name) => nodes.some((one) => one.name === name && one.isMaintenance));
   const loose = resources.filter(
-    (one) => isLoose(one, nodes) && !one.isOrphan && !isWholeNode(one),
+    (one) => isUnmanagedByOperator(one, nodes) && !one.isOrphan && !isWholeNode(one),
   );
   const tell = (isMaintenance: boolean): readonly ClusterFinding[] => {
     const own = loose.filter(({ isInMaintenance }) => isInMaintenance === isMaintenance);
@@ -199,7 +199,9 @@ function tellReadiness(one: ReadinessStatus, status: StatusFacts): readonly Clus
   const { nodes, resources } = status;
   if (nodes.some(({ name, isOnline }) => name === node && !isOnline)) return [];
   // Unmanaged resources are reported as such.
-  const loose = resources.filter((each) => isLoose(each, nodes)).map(({ id }) => withoutNumber(id));
+  const loose = resources
+    .filter((each) => isUnmanagedByOperator(each, nodes))
+    .map(({ id }) => withoutNumber(id));
   const problems = findings
     .filter(({ resource, severity }) => severity === "warns" || !loose.includes(resource))
     .map((found) => tellProblem(found, one, status));

@@ -1,4 +1,4 @@
-import { compareText } from "../base/index.ts";
+import { compareText } from "../../../base/index.ts";
 import type { ClusterEvent } from "../model/index.ts";
 import { correctTimes } from "./correct-times.ts";
 

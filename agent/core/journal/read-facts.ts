@@ -2,7 +2,7 @@
  * The facts of an event that executables get, with Pacemaker's names and meanings. Source:
  * Pacemaker Explained, "Writing an Alert Agent".
  */
-import { OCF_STATUS } from "../base/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   type AlertSubject,
   type ClusterEvent,

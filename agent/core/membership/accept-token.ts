@@ -1,4 +1,4 @@
-import { andThen, type Instant, unchanged } from "../base/index.ts";
+import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import type { Token, TokenEcho } from "../model/index.ts";
 import { standAlone } from "./change-ring.ts";
 import { noteHeardByPeer, noteWord } from "./hear-peer.ts";

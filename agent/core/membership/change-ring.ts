@@ -1,4 +1,4 @@
-import { assert, type Instant } from "../base/index.ts";
+import { assert, type Instant } from "../../../base/index.ts";
 import type { RingId, RingReason } from "../model/index.ts";
 import { hurryToken, type Membership, type MembershipStep, reporting } from "./membership.ts";
 

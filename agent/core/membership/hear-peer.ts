@@ -1,7 +1,7 @@
 // A token proves two separate things: its arrival shows that this node hears the peer, and its echo
 // shows that the peer hears this node. This file handles the first alone (docs/decisions/0021).
 
-import { andThen, type Instant, unchanged } from "../base/index.ts";
+import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import {
   HELD_FOR_AGENT_MAX_MS,
   isQuick,

@@ -1,4 +1,4 @@
-import { andThen, type Instant, unchanged } from "../base/index.ts";
+import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import { isSameRing } from "../model/index.ts";
 import { joinPeer, standAlone } from "./change-ring.ts";
 import { judgeHearing } from "./hear-peer.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Token } from "../model/index.ts";
 import type { Membership } from "./membership.ts";
 

@@ -1,4 +1,4 @@
-import type { Instant, Step } from "../base/index.ts";
+import type { Instant, Step } from "../../../base/index.ts";
 import type {
   ClusterNode,
   HeartbeatReport,

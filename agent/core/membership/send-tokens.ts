@@ -1,4 +1,4 @@
-import { type Instant, unchanged } from "../base/index.ts";
+import { type Instant, unchanged } from "../../../base/index.ts";
 import type { Token, TokenEcho, TokenFacts } from "../model/index.ts";
 import {
   type LinkLife,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Token } from "../model/index.ts";
 import { initialMembership, type Membership, nextDeadline, stepMembership } from "./index.ts";
 

@@ -6,7 +6,7 @@
 // and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone.
 // Only a node whose standing is `well` is ever paired.
 
-import { andThen, assertNever, earlier, type Instant, unchanged } from "../base/index.ts";
+import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
 import { leaseLifetimeSec } from "../model/index.ts";
 import { acceptToken } from "./accept-token.ts";
 import { standAlone } from "./change-ring.ts";

@@ -1,4 +1,4 @@
-import type { Instant, Step } from "../base/index.ts";
+import type { Instant, Step } from "../../../base/index.ts";
 import type { MessagePacket, RingId } from "../model/index.ts";
 
 /** Bytes of one text in one packet: fits a sealed packet of 1400 bytes. */

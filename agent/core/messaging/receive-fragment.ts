@@ -1,4 +1,4 @@
-import { unchanged } from "../base/index.ts";
+import { unchanged } from "../../../base/index.ts";
 import type { MessagePacket } from "../model/index.ts";
 import {
   type Channel,

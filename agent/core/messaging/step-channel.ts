@@ -1,7 +1,7 @@
 // One end of a channel is open from the start; it breaks when the peer breaks the rules, and ends
 // with its ring: the owner drops the state and opens another one.
 
-import { earliest, type Instant, unchanged } from "../base/index.ts";
+import { earliest, type Instant, unchanged } from "../../../base/index.ts";
 import { isSameRing, type MessagePacket } from "../model/index.ts";
 import {
   type Channel,

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../base/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type { OperationOutcome } from "./history.ts";
 
 /** The words that Pacemaker's tools use for the exit statuses of the OCF resource agent API. */

@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Cib } from "./configuration/cib.ts";
 import type { CibNotes } from "./configuration/cib-notes.ts";
 import type { SetAsideCopy, UnsharedChange } from "./configuration/unshared-change.ts";
@@ -13,7 +13,7 @@ import type { ApiReply, ApiRequest } from "./request.ts";
 import type { DeepFinding } from "./status/deep-check.ts";
 import type { HostFacts } from "./status/host-facts.ts";
 import type { Inspection, ShownFile } from "./status/inspection.ts";
-import type { OperationOrder } from "./transition.ts";
+import type { OperationRequest } from "./transition.ts";
 
 /** The end of one run of an operation. Recurring ones report the first result and every change. */
 export interface OperationReport {
@@ -227,7 +227,7 @@ export type AgentEffect =
   /** Delete a copy that was set aside, once none of its changes is missing. */
   | { readonly kind: "dropSetAside"; readonly name: string }
   | { readonly kind: "writeRingSeq"; readonly seq: number }
-  | { readonly kind: "runOperation"; readonly orderId: number; readonly order: OperationOrder }
+  | { readonly kind: "runOperation"; readonly orderId: number; readonly order: OperationRequest }
   | {
       readonly kind: "cancelOperation";
       readonly resource: ResourceId;
@@ -261,9 +261,9 @@ export type AgentEffect =
     }
   | { readonly kind: "readFiles"; readonly askId: number; readonly names: readonly string[] }
   /** Find out which deep checks of this monitor fail here, within its timeout. */
-  | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationOrder }
+  | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationRequest }
   /** Run this monitor once, beside the operations of its resource. */
-  | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationOrder }
+  | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationRequest }
   /** Run a fence device against a node. */
   | { readonly kind: "fence"; readonly callId: number; readonly order: FenceOrder }
   /** Check what resources need, as soon as this node is idle. */

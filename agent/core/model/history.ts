@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";

@@ -148,7 +148,6 @@ export {
   type DrillScenario,
   parseDrillOrder,
 } from "./drill.ts";
-export { editDistance } from "./edit-distance.ts";
 export type {
   AgentEffect,
   AgentEvent,
@@ -305,7 +304,7 @@ export {
   type NodeStanding,
   type NodeState,
   type OnFail,
-  type OperationOrder,
+  type OperationRequest,
   type PlaceCause,
   type PlaceExplanation,
   type PromotionExplanation,

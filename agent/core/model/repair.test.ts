@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { countRepair, isRepairable, type OperationOrder } from "./index.ts";
+import { countRepair, isRepairable, type OperationRequest } from "./index.ts";
 
-const MONITOR: OperationOrder = {
+const MONITOR: OperationRequest = {
   resource: "ip-1",
   agent: { standard: "ocf", provider: "heartbeat", type: "IPaddr2" },
   operation: "monitor",

@@ -1,6 +1,6 @@
-import { type Instant, OCF_STATUS } from "../base/index.ts";
+import { type Instant, OCF_STATUS } from "../../../base/index.ts";
 import type { OperationOutcome } from "./history.ts";
-import type { OperationOrder } from "./transition.ts";
+import type { OperationRequest } from "./transition.ts";
 
 /**
  * Most repairs in place that may hide a failure within the time below; after more the failure is
@@ -14,7 +14,7 @@ const REPAIRS_WITHIN_MS = 60_000;
 const REPAIRABLE: readonly number[] = [OCF_STATUS.notRunning, OCF_STATUS.error];
 
 /** True when a recurring monitor has found a failure that its agent may repair in place. */
-export function isRepairable(order: OperationOrder, found: OperationOutcome): boolean {
+export function isRepairable(order: OperationRequest, found: OperationOutcome): boolean {
   if (order.operation !== "monitor" || order.intervalMs === 0) return false;
   return found.kind === "exited" && REPAIRABLE.includes(found.status);
 }

@@ -8,7 +8,7 @@ import type { FencingRequest } from "./fence-order.ts";
 import type { NodeName, Problem, ResourceId } from "./names.ts";
 import type { ShownFile } from "./status/inspection.ts";
 import type { ClusterStatus } from "./status/status.ts";
-import type { Decision, OperationOrder, SchedulerInput } from "./transition.ts";
+import type { Decision, OperationRequest, SchedulerInput } from "./transition.ts";
 
 /** Requests of the API to the agent. `by` names who asked, for people: `root via lbctl on ip1`. */
 export type ApiRequest =
@@ -33,7 +33,7 @@ export type ApiRequest =
    * Run this monitor once on `node`; answered by `done`, with a note if it fails. With
    * `validate-all` the note says what keeps the resource from starting there.
    */
-  | { readonly kind: "tryMonitor"; readonly node: NodeName; readonly order: OperationOrder }
+  | { readonly kind: "tryMonitor"; readonly node: NodeName; readonly order: OperationRequest }
   | {
       readonly kind: "apply";
       readonly changes: readonly Change[];
@@ -89,7 +89,7 @@ export interface ClonedResource {
 /** A monitor that can be tried before it counts. */
 export interface MonitorTrial {
   readonly node: NodeName;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   /** True: the resource is restarted first, and a plain monitor that fails now may pass then. */
   readonly isRestarted?: boolean;
 }

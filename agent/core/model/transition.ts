@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Cib } from "./configuration/cib.ts";
 import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
@@ -6,7 +6,7 @@ import type { NodeHistory } from "./history.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
 /** One call of a resource agent, complete: the node that runs it needs nothing else. */
-export interface OperationOrder {
+export interface OperationRequest {
   readonly resource: ResourceId;
   readonly agent: ResourceAgentName;
   readonly operation: string;
@@ -76,7 +76,7 @@ export type OnFail = "ignore" | "block" | "stop" | "restart" | "standby" | "fenc
 
 /** The task of one step of a transition. */
 export type ActionTask =
-  | { readonly kind: "operation"; readonly order: OperationOrder }
+  | { readonly kind: "operation"; readonly order: OperationRequest }
   | {
       readonly kind: "cancel";
       readonly resource: ResourceId;

@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { QuorumConfig } from "../model/index.ts";
 
 /** Facts from which the votes are counted. */

@@ -1,4 +1,4 @@
-import { compareText } from "../base/index.ts";
+import { compareText } from "../../../base/index.ts";
 import { INFINITY_SCORE } from "../model/index.ts";
 import { isAvailable, onlyOf, primitivesIn } from "./fact-questions.ts";
 import type { Facts, Node, Resource } from "./facts.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import { type ResourceId, withoutNumber } from "../model/index.ts";
 import type { Copy, Facts, Resource } from "./facts.ts";
 import { addScores } from "./score.ts";

@@ -9,9 +9,9 @@ import { renderCib } from "../../../test/scheduler/oracle/render-cib.ts";
 import { PRESENT_S } from "../../../test/scheduler/oracle/spec.ts";
 import { planOperations } from "./act/plan-operations.ts";
 import { assignResources } from "./assign/assign-resources.ts";
+import { describePlan } from "./explain/describe-plan.ts";
 import { orderActions } from "./order/order-actions.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";
-import { describePlan } from "./words/describe-plan.ts";
 
 const CASES = 300;
 const ROOT = "agent/core/scheduler";

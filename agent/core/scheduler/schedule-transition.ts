@@ -1,13 +1,13 @@
 import type { ClonedResource, SchedulerInput, Transition } from "../model/index.ts";
 import { planOperations } from "./act/plan-operations.ts";
 import { assignResources } from "./assign/assign-resources.ts";
+import { PRESENT } from "./explain/activity.ts";
+import { describeMeta, describePlacements, describePlan } from "./explain/describe-plan.ts";
+import { describeNodes, describeStates } from "./explain/describe-states.ts";
 import { primitivesIn } from "./fact-questions.ts";
 import { findFutile, orderActions } from "./order/order-actions.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";
 import { parametersOn } from "./values/resource-values.ts";
-import { PRESENT } from "./words/activity.ts";
-import { describeMeta, describePlacements, describePlan } from "./words/describe-plan.ts";
-import { describeNodes, describeStates } from "./words/describe-states.ts";
 
 // A plan is made in four phases. Each returns a value, and the later ones only read it:
 //

@@ -4,7 +4,7 @@
  *   running ──all done──▶ finished
  *      └──a failure, or news from outside──▶ aborting ──nothing under way──▶ finished
  */
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import { type Action, isAddressAgent, type Transition } from "../model/index.ts";
 
 const HANDOVER_ENDS: ReadonlySet<string> = new Set(["migrate_from", "stop"]);

@@ -1,5 +1,5 @@
 /** Queries the store when a query is due, and draws the conclusions from its answers. */
-import { canonicalJson, earliest, type Instant } from "../base/index.ts";
+import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
 import type {
   WitnessAnswer,
   WitnessQuestion,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { canonicalJson } from "../base/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 import type { RingReason, WitnessRecords } from "../model/index.ts";
 import {
   acceptAnswer,

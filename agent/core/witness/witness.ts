@@ -14,7 +14,7 @@
  * While the nodes see each other, the records are only kept ready for a split. Every write names
  * the records that it replaces, so the store accepts only one of two conflicting writes.
  */
-import type { Instant } from "../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type {
   NodeName,
   RingId,

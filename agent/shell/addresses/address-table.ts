@@ -1,9 +1,9 @@
+import { messageOf } from "../../../base/index.ts";
 import type {
   AddressRequest,
   AddressTable,
   KernelAddress,
 } from "../../../resource-agents/contract.ts";
-import { messageOf } from "../../core/base/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";

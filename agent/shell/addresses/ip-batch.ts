@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 
 import { makeUrgent } from "../../../resource-agents/index.ts";
-import { BatchOutput, type BatchSaying, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
+import { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** Longest time for one answer; after it the child is replaced, and the next one is asked. */
@@ -107,7 +107,7 @@ export class IpBatch {
     else for (const saying of sayings) this.#onSaying(child, saying);
   }
 
-  #onSaying(child: ChildProcess, saying: BatchSaying): void {
+  #onSaying(child: ChildProcess, saying: BatchOutputLine): void {
     if (saying.kind === "shown") {
       const [first] = this.#waiting;
       if (first !== undefined) this.#settle(child, first, saying.json);

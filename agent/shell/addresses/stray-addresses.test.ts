@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
 import type { KernelAddress } from "../../../resource-agents/contract.ts";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import { StrayAddresses } from "./stray-addresses.ts";
 
 const OWN: KernelAddress = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
 
-function probe(resource: string, type: string, ip: string): OperationOrder {
+function probe(resource: string, type: string, ip: string): OperationRequest {
   return {
     resource,
     agent: { standard: "ocf", provider: "heartbeat", type },

@@ -1,6 +1,6 @@
+import { messageOf } from "../../../base/index.ts";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
-import { messageOf } from "../../core/base/index.ts";
-import { isAddressAgent, type OperationOrder, type ResourceId } from "../../core/model/index.ts";
+import { isAddressAgent, type OperationRequest, type ResourceId } from "../../core/model/index.ts";
 import { type AddedAddress, canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { Place } from "./address-place.ts";
@@ -16,7 +16,7 @@ export interface StrayPorts {
   /** True for an address that this agent itself has leased. */
   readonly isLeased: (place: Place) => boolean;
   /** A probe for each resource that is not moving; null while this node's state is unknown. */
-  readonly resources: () => readonly OperationOrder[] | null;
+  readonly resources: () => readonly OperationRequest[] | null;
   readonly onSeen: (seen: SeenAddress) => void;
   readonly log: WriteLog;
 }

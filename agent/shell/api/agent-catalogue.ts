@@ -1,3 +1,4 @@
+import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../../base/index.ts";
 import type {
   AddressTable,
   ReadinessFinding,
@@ -14,7 +15,6 @@ import {
   runCommand,
   waitMs,
 } from "../../../resource-agents/index.ts";
-import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../core/base/index.ts";
 
 export { metadataName } from "../../../resource-agents/index.ts";
 

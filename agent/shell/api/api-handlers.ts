@@ -8,16 +8,16 @@ import {
   type sendUnaryData,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type { MessageCodec } from "../../../proto/message-source.ts";
 import { CHANGING_GROUP } from "../../../proto/socket-owners.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
 import {
   type ApiReply,
   type Asked,
   type Change,
   type Cib,
   eventNumber,
-  type OperationOrder,
+  type OperationRequest,
   type Primitive,
   type Problem,
   parseDrillOrder,
@@ -197,7 +197,7 @@ async function isActive(
   { id, agent, parameters }: Pick<Primitive, "id" | "agent" | "parameters">,
   parts: ApiServerParts,
 ): Promise<boolean> {
-  const order: OperationOrder = {
+  const order: OperationRequest = {
     resource: id,
     agent,
     parameters,

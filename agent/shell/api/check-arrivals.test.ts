@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import { checkArrivals } from "./check-arrivals.ts";
 
-const ORDER: OperationOrder = {
+const ORDER: OperationRequest = {
   resource: "web",
   agent: { standard: "ocf", provider: "lb", type: "haproxy" },
   operation: "validate-all",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { OCF_STATUS } from "../../../base/index.ts";
 import { failed, SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { findBuiltInResourceAgent } from "../../../resource-agents/index.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -10,7 +10,7 @@ import {
   type Cib,
   emptyCib,
   type MonitorTrial,
-  type OperationOrder,
+  type OperationRequest,
   renderProblem,
   type SchedulerInput,
 } from "../../core/model/index.ts";
@@ -37,7 +37,7 @@ const CATALOGUE: ResourceAgentCatalogue = {
       : SUCCEEDED,
 };
 
-const ORDER: OperationOrder = {
+const ORDER: OperationRequest = {
   resource: "web",
   agent: AGENT,
   operation: "monitor",
@@ -77,7 +77,7 @@ function planned(changes: readonly Change[]): Cib {
 async function problemsOf(
   change: Change,
   trials: readonly MonitorTrial[] = [],
-  tried: (order: OperationOrder) => ApiReply | Promise<ApiReply> = () => ({
+  tried: (order: OperationRequest) => ApiReply | Promise<ApiReply> = () => ({
     kind: "done",
     notes: [],
   }),
@@ -153,7 +153,7 @@ suite("a monitor before it is taken", () => {
   test("a deep check is refused only where the plain one passes", async () => {
     const failsFrom =
       (least: number) =>
-      ({ checkLevel }: OperationOrder): ApiReply => {
+      ({ checkLevel }: OperationRequest): ApiReply => {
         return { kind: "done", notes: checkLevel >= least ? ["answered 404"] : [] };
       };
     for (const isRestarted of [true, false]) {
@@ -169,7 +169,7 @@ suite("a monitor before it is taken", () => {
   test("a load balancer is not asked for a page that it does not have", async () => {
     const order = { ...ORDER, checkLevel: 0, parameters: { statusurl: "http://127.0.0.1/no" } };
     const trials = [{ node: "ip1", order }];
-    const answers = ({ parameters }: OperationOrder): ApiReply => {
+    const answers = ({ parameters }: OperationRequest): ApiReply => {
       return { kind: "done", notes: "statusurl" in parameters ? ["answered 404"] : [] };
     };
     const { problems } = await problemsOf(monitor({}), trials, answers);

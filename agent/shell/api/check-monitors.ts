@@ -4,14 +4,14 @@
  * agent that knows which parameters a check level needs also checks those, even for a resource that
  * is not running yet.
  */
-import { canonicalJson, OCF_STATUS } from "../../core/base/index.ts";
+import { canonicalJson, OCF_STATUS } from "../../../base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
   type Cib,
   listPrimitives,
   type MonitorTrial,
-  type OperationOrder,
+  type OperationRequest,
   type Primitive,
   type Problem,
   renderResourceAgentName,
@@ -92,7 +92,7 @@ async function askForParameters(
 
 /** A trial, with a plain monitor that passes whenever the resource itself works. */
 interface PlannedTrial extends MonitorTrial {
-  readonly plain: OperationOrder;
+  readonly plain: OperationRequest;
 }
 
 /**
@@ -130,7 +130,7 @@ async function tryOnce(
   { node, order, plain, isRestarted = false }: PlannedTrial,
   handle: MonitorCheckPorts["handle"],
 ): Promise<readonly Problem[]> {
-  const ask = async (asked: OperationOrder): Promise<string | undefined> => {
+  const ask = async (asked: OperationRequest): Promise<string | undefined> => {
     const reply = await handle({ kind: "tryMonitor", node, order: asked });
     // A node of an older release does not try: its monitors are accepted untested.
     return reply.kind === "done" ? reply.notes[0] : undefined;

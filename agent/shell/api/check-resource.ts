@@ -2,6 +2,8 @@
  * Checks of a new or changed resource before the cluster sees it: whether this node has its agent,
  * whether the parameters are the agent's, and what the agent itself says of them here.
  */
+
+import { HIDDEN, secretValues, shownValue } from "../../../base/index.ts";
 import {
   parseInteger,
   parseOcfBoolean,
@@ -9,7 +11,6 @@ import {
   type ResourceAgentParameter,
 } from "../../../resource-agents/contract.ts";
 import { nearestName, nearestResourceAgent } from "../../../resource-agents/index.ts";
-import { HIDDEN, secretValues, shownValue } from "../../core/base/index.ts";
 import {
   type Change,
   type Cib,

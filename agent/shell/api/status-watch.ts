@@ -1,7 +1,7 @@
 /** Clients that watch the status: each gets it at once, and again when it has changed. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { status as GRPC, type ServerWritableStream } from "@grpc/grpc-js";
-import { canonicalJson } from "../../core/base/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 import { type ApiMessage, encodeStatus } from "../../wire/index.ts";
 import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";

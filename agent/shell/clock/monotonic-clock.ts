@@ -1,4 +1,4 @@
-import type { Instant } from "../../core/base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import type { Clock } from "../../ports/index.ts";
 
 /** Longer timers overflow in Node.js and would fire at once. */

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { digestText } from "../../core/base/index.ts";
+import { digestText } from "../../../base/index.ts";
 import { encodeClusterFile, parseClusterFile } from "../../wire/index.ts";
 import { readClusterFiles } from "./read-cluster-files.ts";
 

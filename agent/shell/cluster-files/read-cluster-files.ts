@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { digestText } from "../../core/base/index.ts";
+import { digestText } from "../../../base/index.ts";
 import type { ClusterConfig, Problem } from "../../core/model/index.ts";
 import {
   type Authkeys,

@@ -6,10 +6,10 @@ import {
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import { openDeepLooks } from "./index.ts";
 
-const ORDER: OperationOrder = {
+const ORDER: OperationRequest = {
   resource: "web",
   agent: { standard: "ocf", provider: "test", type: "Web" },
   operation: "monitor",

@@ -1,8 +1,8 @@
+import { InvariantError, messageOf } from "../../../base/index.ts";
 import type { ResourceAgent } from "../../../resource-agents/contract.ts";
-import { InvariantError, messageOf } from "../../core/base/index.ts";
 import {
   type DeepFinding,
-  type OperationOrder,
+  type OperationRequest,
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { DeepLooks } from "../../ports/index.ts";
@@ -25,7 +25,7 @@ export interface DeepLookPorts extends ActionPorts {
  */
 export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
   let isLooking = false;
-  const look = async (order: OperationOrder): Promise<DeepFinding | null> => {
+  const look = async (order: OperationRequest): Promise<DeepFinding | null> => {
     if (isLooking) return null;
     isLooking = true;
     const signal = AbortSignal.timeout(Math.max(1, order.timeoutMs));
@@ -42,7 +42,7 @@ export function openDeepLooks(ports: DeepLookPorts): DeepLooks {
 }
 
 async function askResourceAgent(
-  order: OperationOrder,
+  order: OperationRequest,
   ports: DeepLookPorts,
   signal: AbortSignal,
 ): Promise<DeepFinding | null> {

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, unlinkSync } from "node:fs";
 import { link, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../core/base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import {
   type CibNotes,
   NO_NOTES,

@@ -1,6 +1,6 @@
 import { linkSync, readdirSync, readFileSync, statSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../core/base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import { CIB_FILE, GENERATIONS_MAX, generationName, openCib } from "../../wire/index.ts";
 import { codeOf } from "../host/index.ts";
 

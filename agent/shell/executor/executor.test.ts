@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
+import { OCF_STATUS } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import type {
   AddressTable,
@@ -13,8 +14,7 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../../../resource-agents/contract.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
 import { type Executor, openExecutor } from "./executor.ts";
 
@@ -121,7 +121,7 @@ suite("executor", () => {
     rmSync(folder, { recursive: true });
   });
 
-  function order(resource: string, operation: string, more: object = {}): OperationOrder {
+  function order(resource: string, operation: string, more: object = {}): OperationRequest {
     return {
       resource,
       agent: { standard: "ocf", provider: "test", type: "File" },

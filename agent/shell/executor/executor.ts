@@ -1,11 +1,11 @@
+import { InvariantError, messageOf, OCF_STATUS } from "../../../base/index.ts";
 import type { ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
-import { InvariantError, messageOf, OCF_STATUS } from "../../core/base/index.ts";
 import {
   countRepair,
   endsRecurring,
   isRepairable,
-  type OperationOrder,
   type OperationOutcome,
+  type OperationRequest,
   type ResourceId,
   renderResourceAgentName,
 } from "../../core/model/index.ts";
@@ -87,7 +87,7 @@ class Runner implements Executor {
     this.#announcements = new Announcements(ports.addresses);
   }
 
-  run(orderId: number, order: OperationOrder): void {
+  run(orderId: number, order: OperationRequest): void {
     if (this.#isClosed) return;
     const lane = this.#laneOf(order.resource);
     if (endsRecurring(order.operation)) lane.cancelRecurring();
@@ -145,7 +145,7 @@ class Runner implements Executor {
     }
   }
 
-  #refuse(orderId: number, order: OperationOrder): void {
+  #refuse(orderId: number, order: OperationRequest): void {
     this.#starts.end(orderId, order, false);
     const reason = `${order.operation} of "${order.resource}": too many operations are waiting`;
     this.#ports.log({ level: "error", event: "orderRefused", fields: { reason } });
@@ -264,7 +264,7 @@ class Runner implements Executor {
     return this.#lanes.get(order.resource)?.isChangeWaiting ?? true;
   }
 
-  #action(order: OperationOrder): ActionPorts {
+  #action(order: OperationRequest): ActionPorts {
     return { ...this.#ports, addresses: this.#announcements.tableOf(order.resource) };
   }
 }

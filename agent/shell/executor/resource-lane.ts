@@ -1,10 +1,10 @@
-import { endsRecurring, isAddressAgent, type OperationOrder } from "../../core/model/index.ts";
+import { endsRecurring, isAddressAgent, type OperationRequest } from "../../core/model/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 
 /** One run of an order that was given once, or of a recurring one. */
 export interface Job {
   readonly orderId: number;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   /** Null for an order that is carried out once. */
   readonly recurring: Recurring | null;
   readonly cancel: AbortController;
@@ -13,7 +13,7 @@ export interface Job {
 /** A monitor that repeats until it is cancelled. */
 export interface Recurring {
   readonly orderId: number;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   timer: NodeJS.Timeout | null;
   /** Its job is in the queue or is running. */
   job: Job | null;
@@ -59,14 +59,14 @@ export class ResourceLane {
   }
 
   /** Queues an order that is carried out once. False: too many are waiting. */
-  runOnce(orderId: number, order: OperationOrder): boolean {
+  runOnce(orderId: number, order: OperationRequest): boolean {
     if (this.#queue.length >= JOBS_WAITING_MAX) return false;
     this.#push({ orderId, order, recurring: null, cancel: new AbortController() });
     return true;
   }
 
   /** Repeats an order, first at once; replaces one of the same name and interval. */
-  repeat(orderId: number, order: OperationOrder): boolean {
+  repeat(orderId: number, order: OperationRequest): boolean {
     this.cancel(order.operation, order.intervalMs);
     if (this.#recurring.size >= JOBS_WAITING_MAX) return false;
     const recurring: Recurring = {
@@ -182,7 +182,7 @@ export class ResourceLane {
  * Time until the next run of a recurring monitor. Monitors of addresses run at the same moment, so
  * that they share one reading of the kernel.
  */
-export function untilNextMs({ agent, intervalMs }: OperationOrder, nowMs: number): number {
+export function untilNextMs({ agent, intervalMs }: OperationRequest, nowMs: number): number {
   if (!isAddressAgent(agent)) return intervalMs;
   const untilMs = untilBeatMs(intervalMs, nowMs);
   // A monitor that falls into step with the others runs early rather than late.

@@ -1,3 +1,11 @@
+import {
+  InvariantError,
+  messageOf,
+  OCF_STATUS,
+  oneLine,
+  secretValues,
+  withoutSecrets,
+} from "../../../base/index.ts";
 import type {
   AddressTable,
   CommandResult,
@@ -9,15 +17,7 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import { SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
-import {
-  InvariantError,
-  messageOf,
-  OCF_STATUS,
-  oneLine,
-  secretValues,
-  withoutSecrets,
-} from "../../core/base/index.ts";
-import type { DeepFinding, OperationOrder, OperationOutcome } from "../../core/model/index.ts";
+import type { DeepFinding, OperationOutcome, OperationRequest } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
@@ -55,7 +55,7 @@ export interface ActionPorts {
 
 /** One call of an agent's action. */
 export interface ActionCall {
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   /** The agent's description of its parameters: it alone shows that some of them are secrets. */
   readonly described: ResourceAgentMetadata["parameters"];
   readonly act: (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
@@ -152,7 +152,7 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
  * probe would renew one that somebody else has put here.
  */
 export function questionContext(
-  order: OperationOrder,
+  order: OperationRequest,
   ports: ActionPorts,
   signal: AbortSignal,
 ): ResourceAgentContext {
@@ -206,7 +206,7 @@ function waitForAbandon(signal: AbortSignal): { promise: Promise<null>; end: () 
   return { promise, end };
 }
 
-function logAbandoned(order: OperationOrder, ports: ActionPorts): void {
+function logAbandoned(order: OperationRequest, ports: ActionPorts): void {
   const fields = {
     resource: order.resource,
     operation: order.operation,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   type AddressTable,
   failed,
@@ -8,8 +9,7 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
-import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
+import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
 import { openExecutor } from "./executor.ts";
 
@@ -73,7 +73,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
   return { done, told: told.sort() };
 }
 
-function orderOf(resource: ResourceId, behind: readonly ResourceId[]): OperationOrder {
+function orderOf(resource: ResourceId, behind: readonly ResourceId[]): OperationRequest {
   return {
     resource,
     agent: { standard: "ocf", provider: "test", type: "Address" },

@@ -1,5 +1,5 @@
 import type { AddressTable } from "../../../resource-agents/contract.ts";
-import type { OperationOrder, ResourceId } from "../../core/model/index.ts";
+import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
 
 /** The answer of `hold` to a start that is skipped. */
 const HELD_BACK = "an earlier start did not succeed";
@@ -17,7 +17,7 @@ export class StartsInOrder {
   readonly #byOrder = new Map<number, OrderedStart>();
 
   /** Notes a start in the order in which it is handed over; other operations are ignored. */
-  note(orderId: number, { operation, resource, behind = [] }: OperationOrder): void {
+  note(orderId: number, { operation, resource, behind = [] }: OperationRequest): void {
     if (operation !== "start") return;
     const before = behind.map((id) => this.#latest.get(id) ?? null);
     for (const each of before) if (each !== null) each.hasFollowers = true;
@@ -32,7 +32,7 @@ export class StartsInOrder {
   }
 
   /** The start is over: those behind it go on, or are skipped. */
-  end(orderId: number, { resource }: OperationOrder, isSuccess: boolean): void {
+  end(orderId: number, { resource }: OperationRequest, isSuccess: boolean): void {
     const start = this.#byOrder.get(orderId);
     if (start === undefined) return;
     start.settle(isSuccess);

@@ -1,5 +1,5 @@
+import { secretValues, withoutSecrets } from "../../../base/index.ts";
 import { fenceNode, runCommand, waitMs } from "../../../resource-agents/index.ts";
-import { secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { FenceOrder, FenceOutcome } from "../../core/model/index.ts";
 import type { FenceDevices } from "../../ports/index.ts";
 import { reasonLine } from "../executor/index.ts";

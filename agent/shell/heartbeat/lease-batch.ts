@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 
 import type { KernelAddress } from "../../../resource-agents/contract.ts";
 import { parseShownNics } from "../../../resource-agents/network/shown-nics.ts";
-import { BatchOutput, type BatchSaying, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
+import { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
 
 /** The answer of `ip` to one run of lines. */
 export type IpAnswer =
@@ -187,7 +187,7 @@ export class IpBatch {
     });
   }
 
-  #note(saying: BatchSaying): void {
+  #note(saying: BatchOutputLine): void {
     if (saying.kind === "failed") {
       const runs = this.#written.flatMap((block) => block.runs);
       const run = runs.find(({ lastLine }) => saying.line <= lastLine);

@@ -212,7 +212,7 @@ suite("hints, on real NICs and processes", () => {
     assert.equal(told.at(-1), "watchRefused");
   });
 
-  test("too many watches of one owner are cut off and said", () => {
+  test("excess watches of one owner are dropped and logged", () => {
     const many = Array.from({ length: 70 }, () => ADDRESS);
     hints.watch("vip", many);
     assert.deepEqual(told, ["watchRefused"]);

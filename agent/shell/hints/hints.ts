@@ -1,5 +1,5 @@
+import { messageOf } from "../../../base/index.ts";
 import type { AddressTable, Watch } from "../../../resource-agents/contract.ts";
-import { messageOf } from "../../core/base/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { AcceptQueues } from "./accept-queues.ts";
 import { FileWatch } from "./file-watch.ts";

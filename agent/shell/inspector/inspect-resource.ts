@@ -1,5 +1,5 @@
+import { compareText, OCF_STATUS, secretValues, withoutSecrets } from "../../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import { compareText, OCF_STATUS, secretValues, withoutSecrets } from "../../core/base/index.ts";
 import type { ComparedFact, ReadinessFinding, ResourceInspection } from "../../core/model/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";

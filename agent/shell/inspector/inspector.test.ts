@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { setup, suite, teardown, test } from "mocha";
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   type ComparedItem,
   failed,
@@ -15,8 +16,7 @@ import {
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
-import type { Inspection, OperationOrder, ResourceInspection } from "../../core/model/index.ts";
+import type { Inspection, OperationRequest, ResourceInspection } from "../../core/model/index.ts";
 import { questionContext } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type Inspector, openInspector } from "./index.ts";
@@ -50,7 +50,7 @@ function portsWith(findResourceAgent: (name: string) => Promise<ResourceAgent | 
 /** The first inspection that an agent like this leads to. */
 function firstInspection(
   agent: ResourceAgent | null,
-  orders: readonly OperationOrder[] = [EXAMPLE_ORDER],
+  orders: readonly OperationRequest[] = [EXAMPLE_ORDER],
 ): Promise<Inspection> {
   let inspector: Inspector | null = null;
   return new Promise<Inspection>((resolve) => {
@@ -68,7 +68,7 @@ function firstInspection(
 async function twoLooks(
   host: (ended: number) => {
     readonly agent?: ResourceAgent | null;
-    readonly order?: OperationOrder;
+    readonly order?: OperationRequest;
   },
   resourceMaxMs = 15_000,
 ): Promise<readonly (ResourceInspection | undefined)[]> {

@@ -5,14 +5,14 @@
  * hangs is abandoned.
  */
 import { isDeepStrictEqual } from "node:util";
+import { canonicalJson, compareText, messageOf } from "../../../base/index.ts";
 import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import { listOwnMacs } from "../../../resource-agents/index.ts";
-import { canonicalJson, compareText, messageOf } from "../../core/base/index.ts";
 import type {
   HostFacts,
   HostInspection,
   Inspection,
-  OperationOrder,
+  OperationRequest,
   ReadinessFinding,
   ResourceId,
   ResourceInspection,
@@ -49,7 +49,7 @@ const FACTS_MAX = 3000;
 export interface InspectorPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** A probe of each resource; null while this node is busy. */
-  readonly resources: () => readonly OperationOrder[] | null;
+  readonly resources: () => readonly OperationRequest[] | null;
   /** True while operations run, or are about to: they must not wait for an inspection. */
   readonly isBusy: () => boolean;
   /** Changes whenever an inspection is worthwhile: after a configuration change or an operation. */
@@ -157,7 +157,7 @@ class RunningInspector implements Inspector {
     this.start();
   }
 
-  async #inspectAll(orders: readonly OperationOrder[], look: WholeLook): Promise<void> {
+  async #inspectAll(orders: readonly OperationRequest[], look: WholeLook): Promise<void> {
     const { askId, isAsked } = look;
     this.#clientPorts = new Set();
     // An explicit request wants the present state, not cached results.
@@ -192,17 +192,17 @@ class RunningInspector implements Inspector {
 
   /** Null: the inspection was abandoned. */
   async #inspectResources(
-    orders: readonly OperationOrder[],
+    orders: readonly OperationRequest[],
     { isRoutine }: WholeLook,
   ): Promise<ResourceInspection[] | null> {
-    const lastOf = (order: OperationOrder) => this.#last.get(canonicalJson(order));
-    const mayRest = (order: OperationOrder): boolean => {
+    const lastOf = (order: OperationRequest) => this.#last.get(canonicalJson(order));
+    const mayRest = (order: OperationRequest): boolean => {
       const last = isRoutine ? lastOf(order) : undefined;
       return last !== undefined && !isAmiss(last);
     };
     const { turns, resting } = planTurns(orders, { pass: this.#pass, mayRest });
     const resources = resting.flatMap((order) => lastOf(order) ?? []);
-    const isCopied = (order: OperationOrder) => this.#ports.runsEverywhere(order.resource);
+    const isCopied = (order: OperationRequest) => this.#ports.runsEverywhere(order.resource);
     const coming = { all: addressesOf(orders), copied: addressesOf(orders.filter(isCopied)) };
     for (const turn of turns) {
       if (this.#ports.isBusy()) {
@@ -224,7 +224,7 @@ class RunningInspector implements Inspector {
 
   /** Empty while the previous facts are still recent, or while the node is busy. */
   async #readFacts(
-    orders: readonly OperationOrder[],
+    orders: readonly OperationRequest[],
     disks: HostLook["disks"],
   ): Promise<readonly [] | readonly [HostFacts]> {
     const nowMs = performance.now();
@@ -237,7 +237,7 @@ class RunningInspector implements Inspector {
   }
 
   async #inspect(
-    order: OperationOrder,
+    order: OperationRequest,
     comingAddresses: readonly string[],
   ): Promise<ResourceInspection> {
     const { resource } = order;
@@ -305,7 +305,7 @@ class RunningInspector implements Inspector {
  * have them in a parameter of this name. Whether they come before the server that listens on them
  * is for the constraints to say.
  */
-function addressesOf(orders: readonly OperationOrder[]): readonly string[] {
+function addressesOf(orders: readonly OperationRequest[]): readonly string[] {
   return orders.flatMap(({ parameters }) => parameters["ip"] || []);
 }
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import { planTurns } from "./look-turns.ts";
 
-function orderOf(resource: string, type: string): OperationOrder {
+function orderOf(resource: string, type: string): OperationRequest {
   return { ...EXAMPLE_ORDER, resource, agent: { standard: "ocf", provider: "heartbeat", type } };
 }
 
@@ -33,7 +33,7 @@ suite("turns of a look at the resources", () => {
   });
 
   test("one that may not rest is looked at out of its turn", () => {
-    const mayRest = ({ resource }: OperationOrder): boolean => resource !== "ip3";
+    const mayRest = ({ resource }: OperationRequest): boolean => resource !== "ip3";
     const { turns } = planTurns(ORDERS, { pass: 2, mayRest });
     assert.equal(turns[2]?.[0]?.resource, "ip3");
   });

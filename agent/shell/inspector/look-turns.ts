@@ -1,5 +1,5 @@
 /** The order in which resources are inspected, and the rotation among many addresses. */
-import { isAddressAgent, type OperationOrder } from "../../core/model/index.ts";
+import { isAddressAgent, type OperationRequest } from "../../core/model/index.ts";
 
 /** Most addresses that are inspected together, or in one routine pass. Each costs a process. */
 export const ADDRESSES_OF_TURN_MAX = 32;
@@ -7,9 +7,9 @@ export const ADDRESSES_OF_TURN_MAX = 32;
 /** The resources of one inspection. */
 export interface LookTurns {
   /** One after the other; the resources of a turn are inspected together. */
-  readonly turns: readonly (readonly OperationOrder[])[];
+  readonly turns: readonly (readonly OperationRequest[])[];
   /** Resources that are skipped: their last results stand. */
-  readonly resting: readonly OperationOrder[];
+  readonly resting: readonly OperationRequest[];
 }
 
 /** The facts that are known before an inspection. */
@@ -17,7 +17,7 @@ export interface LookHistory {
   /** Number of inspections before this one. */
   readonly pass: number;
   /** False for a resource that has to be inspected even out of turn. */
-  readonly mayRest: (order: OperationOrder) => boolean;
+  readonly mayRest: (order: OperationRequest) => boolean;
 }
 
 /**
@@ -26,11 +26,11 @@ export interface LookHistory {
  * outage.
  */
 export function planTurns(
-  orders: readonly OperationOrder[],
+  orders: readonly OperationRequest[],
   { pass, mayRest }: LookHistory,
 ): LookTurns {
-  const isAddress = ({ agent }: OperationOrder): boolean => isAddressAgent(agent);
-  const hasIp = ({ parameters }: OperationOrder): boolean => Boolean(parameters["ip"]);
+  const isAddress = ({ agent }: OperationRequest): boolean => isAddressAgent(agent);
+  const hasIp = ({ parameters }: OperationRequest): boolean => Boolean(parameters["ip"]);
   const others = orders.filter((order) => !isAddress(order));
   const alone = [...others.filter((order) => !hasIp(order)), ...others.filter(hasIp)];
   const groups = inTurns(orders.filter(isAddress));
@@ -40,7 +40,7 @@ export function planTurns(
   return { turns: [...alone.map((order) => [order]), ...together], resting: [...left] };
 }
 
-function inTurns(orders: readonly OperationOrder[]): readonly (readonly OperationOrder[])[] {
+function inTurns(orders: readonly OperationRequest[]): readonly (readonly OperationRequest[])[] {
   const length = Math.ceil(orders.length / ADDRESSES_OF_TURN_MAX);
   return Array.from({ length }, (_, index) =>
     orders.slice(index * ADDRESSES_OF_TURN_MAX, (index + 1) * ADDRESSES_OF_TURN_MAX),

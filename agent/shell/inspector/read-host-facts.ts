@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { availableParallelism, loadavg, networkInterfaces } from "node:os";
+import { compareText } from "../../../base/index.ts";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { readMemory } from "../../../resource-agents/host-checks/index.ts";
-import { compareText } from "../../core/base/index.ts";
 import type { DiskFacts, HostFacts, NicFacts } from "../../core/model/index.ts";
 
 /** The facts that are asked for, with the disks, which were just checked. */

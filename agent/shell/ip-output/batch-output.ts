@@ -1,5 +1,5 @@
 /** The output of `ip -json -force -batch -` for one of its lines. */
-export type BatchSaying =
+export type BatchOutputLine =
   /** The answer to a question: questions are answered in the order in which they were asked. */
   | { readonly kind: "shown"; readonly json: string }
   /** `line` counts from 1 among all lines that this `ip` was given. */
@@ -25,7 +25,7 @@ export class BatchOutput {
   }
 
   /** Returns the answers and errors that this text completes; null: a line is too long. */
-  read(text: string): readonly BatchSaying[] | null {
+  read(text: string): readonly BatchOutputLine[] | null {
     this.#parts.push(text);
     this.#length += text.length;
     if (!text.includes("\n")) return this.#length > this.#lengthMax ? null : [];
@@ -36,7 +36,7 @@ export class BatchOutput {
     return lines.flatMap((line) => this.#readLine(line));
   }
 
-  #readLine(line: string): readonly BatchSaying[] {
+  #readLine(line: string): readonly BatchOutputLine[] {
     if (line.startsWith("[")) return [{ kind: "shown", json: line }];
     const number = FAILED.exec(line)?.[1];
     if (number === undefined) {

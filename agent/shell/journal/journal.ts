@@ -1,6 +1,6 @@
 /** The events of both nodes, kept across restarts, for later investigation. */
 import { join } from "node:path";
-import { messageOf } from "../../core/base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import {
   type ClusterEvent,
   type EventCode,

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { createLogger, format, type Logger, transports } from "winston";
 
-import { visibleText } from "../../core/base/index.ts";
+import { visibleText } from "../../../base/index.ts";
 import type { EventName, LogEvent, LogLevel, WriteLog } from "./event-names.ts";
 import { RateLimit, WINDOW_MS } from "./rate-limit.ts";
 import { redactFields } from "./redact-fields.ts";

@@ -3,7 +3,7 @@ import {
   isSecretName,
   withoutAssignedSecrets,
   withoutSecrets,
-} from "../../core/base/index.ts";
+} from "../../../base/index.ts";
 import type { LogFields } from "./event-names.ts";
 
 const VALUE_MAX_CHARACTERS = 2048;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   failed,
   type ResourceAgentContext,
@@ -7,11 +8,10 @@ import {
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
-import type { OperationOrder } from "../../core/model/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import { openMonitorTrials } from "./index.ts";
 
-const ORDER: OperationOrder = {
+const ORDER: OperationRequest = {
   resource: "web",
   agent: { standard: "ocf", provider: "test", type: "Web" },
   operation: "monitor",
@@ -26,7 +26,10 @@ const ORDER: OperationOrder = {
 type Monitor = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
 
 /** What is said of one trial of this monitor; null: this host has no such agent. */
-function problemOf(monitor: Monitor | null, order: Partial<OperationOrder> = {}): Promise<string> {
+function problemOf(
+  monitor: Monitor | null,
+  order: Partial<OperationRequest> = {},
+): Promise<string> {
   const other = () => assert.fail("a trial runs the monitor alone");
   const parts = { metadata: EXAMPLE_METADATA, start: other, stop: other, validate: other };
   const agent = monitor === null ? null : { ...parts, monitor };

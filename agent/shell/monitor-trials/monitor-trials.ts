@@ -1,3 +1,4 @@
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   failed,
   type ResourceAgent,
@@ -5,8 +6,7 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { OCF_STATUS } from "../../core/base/index.ts";
-import { type OperationOrder, renderResourceAgentName } from "../../core/model/index.ts";
+import { type OperationRequest, renderResourceAgentName } from "../../core/model/index.ts";
 import type { MonitorTrials } from "../../ports/index.ts";
 import { type ActionPorts, findAction, runAction } from "../executor/index.ts";
 
@@ -35,7 +35,7 @@ export function openMonitorTrials(ports: MonitorTrialPorts): MonitorTrials {
   };
 }
 
-async function tryMonitor(order: OperationOrder, ports: MonitorTrialPorts): Promise<string> {
+async function tryMonitor(order: OperationRequest, ports: MonitorTrialPorts): Promise<string> {
   const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
   const isForStart = order.operation === "validate-all";
   const operation = isForStart ? readinessOf : findAction;

@@ -1,6 +1,6 @@
 import { type FileHandle, mkdir, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../core/base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 const FILE_MODE = 0o600;

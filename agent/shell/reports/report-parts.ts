@@ -1,8 +1,8 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { messageOf } from "../../../base/index.ts";
 import type { CommandResult } from "../../../resource-agents/contract.ts";
 import type { runCommand } from "../../../resource-agents/index.ts";
-import { messageOf } from "../../core/base/index.ts";
 import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../../core/model/index.ts";
 
 /** The requester waits a minute for the first part. */

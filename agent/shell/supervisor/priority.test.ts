@@ -24,7 +24,7 @@ function prioritiesAfter(line: string): unknown {
 }
 
 suite("priority of the agent", () => {
-  test("is before that of others, and not what it starts", () => {
+  test("the agent runs at nice -10, its children at 0", () => {
     const session = existsSync(SESSION_FILE) ? -10 : 0;
     assert.deepEqual(prioritiesAfter('exec "$@"'), { isRaised: true, own: -10, child: 0, session });
   });

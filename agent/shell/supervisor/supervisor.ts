@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { oneLine } from "../../core/base/index.ts";
+import { oneLine } from "../../../base/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 const NOTIFY_MAX_MS = 10_000;

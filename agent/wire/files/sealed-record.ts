@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { canonicalJson } from "../../core/base/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 import { asObject, parseJson } from "../unknown-values.ts";
 
 /** Version of the envelope; a file with another version is not read. */

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync } from "node:crypto";
 
-import { assert } from "../../core/base/index.ts";
+import { assert } from "../../../base/index.ts";
 import type { ProtocolVersions } from "../../core/model/index.ts";
 import type { Authkeys } from "../files/authkey-file.ts";
 import { asBuffer } from "./byte-fields.ts";

@@ -1,5 +1,5 @@
 /** Writes a configuration as a bash script of pcs commands, for pcs 0.11 and 0.12. */
-import { visibleLine } from "../../../agent/core/base/index.ts";
+
 import {
   listResources,
   PROPERTIES,
@@ -7,6 +7,7 @@ import {
   resourcesNamedIn,
 } from "../../../agent/core/configuration/index.ts";
 import type { Cib, CibNode, FencingLevel, Problem, Tag } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { commandLine } from "../../command-line.ts";
 import { OWN_PROPERTIES } from "../read/old-names.ts";
 import { REQUIRED_SECTIONS, writeSections } from "../write/write-cib.ts";

@@ -1,6 +1,5 @@
 /** Attributes that the kinds of constraints have in common: scores, roles, actions, sets. */
 
-import { parseBoolean } from "../../../agent/core/base/index.ts";
 import { attributeNames, parseOptions } from "../../../agent/core/configuration/index.ts";
 import {
   type ConstraintRole,
@@ -13,6 +12,7 @@ import {
   type ResourceSet,
   SET_ORDERINGS,
 } from "../../../agent/core/model/index.ts";
+import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readScoreText } from "./read-scalars.ts";
 import {

@@ -1,6 +1,7 @@
 /** Reads a whole CIB document of Pacemaker into the scheduler's input. */
-import { parseBoolean } from "../../../agent/core/base/index.ts";
+
 import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts";
+import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, childOf, parseXml, type XmlElement } from "../xml-document.ts";
 import { readConfiguration } from "./read-configuration.ts";
 import { readPresenceRules } from "./read-presence.ts";

@@ -1,5 +1,5 @@
 /** Reads the configuration section. */
-import { parseBoolean } from "../../../agent/core/base/index.ts";
+
 import type {
   Cib,
   CibNode,
@@ -8,6 +8,7 @@ import type {
   Tag,
   ValueSet,
 } from "../../../agent/core/model/index.ts";
+import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import {
   META_NAMES,

@@ -6,9 +6,9 @@
  * write words.
  */
 
-import { parseBoolean } from "../../../agent/core/base/index.ts";
 import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import type { NameValues, NodeState } from "../../../agent/core/model/index.ts";
+import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readIntervalText, readWholeNumber } from "./read-scalars.ts";
 

@@ -1,5 +1,5 @@
 /** Reads sets of names and values: properties, parameters, meta attributes, node attributes. */
-import { shownValue } from "../../../agent/core/base/index.ts";
+
 import {
   META_ATTRIBUTES,
   normalValue,
@@ -14,6 +14,7 @@ import {
   renderScore,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
+import { shownValue } from "../../../base/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { type Renamings, renameValue } from "./old-names.ts";
 import { readRule } from "./read-rules.ts";

@@ -1,5 +1,5 @@
 /** State and helpers that all readers of a document share: notes, ids, references. */
-import { oneLine } from "../../../agent/core/base/index.ts";
+import { oneLine } from "../../../base/index.ts";
 import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readScoreText } from "./read-scalars.ts";
 

@@ -1,5 +1,5 @@
 /** Generates ids for elements that have none in the model: unique, and stable between exports. */
-import { canonicalJson } from "../../../agent/core/base/index.ts";
+
 import { listResources } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -8,6 +8,7 @@ import {
   listPrimitives,
   type Rule,
 } from "../../../agent/core/model/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 
 /** Hands out the ids of one document. */
 export interface IdPool {

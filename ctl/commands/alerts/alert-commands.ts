@@ -1,8 +1,8 @@
 /** `lbctl alert …`: the recipients that the cluster notifies of events. */
 import { accessSync, constants } from "node:fs";
 import type { Command } from "commander";
-import { visibleLine } from "../../../agent/core/base/index.ts";
 import { ALERT_AGENTS, type Change } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { failed, refused, systemCode } from "../../ctl-error.ts";
 import { optionalWord, someWords } from "../../parse/parse-values.ts";
 import { renderAlerts } from "../../render/configuration/render-alerts.ts";

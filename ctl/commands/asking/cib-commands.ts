@@ -1,6 +1,5 @@
 /** `lbctl cib …`: the configuration as a whole, from and to CIB files of Pacemaker. */
 import type { Command } from "commander";
-import { canonicalJson, HIDDEN, visibleLine } from "../../../agent/core/base/index.ts";
 import {
   checkCib,
   checkSize,
@@ -8,6 +7,7 @@ import {
   parseCib,
 } from "../../../agent/core/configuration/index.ts";
 import type { Cib, NodeName } from "../../../agent/core/model/index.ts";
+import { canonicalJson, HIDDEN, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import type { ImportPlan } from "../../cib-xml/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";

@@ -1,7 +1,7 @@
 /** `lbctl drift`: unintended differences between the nodes. */
 import type { Command } from "commander";
-import { visibleLine, withoutAssignedSecrets } from "../../../agent/core/base/index.ts";
 import type { ClusterStatus, ShownFile } from "../../../agent/core/model/index.ts";
+import { visibleLine, withoutAssignedSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { type Comparisons, renderDriftReport } from "../../render/status/render-drift.ts";

@@ -3,7 +3,6 @@
  * or moves. With `--plan` only that is shown, and nothing changes.
  */
 
-import { hideSecrets } from "../../../agent/core/base/index.ts";
 import { findResource, unknownResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Command as ClusterCommand,
@@ -12,6 +11,7 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
 import { type Audience, forecastingAgent } from "../../forecast/index.ts";

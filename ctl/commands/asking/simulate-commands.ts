@@ -1,8 +1,8 @@
 /** `lbctl simulate`: the outcome of a hypothetical event. */
 import type { Command } from "commander";
-import { parseBoolean, visibleLine } from "../../../agent/core/base/index.ts";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
+import { parseBoolean, visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { optionalWord, parseChoice } from "../../parse/parse-values.ts";

@@ -1,11 +1,11 @@
 /** `lbctl verify`: errors and risks in a configuration. */
 import type { Command } from "commander";
-import { visibleLine } from "../../../agent/core/base/index.ts";
 import {
   type ClusterStatus,
   renderFinding,
   renderProblem,
 } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
 import { optionalWord } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";

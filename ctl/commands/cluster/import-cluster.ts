@@ -1,8 +1,8 @@
 /** `cluster import`: creates a cluster from the files of cman, corosync and Pacemaker. */
 
-import { visibleLine } from "../../../agent/core/base/index.ts";
 import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
 import type { FilePart, OldFiles, ResourcePlan } from "../../cluster-import/index.ts";
 import { commandLine } from "../../command-line.ts";

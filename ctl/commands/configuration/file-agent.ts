@@ -3,8 +3,8 @@
  * and completes each change, as it would in the cluster.
  */
 import { statSync } from "node:fs";
-import { visibleLine } from "../../../agent/core/base/index.ts";
 import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";

@@ -1,6 +1,6 @@
 /** `lbctl mon`: the status as crm_mon shows it, once, as one line, or live. */
 import type { Command } from "commander";
-import { hideSecrets, visibleLine } from "../../../agent/core/base/index.ts";
+import { hideSecrets, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";

@@ -1,6 +1,6 @@
 /** `lbctl mon` on a screen: redrawn only when something has changed. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { hideSecrets } from "../../../agent/core/base/index.ts";
+import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, orError } from "../../ctl-error.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";

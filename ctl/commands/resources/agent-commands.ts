@@ -1,8 +1,8 @@
 /** `lbctl resource standards`, `providers`, `agents`, `list`, `describe`: this host's agents. */
 
 import type { Command } from "commander";
-import { compareText, oneLine } from "../../../agent/core/base/index.ts";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
+import { compareText, oneLine } from "../../../base/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { KnownResourceAgents, ResourceAgentSummary } from "../../local-agents/index.ts";
 import { oneWord, optionalWord } from "../../parse/parse-values.ts";

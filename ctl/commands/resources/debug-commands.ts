@@ -1,16 +1,16 @@
 /** `lbctl resource debug-start` and similar: runs an operation here, bypassing the cluster. */
 import type { Command } from "commander";
-import { OCF_STATUS, visibleLine } from "../../../agent/core/base/index.ts";
 import { findResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type ClusterStatus,
-  type OperationOrder,
+  type OperationRequest,
   primitivesOf,
   type ResourceStatus,
   renderResourceAgentName,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import { OCF_STATUS, visibleLine } from "../../../base/index.ts";
 import { failed, refused } from "../../ctl-error.ts";
 import type { HandOperation, HandResult } from "../../local-agents/index.ts";
 import { resourcesOf } from "../../named-resources.ts";
@@ -100,7 +100,7 @@ async function debug(
 async function findOrder(
   { cib, status }: Facts,
   { id, operation, verb }: { id: string; operation: HandOperation; verb: string },
-): Promise<OperationOrder> {
+): Promise<OperationRequest> {
   const found = findResource(cib, id);
   if (found === null) throw refused(unknownResource(id, cib));
   const members = primitivesOf(found).map((each) => each.id);

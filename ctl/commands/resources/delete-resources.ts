@@ -3,13 +3,14 @@
  * who deletes a failed resource must learn where it may still run, because the cluster no longer
  * looks after it.
  */
-import { visibleLine } from "../../../agent/core/base/index.ts";
+
 import {
   type ClusterStatus,
   type FailureStatus,
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { CtlError, failed, orError } from "../../ctl-error.ts";
 import { parseDelete } from "../../parse/parse-resource.ts";
 import { belongsTo } from "../../render/belongs-to.ts";

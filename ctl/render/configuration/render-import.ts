@@ -1,6 +1,6 @@
 /** The results of an import. */
 
-import { visibleLine } from "../../../agent/core/base/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import type { ImportLine } from "../../cib-xml/index.ts";
 
 /** Words for the kinds of lines; the widest word sets the width of the column. */

@@ -1,6 +1,7 @@
 /** The live view of `lbctl mon`: problems come first, and lines that do not fit are left out. */
-import { visibleLine } from "../../../agent/core/base/index.ts";
+
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { placeLines, renderTime, type TimelineLine } from "../history/render-timeline.ts";
 import { type ShownLine, type Tone, wrapLine } from "../shown-line.ts";
 import { chosenParts, type MonOptions } from "../status/render-mon.ts";

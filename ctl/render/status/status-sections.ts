@@ -1,5 +1,5 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
-import { OCF_STATUS } from "../../../agent/core/base/index.ts";
+
 import type {
   ClusterStatus,
   FailcountStatus,
@@ -8,6 +8,7 @@ import type {
   OperationStatus,
 } from "../../../agent/core/model/index.ts";
 import { INFINITY_SCORE } from "../../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import { bullet, counted, inParentheses, titled } from "../listing.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";

@@ -1,6 +1,7 @@
 /** Actions of a transition in words. */
-import { OCF_STATUS } from "../../../agent/core/base/index.ts";
+
 import type { Action } from "../../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type { Happening } from "../../what-if/index.ts";
 import { renderReadable } from "../wall-time.ts";
 

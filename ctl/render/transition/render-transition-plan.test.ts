@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { canonicalJson, digestText } from "../../../agent/core/base/index.ts";
 import type { Command, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
+import { canonicalJson, digestText } from "../../../base/index.ts";
 import {
   CLONE_ALONE,
   EVERYTHING,

@@ -3,7 +3,7 @@
  * is started or not, as long as it is enabled.
  */
 
-import { OCF_STATUS } from "../../../agent/core/base/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type {
   ReadinessFinding,
   ResourceAgent,

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { messageOf } from "../../../agent/core/base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
 import { readLink, readText } from "../../host-checks/index.ts";
 import { isLiveId } from "./find-processes.ts";

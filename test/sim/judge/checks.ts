@@ -8,8 +8,8 @@ import {
   compareCibVersion,
   isSameRing,
   LINEAGE_MAX,
-  type OperationOrder,
   type OperationOutcome,
+  type OperationRequest,
   type ResourceId,
   renderCibVersion,
   renderRing,
@@ -156,7 +156,7 @@ export class Checks {
   }
 
   /** Rules 2 and 6, at the moment when a node begins an operation. */
-  noteRun(host: Host, order: OperationOrder): void {
+  noteRun(host: Host, order: OperationRequest): void {
     if (order.operation === "stop") this.#stopsUnderWay.add(`${host.name} ${order.resource}`);
     if (order.operation !== "start" && order.operation !== "promote") return;
     this.count += 2;
@@ -174,7 +174,7 @@ export class Checks {
   }
 
   /** A stop that failed leaves a doubt until a later one works, or somebody looked. */
-  noteEnd(host: Host, order: OperationOrder, outcome: OperationOutcome): void {
+  noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
     if (order.operation !== "stop") return;
     const key = `${host.name} ${order.resource}`;
     this.#stopsUnderWay.delete(key);

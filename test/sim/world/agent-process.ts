@@ -15,8 +15,8 @@ import type {
   ClusterConfig,
   HeartbeatReport,
   MessagePacket,
-  OperationOrder,
   OperationOutcome,
+  OperationRequest,
   ProbeTarget,
   ResourceId,
   TokenFacts,
@@ -55,8 +55,8 @@ type ProbeOrder = AgentEffect & { readonly kind: "probeAddresses" };
 /** What agent processes tell the simulation. */
 export interface AgentEvents {
   readonly onLog: (host: Host, line: AgentEffect & { readonly kind: "log" }) => void;
-  readonly onRun: (host: Host, order: OperationOrder) => void;
-  readonly onEnd: (host: Host, order: OperationOrder, outcome: OperationOutcome) => void;
+  readonly onRun: (host: Host, order: OperationRequest) => void;
+  readonly onEnd: (host: Host, order: OperationRequest, outcome: OperationOutcome) => void;
   /** The process has ended: in order, or because its heartbeat process has gone. */
   readonly onExit: (host: Host, how: "inOrder" | "failed") => void;
 }
@@ -337,7 +337,7 @@ export class AgentProcess {
   }
 
   /** A server that runs makes its checks, otherwise its members are connected to. */
-  #lookDeep(lookId: number, { resource, timeoutMs }: OperationOrder): void {
+  #lookDeep(lookId: number, { resource, timeoutMs }: OperationRequest): void {
     const { host } = this.#ports;
     const lookMs = host.troubles.get(`${resource} look`) === "hangs" ? timeoutMs : LOOK_MS;
     this.life.after(lookMs, () => {

@@ -1,10 +1,10 @@
 // What a simulated agent does is recorded as that of a real one; each file is replayed at its end.
 
 import type { AgentState } from "../../../agent/core/agent/index.ts";
-import type { Instant, Step } from "../../../agent/core/base/index.ts";
 import type { AgentEffect, AgentEvent, Change } from "../../../agent/core/model/index.ts";
 import type { StepRecorder } from "../../../agent/driver/index.ts";
 import { Recorder, replayRecording } from "../../../agent/recording/index.ts";
+import type { Instant, Step } from "../../../base/index.ts";
 import { Violation } from "../judge/violation.ts";
 
 /** Small, so that a run has many files. */

@@ -5,8 +5,8 @@ import {
   type DeepFinding,
   endsRecurring,
   isRepairable,
-  type OperationOrder,
   type OperationOutcome,
+  type OperationRequest,
   type ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../../agent/ports/index.ts";
@@ -54,9 +54,9 @@ export interface RunnerPorts {
   /** The network is told that the address is here, and believes it. */
   readonly onAnnounced: (resource: ResourceId) => void;
   /** An operation begins, for the checks. */
-  readonly onRun: (order: OperationOrder) => void;
+  readonly onRun: (order: OperationRequest) => void;
   /** An operation that is no monitor has ended, for the checks. */
-  readonly onEnd: (order: OperationOrder, outcome: OperationOutcome) => void;
+  readonly onEnd: (order: OperationRequest, outcome: OperationOutcome) => void;
 }
 
 /** Called once with what went wrong; null: nothing did. */
@@ -64,7 +64,7 @@ type Told = (problem: string | null) => void;
 
 interface Recurring {
   readonly orderId: number;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   timer: Appointment | null;
   isQueued: boolean;
   runsAgain: boolean;
@@ -74,7 +74,7 @@ interface Recurring {
 
 interface Job {
   readonly orderId: number;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   readonly recurring: Recurring | null;
 }
 
@@ -108,7 +108,7 @@ export class SimulatedRunner implements OperationRunner {
     this.#killDice = ports.dice.split("killed calls");
   }
 
-  run(orderId: number, order: OperationOrder): void {
+  run(orderId: number, order: OperationRequest): void {
     this.#ports.onRun(order);
     const lane = this.#laneOf(order.resource);
     if (endsRecurring(order.operation)) this.#cancelAll(lane);
@@ -238,7 +238,7 @@ export class SimulatedRunner implements OperationRunner {
     });
   }
 
-  #endStart({ resource }: OperationOrder, { outcome }: JobEnd): void {
+  #endStart({ resource }: OperationRequest, { outcome }: JobEnd): void {
     const waiting = this.#starts.get(resource) ?? [];
     this.#starts.delete(resource);
     const isSuccess = outcome.kind === "exited" && outcome.status === SUCCESS;
@@ -347,7 +347,7 @@ export class SimulatedRunner implements OperationRunner {
   }
 
   /** Does the work of a start or stop (of a start: also for a monitor). */
-  #takeEffect(order: OperationOrder, then: Told): void {
+  #takeEffect(order: OperationRequest, then: Told): void {
     const { host, isOwnedElsewhere, onAnnounced, askLease } = this.#ports;
     const { operation, resource } = order;
     const ip = ipOf(order);
@@ -370,7 +370,7 @@ export class SimulatedRunner implements OperationRunner {
     }
   }
 
-  #durationMs(order: OperationOrder): number {
+  #durationMs(order: OperationRequest): number {
     const { dice, host } = this.#ports;
     const isAddress = ipOf(order) !== null;
     const kind = DURATIONS_MS[isAddress ? "address" : "server"];
@@ -392,7 +392,7 @@ export function findDeepTrouble({ troubles }: Host, resource: ResourceId): DeepF
   return { checks: ["page"], groups: ["balancer"] };
 }
 
-function takeServerEffect(host: Host, { operation, resource }: OperationOrder): string | null {
+function takeServerEffect(host: Host, { operation, resource }: OperationRequest): string | null {
   if (operation === "start") host.activate(resource, null);
   if (operation === "stop") host.deactivate(resource);
   if (operation === "demote") host.deactivate(promotedOf(resource));
@@ -414,7 +414,7 @@ function ended(outcome: OperationOutcome, reason: string, ranForMs: number): Job
   return { outcome, reason, ranForMs, wasRepaired: false };
 }
 
-function ipOf(order: OperationOrder): string | null {
+function ipOf(order: OperationRequest): string | null {
   return order.agent.type === "IPaddr2" ? (order.parameters["ip"] ?? null) : null;
 }
 

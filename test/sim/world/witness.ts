@@ -1,13 +1,13 @@
 // The store or gateway that both hosts reach: one for a run, with answers that come late, get lost,
 // or say less than before. It is on a network of its own: a host may lose it and nothing else.
 
-import { canonicalJson } from "../../../agent/core/base/index.ts";
 import type {
   WitnessAnswer,
   WitnessConfig,
   WitnessQuestion,
   WitnessRecord,
 } from "../../../agent/core/model/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 import type { Dice } from "../dice.ts";
 import { otherSide, type Side } from "./network.ts";
 import type { Timeline } from "./timeline.ts";

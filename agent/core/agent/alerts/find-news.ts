@@ -1,5 +1,5 @@
 /** News for people, derived from the events of both nodes. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   findDrill,
   findFailover,

@@ -9,7 +9,7 @@
  * When too many messages wait, the oldest are only counted. None of this is part of the agent's
  * state: replays, rehearsals and simulations send nothing.
  */
-import { earliest, type Instant } from "../../base/index.ts";
+import { earliest, type Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { type AlertFacts, membersOf, readFacts } from "../../journal/index.ts";
 import {

@@ -1,5 +1,5 @@
 /** Writes a configuration that this node did not change itself: the DC's, or its own once more. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   type ApiRequest,
   compareCibVersion,
@@ -8,7 +8,7 @@ import {
   type UnsharedChange,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
-import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { SYNC_COMMIT_ID } from "../ring/meet.ts";
 import { isMeetingStranger } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -48,7 +48,7 @@ export function acceptCib(
 
 /** The DC's configuration is on this disk, or could not be written. */
 export function finishAdopting(state: AgentState, problem: string | null, now: Instant): AgentStep {
-  if (state.adopting === null) return nothing(state);
+  if (state.adopting === null) return withoutEffects(state);
   const { commitId, cib, cibNotes } = state.adopting;
   const adopted = {
     ...withNotes(state, cibNotes, now),
@@ -63,7 +63,9 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
       ? log("info", "cibAdopted", { version })
       : log("error", "cibWriteFailed", { version, problem });
   const stored = (next: AgentState): AgentStep =>
-    commitId === null ? nothing(next) : send(next, { kind: "cibStored", commitId, problem }, now);
+    commitId === null
+      ? withoutEffects(next)
+      : send(next, { kind: "cibStored", commitId, problem }, now);
   return inTurn(adopted, [(next) => perform(next, line), stored]);
 }
 
@@ -74,7 +76,7 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
 function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
   const { changes, by, command, at } = change;
   // An older peer cannot store alerts, so they were kept here and are not lost.
-  if (refuseForPeer(state, changes) !== null) return nothing(state);
+  if (refuseForPeer(state, changes) !== null) return withoutEffects(state);
   const request: ApiRequest = {
     kind: "apply",
     changes: changes.map(waitAgain),
@@ -94,7 +96,7 @@ export function writeAgain(state: AgentState): AgentStep {
   const { isCibUnwritten, adopting, openCommit, cib, cibNotes, inspections } = state;
   const hasRoom = inspections.here?.inspection.host?.stateFolder === "";
   if (!isCibUnwritten || !hasRoom || adopting !== null || openCommit !== null)
-    return nothing(state);
+    return withoutEffects(state);
   const { id: writeId, taken } = takeId(state);
   const again = { writeId, commitId: null, cib, cibNotes };
   const writing = { ...taken, adopting: again };

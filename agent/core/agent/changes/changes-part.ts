@@ -2,7 +2,7 @@
  * The part of the agent's state about the configuration: the one in force, changes that are being
  * written, and requests that wait for an answer.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   type Asked,
   type Change,
@@ -12,7 +12,7 @@ import {
   type LostChange,
   NO_NOTES,
   type NodeName,
-  type OperationOrder,
+  type OperationRequest,
   type ResourceId,
   type SetAsideCopy,
   type Unconfirmed,
@@ -55,7 +55,7 @@ export interface Forwarded {
 /** One node's turn in a reload. */
 export interface ReloadStep {
   readonly node: NodeName;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
 }
 
 /** A reload that the DC leads: which turns have begun, and the results of those that have ended. */

@@ -1,9 +1,9 @@
 /** Runs the commands of operators on the node that is responsible for them. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ApiRequest, Command, NameValues } from "../../model/index.ts";
 import { tellAttributes } from "../alerts/tell-attributes.ts";
 import { type Asker, answer } from "../asker.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { forgetOn } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
 import { beginStopping } from "../operations/stopping.ts";
@@ -41,7 +41,8 @@ export function runCommand(
       return inTurn(unblockQuorum(state), [planAgain, done([])]);
     case "stopNode":
       return inTurn(state, [
-        (next) => (wanted.isWholeCluster ? send(next, { kind: "stopNode" }, now) : nothing(next)),
+        (next) =>
+          wanted.isWholeCluster ? send(next, { kind: "stopNode" }, now) : withoutEffects(next),
         (next) => beginStopping(next, asker, now),
       ]);
   }
@@ -57,7 +58,7 @@ export function logCommand(
   const { by, asked } = request;
   const what = request.kind === "fencing" ? `fence ${request.what}` : request.command.kind;
   const { command = "", terminal = "" } = asked ?? {};
-  if (what === "setTransientAttributes" && terminal === "") return nothing(state);
+  if (what === "setTransientAttributes" && terminal === "") return withoutEffects(state);
   return perform(state, log("info", "commandGiven", { what, by, command, terminal }));
 }
 

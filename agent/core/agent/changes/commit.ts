@@ -5,12 +5,12 @@
  *   queued ──▶ writing here ──▶ (peer is a member) writing there ──▶ in force, acknowledged
  *                 └─refused by the disk: nothing is changed      └─peer lost: saved on one disk
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { checkSize } from "../../configuration/index.ts";
 import { renderCibVersion } from "../../model/index.ts";
 import { answer, answerEach } from "../asker.ts";
 import { warnOfUnusedEntries } from "../checks/inspect.ts";
-import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -29,14 +29,14 @@ export function enqueueCommit(state: AgentState, commit: Commit, now: Instant): 
     const text = `configuration: ${COMMITS_MAX} changes are already waiting; try again`;
     return answer(state, { to: commit.asker, now }, { kind: "failed", text });
   }
-  return nothing({ ...state, commits: [...state.commits, commit] });
+  return withoutEffects({ ...state, commits: [...state.commits, commit] });
 }
 
 /** Begins the next change when none is under way. */
 export function settleCommits(state: AgentState, now: Instant): AgentStep {
   const [commit = takeBack(state, now), ...rest] = state.commits;
   const mayBegin = state.openCommit === null && state.adopting === null && isMeetingOver(state);
-  if (commit === undefined || !mayBegin) return nothing(state);
+  if (commit === undefined || !mayBegin) return withoutEffects(state);
   if (hasPeer(state) && !isDcHere(state)) return refuseCommits(state, now);
   return inTurn({ ...state, commits: rest }, [
     (next) => beginCommit(next, commit, now),
@@ -61,7 +61,7 @@ export function noteWrittenHere(
   now: Instant,
 ): AgentStep {
   const open = state.openCommit;
-  if (open === null) return nothing(state);
+  if (open === null) return withoutEffects(state);
   if (problem !== null) {
     const text = `configuration not changed: ${problem}`;
     const closed = { ...state, openCommit: null, diskProblem: problem, isCibUnwritten: true };
@@ -87,14 +87,14 @@ export function noteWrittenThere(
   stored: { readonly commitId: number; readonly problem: string | null; readonly now: Instant },
 ): AgentStep {
   const isOpen = state.openCommit?.writeId === stored.commitId;
-  if (!isOpen) return nothing(state);
+  if (!isOpen) return withoutEffects(state);
   const { problem, now } = stored;
   return finishCommit(state, { savedOnPeer: problem === null, problem, now });
 }
 
 /** The peer is gone: a change that is on this disk comes into force with one copy. */
 export function finishCommitAlone(state: AgentState, now: Instant): AgentStep {
-  if (state.openCommit?.isWrittenHere !== true) return nothing(state);
+  if (state.openCommit?.isWrittenHere !== true) return withoutEffects(state);
   return finishCommit(state, { savedOnPeer: false, problem: null, now });
 }
 
@@ -130,7 +130,7 @@ interface CommitEnd {
 
 function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   const open = state.openCommit;
-  if (open === null) return nothing(state);
+  if (open === null) return withoutEffects(state);
   const { local, peer } = state.identity;
   const savedOn = end.savedOnPeer ? [local.name, peer.name] : [local.name];
   const cibVersion = renderCibVersion(open.next.version);

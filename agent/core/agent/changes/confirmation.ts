@@ -7,7 +7,7 @@
  * Both disks keep the configuration as it would be without the unconfirmed changes. Every other
  * change is applied to that copy too, so that it survives when they are taken back.
  */
-import { type Instant, quote } from "../../base/index.ts";
+import { type Instant, quote } from "../../../../base/index.ts";
 import {
   applyChanges,
   type ChangeContext,

@@ -5,7 +5,7 @@ import type {
   Action,
   MonitorTrial,
   NodeHistory,
-  OperationOrder,
+  OperationRequest,
   ResourceId,
   Transition,
 } from "../../model/index.ts";
@@ -30,13 +30,13 @@ interface Span {
  * each operation takes as long as it did last time. Null: there are none. A migration does not
  * count, because it has no outage.
  */
-export function foretellAbsence(
+export function estimateDowntime(
   { actions }: Pick<Transition, "actions">,
   histories: readonly NodeHistory[],
 ): Absence | null {
   const orders = actions.flatMap((action) => orderOf(action) ?? []);
   const returning = orders.filter(({ operation }) => operation === "start");
-  const isBack = ({ resource }: OperationOrder): boolean =>
+  const isBack = ({ resource }: OperationRequest): boolean =>
     returning.some((start) => start.resource === resource);
   const gone = new Set<ResourceId>(
     orders
@@ -74,7 +74,7 @@ export function listTrials(
   without: Pick<Transition, "actions">,
 ): readonly MonitorTrial[] {
   const known = new Set(without.actions.flatMap(trialOf).map(keyOf));
-  const isTouched = ({ resource }: OperationOrder, operation: string, node?: string): boolean =>
+  const isTouched = ({ resource }: OperationRequest, operation: string, node?: string): boolean =>
     actions.some((action) => {
       const order = orderOf(action);
       const isThere = node === undefined || action.node === node;
@@ -129,6 +129,6 @@ function keyOf({ node, order }: MonitorTrial): string {
   return [node, order.resource, order.intervalMs, order.digest].join(" ");
 }
 
-function orderOf({ task }: Action): OperationOrder | null {
+function orderOf({ task }: Action): OperationRequest | null {
   return task.kind === "operation" && TIMED.has(task.order.operation) ? task.order : null;
 }

@@ -1,9 +1,9 @@
 /** Requests that the DC has to serve: they are passed on, and its answers come back. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { isUnheard } from "../../messaging/index.ts";
 import type { ApiReply, ApiRequest } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
-import { dropEvent, nothing } from "../effects.ts";
+import { dropEvent, withoutEffects } from "../effects.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -79,11 +79,11 @@ export function failForwarded(state: AgentState): AgentStep {
 export function settleForwarded(state: AgentState, now: Instant): AgentStep {
   const { channel, forwarded, identity } = state;
   // This runs after every event, and usually nothing waits.
-  if (forwarded.length === 0) return nothing(state);
+  if (forwarded.length === 0) return withoutEffects(state);
   const isDeaf = channel !== null && isUnheard(channel);
   const isOver = ({ endsAt }: { readonly endsAt: Instant }): boolean => isDeaf || now >= endsAt;
   const late = forwarded.filter(isOver);
-  if (late.length === 0) return nothing(state);
+  if (late.length === 0) return withoutEffects(state);
   const text = isDeaf
     ? `messages to ${identity.peer.name} do not arrive, and this may still be done later: ` +
       '"lbctl status" says what to do'

@@ -1,5 +1,5 @@
 /** The configuration while the peer runs an older release, as during an upgrade. */
-import { canonicalJson, digestText } from "../../base/index.ts";
+import { canonicalJson, digestText } from "../../../../base/index.ts";
 import { type ApiReply, type Change, type Cib, joinNewer, splitNewer } from "../../model/index.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";

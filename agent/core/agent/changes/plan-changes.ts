@@ -1,5 +1,5 @@
 /** Predicts what changes would do, without making them. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import type {
   ApiReply,
@@ -13,7 +13,7 @@ import type {
 import { listCloned, scheduleTransition } from "../../scheduler/index.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import type { AgentState } from "../state.ts";
-import { foretellAbsence, listArrivals, listTrials } from "./foretell.ts";
+import { estimateDowntime, listArrivals, listTrials } from "./foretell.ts";
 
 /**
  * The answer to a dry run: what the scheduler would decide once the changes were made, and its
@@ -53,7 +53,7 @@ function foretell(
   const without = scheduleTransition({ ...present, wallNowMs: changed.wallNowMs ?? 0 });
   return {
     anyway: without.decisions.filter(({ what }) => what !== "leave"),
-    absence: foretellAbsence(transition, changed.histories),
+    absence: estimateDowntime(transition, changed.histories),
     trials: listTrials(transition, without),
     arrivals: listArrivals(transition, without),
     clones: listNewClones(present, changed),

@@ -14,7 +14,7 @@
  * its old configuration, and a recorded failure would stop it.
  */
 
-import { compareText, type Instant } from "../../base/index.ts";
+import { compareText, type Instant } from "../../../../base/index.ts";
 import { unknownResource } from "../../configuration/index.ts";
 import {
   type NodeName,
@@ -25,7 +25,7 @@ import {
 } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
 import { type Asker, answer } from "../asker.ts";
-import { inTurn, nothing, takeId } from "../effects.ts";
+import { inTurn, takeId, withoutEffects } from "../effects.ts";
 import { isActive, isPromoted, listActive } from "../operations/active.ts";
 import { expandResource } from "../operations/clone-instances.ts";
 import { viewOf } from "../operations/effective-values.ts";
@@ -73,10 +73,10 @@ export function beginReload(
 /** Goes on with the reload under way, and answers when it is over. */
 export function settleReload(state: AgentState, now: Instant): AgentStep {
   const { reload } = state;
-  if (reload === null) return nothing(state);
+  if (reload === null) return withoutEffects(state);
   if (reload.ring !== state.ring) return finish(state, reload, now);
   const hasFailed = reload.ended.some(({ isOk }) => !isOk);
-  if (reload.ended.length < reload.begun) return nothing(state);
+  if (reload.ended.length < reload.begun) return withoutEffects(state);
   const step = reload.steps[reload.begun];
   // All nodes are checked, even after one has failed: whoever fixes it needs to know about all of
   // them.

@@ -1,5 +1,5 @@
 /** Requests of clients: answered here, done here, or passed on to the DC. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ApiRequest, Command } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { beginCheck } from "../checks/check-now.ts";

@@ -3,7 +3,7 @@
  * that the losing side had acknowledged are then made again, in time order with those of the
  * winner. A change for which that is not possible is reported until somebody resolves it.
  */
-import { canonicalJson, HIDDEN, type Instant } from "../../base/index.ts";
+import { canonicalJson, HIDDEN, type Instant } from "../../../../base/index.ts";
 import {
   descendsFrom,
   isForGood,
@@ -24,7 +24,7 @@ import {
   type SetAsideCopy,
   type UnsharedChange,
 } from "../../model/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -70,7 +70,7 @@ function confirmed(one: UnsharedChange): UnsharedChange {
 export function keepUnshared(state: AgentState): AgentStep {
   const { unshared, unsharedOnDisk } = state;
   const isKept = unshared === unsharedOnDisk || unshared.length + unsharedOnDisk.length === 0;
-  if (isKept) return nothing(state);
+  if (isKept) return withoutEffects(state);
   const kept = { ...state, unsharedOnDisk: unshared };
   return perform(kept, { kind: "writeUnshared", changes: unshared });
 }
@@ -154,7 +154,7 @@ export function notePeerLosses(state: AgentState, there: Losses["there"]): Agent
  */
 export function settleLosses(given: AgentState, now: Instant): AgentStep {
   // Until the winning configuration is in force, no change would seem to be missing.
-  if (given.adopting !== null) return nothing(given);
+  if (given.adopting !== null) return withoutEffects(given);
   const { losses, settled } = findLosses(given);
   const setAside = given.setAside.filter(({ name }) => !settled.includes(name));
   const state = settled.length === 0 ? given : { ...given, setAside };
@@ -167,7 +167,7 @@ function tellLosses(state: AgentState, losses: Losses, now: Instant): AgentStep 
   const { ring } = state;
   const known = losses.told?.ring === ring ? losses.told.text : NONE_LOST;
   const isDue = known !== losses.text && hasPeer(state) && isMeetingOver(state);
-  if (!isDue) return nothing(losses === state.losses ? state : { ...state, losses });
+  if (!isDue) return withoutEffects(losses === state.losses ? state : { ...state, losses });
   const told = { ring, text: losses.text };
   const message = { kind: "lostChanges", lost: losses.here } as const;
   return send({ ...state, losses: { ...losses, told } }, message, now);

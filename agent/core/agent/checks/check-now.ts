@@ -2,9 +2,9 @@
  * A readiness check on request. As always, the node inspects itself when no operation is under way.
  * The client is answered when that inspection has ended, or when the wait is too long.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type Asker, answer, answerEach } from "../asker.ts";
-import { nothing, perform, takeId } from "../effects.ts";
+import { perform, takeId, withoutEffects } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import type { OpenCheck } from "./inspections.ts";
 
@@ -42,7 +42,7 @@ export function answerChecks(state: AgentState, askId: number, now: Instant): Ag
 export function settleChecks(state: AgentState, now: Instant): AgentStep {
   const { checks } = state.inspections;
   const late = checks.filter(({ endsAt }) => now >= endsAt);
-  if (late.length === 0) return nothing(state);
+  if (late.length === 0) return withoutEffects(state);
   const text =
     `${state.identity.local.name} has not finished checking its resources within ` +
     `${CHECK_MAX_MS / 1000} s: running operations go first, or a check hangs; ` +

@@ -7,8 +7,8 @@ import {
   type Cib,
   type DeepFinding,
   emptyCib,
-  type OperationOrder,
   type OperationReport,
+  type OperationRequest,
 } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { beginOperation } from "../operations/local-operations.ts";
@@ -67,11 +67,11 @@ function monitoring(cib: Cib, peer: Peer, ...ids: readonly string[]): AgentState
   return ["web", ...ids].reduce((state, id) => begin(state, orderOf(cib, id)), joined);
 }
 
-function begin(state: AgentState, order: OperationOrder): AgentState {
+function begin(state: AgentState, order: OperationRequest): AgentState {
   return beginOperation(state, order, { purpose: { kind: "survey" }, now: NOW }).state;
 }
 
-function orderOf(cib: Cib, id: string): OperationOrder {
+function orderOf(cib: Cib, id: string): OperationRequest {
   const order = planOperation(cib, id, "probe") ?? assert.fail(`no order of ${id}`);
   const monitor = { intervalMs: 10_000, timeoutMs: TIMEOUT_MS, checkLevel: 10, expectedStatus: 0 };
   return { ...order, ...monitor };

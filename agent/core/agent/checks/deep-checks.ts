@@ -9,7 +9,7 @@
  *             └──no answer in time──▶ counts as reported
  */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import {
   compareFindings,
@@ -24,12 +24,12 @@ import {
   INFINITY_SCORE,
   listPrimitives,
   type OnFail,
-  type OperationOrder,
   type OperationOutcome,
   type OperationReport,
+  type OperationRequest,
 } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { isServing } from "../fencing/fencing-due.ts";
 import { cloneOf, findPrimitive } from "../operations/clone-instances.ts";
 import { migrationThreshold, viewOf } from "../operations/effective-values.ts";
@@ -69,18 +69,20 @@ export function acceptOperation(
     return finishOperation(withoutHeld(state, position), report, clock);
   }
   const next = position < 0 ? [...held, own] : held.with(position, own);
-  return nothing(withQuestions(state, { held: next }));
+  return withoutEffects(withQuestions(state, { held: next }));
 }
 
 /** Asks the peer about the next held report, and gives up on an answer that is overdue. */
 export function settleDeepChecks(state: AgentState, now: Instant): AgentStep {
   const { asked, held } = state.deepQuestions;
   const [first] = held;
-  if (first === undefined) return nothing(state);
+  if (first === undefined) return withoutEffects(state);
   const goOn = (next: AgentState): AgentStep => settleDeepChecks(next, now);
   if (asked !== null) {
     const isOpen = asked.ring === state.ring && now < asked.endsAt;
-    return isOpen ? nothing(state) : inTurn(state, [(next) => conclude(next, null, now), goOn]);
+    return isOpen
+      ? withoutEffects(state)
+      : inTurn(state, [(next) => conclude(next, null, now), goOn]);
   }
   const open = state.orders.get(first.report.orderId);
   if (open === undefined) return goOn(withoutHeld(state, 0));
@@ -138,7 +140,7 @@ export function acceptDeepLook(
   }
   const done = withQuestions(state, { looking: null });
   // In a new ring the peer may have restarted, and used the id for another question.
-  if (looking.ring !== state.ring) return nothing(done);
+  if (looking.ring !== state.ring) return withoutEffects(done);
   return send(done, { kind: "deepAnswer", askId: looking.askId, finding }, now);
 }
 
@@ -161,7 +163,7 @@ function isAlone(state: AgentState): boolean {
   return readBoolean(nodeAttributes(state, state.identity.peer.name), "standby", false);
 }
 
-function ask(state: AgentState, order: OperationOrder, now: Instant): AgentStep {
+function ask(state: AgentState, order: OperationRequest, now: Instant): AgentStep {
   const waitMs = Math.min(ANSWER_MAX_MS, Math.floor(order.timeoutMs / 2));
   const { id: askId, taken } = takeId(state);
   const asked = { askId, ring: state.ring, endsAt: now + waitMs };
@@ -177,14 +179,14 @@ function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): 
   const [first] = state.deepQuestions.held;
   const freed = withoutHeld(state, 0);
   const open = first === undefined ? undefined : freed.orders.get(first.report.orderId);
-  if (first === undefined || open === undefined) return nothing(freed);
+  if (first === undefined || open === undefined) return withoutEffects(freed);
   const clock = { now, wallMs: first.wallMs };
   const compared = isAlone(freed) ? "alone" : compareFindings(first.deep, answer);
   const counted = judge(freed, { held: first, verdict: compared, order: open.order }, now);
   const isEnd = endsService(freed, { order: open.order, report: counted }, clock);
   const verdict = isEnd ? "alone" : compared;
   const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }, now) : counted;
-  if (isKnown(freed, open, report)) return nothing(freed);
+  if (isKnown(freed, open, report)) return withoutEffects(freed);
   const { resource } = open.order;
   const fields = { resource, verdict, peer: state.identity.peer.name };
   return inTurn(freed, [
@@ -198,7 +200,7 @@ function judge(
   context: {
     readonly held: HeldReport;
     readonly verdict: Verdict;
-    readonly order: OperationOrder;
+    readonly order: OperationRequest;
   },
   now: Instant,
 ): OperationReport {
@@ -222,7 +224,7 @@ function judge(
 }
 
 /** Without a threshold a failure restarts the server where it is, again and again. */
-function canMove(state: AgentState, { resource, onFail }: OperationOrder, now: Instant): boolean {
+function canMove(state: AgentState, { resource, onFail }: OperationRequest, now: Instant): boolean {
   const threshold = migrationThreshold(state, resource, now);
   return onFail !== "restart" || (threshold > 0 && threshold < INFINITY_SCORE);
 }
@@ -245,14 +247,14 @@ function describeSharedFailure({ report, deep }: HeldReport): string {
  * True when the server has clients here. A cloned server has them on the node that also runs an
  * exclusive resource, such as the address.
  */
-function hasClients(state: AgentState, { resource }: OperationOrder): boolean {
+function hasClients(state: AgentState, { resource }: OperationRequest): boolean {
   return cloneOf(state.cib, resource) === null || isServing(state, state.localHistory);
 }
 
 /** True when reacting to this failure would leave a running resource without a node. */
 function endsService(
   state: AgentState,
-  { order, report }: { readonly order: OperationOrder; readonly report: OperationReport },
+  { order, report }: { readonly order: OperationRequest; readonly report: OperationReport },
   clock: { readonly now: Instant; readonly wallMs: number },
 ): boolean {
   if (isExpected(order, report) || !MOVING.has(order.onFail)) return false;

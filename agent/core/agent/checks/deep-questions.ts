@@ -1,6 +1,6 @@
 /** The part of the agent's state about deep checks that failed; `deep-checks.ts` changes it. */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { DeepFinding, OperationReport } from "../../model/index.ts";
 import type { RingState } from "../ring/ring-part.ts";
 

@@ -3,7 +3,7 @@
  * the peer: with the whole result if it has changed, otherwise only with the time.
  */
 
-import { canonicalJson, type Instant } from "../../base/index.ts";
+import { canonicalJson, type Instant } from "../../../../base/index.ts";
 import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
 import {
   type AgentEvent,
@@ -13,7 +13,7 @@ import {
   DOCTOR_FILE,
   type Inspection,
   listPrimitives,
-  type OperationOrder,
+  type OperationRequest,
   parseEventsFile,
   parseReportPart,
   type ReadinessFinding,
@@ -26,7 +26,7 @@ import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { writeAgain } from "../changes/adopt-cib.ts";
-import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { isActive } from "../operations/active.ts";
 import { viewAt } from "../operations/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
@@ -54,7 +54,7 @@ export function isWorkUnderWay(state: AgentState): boolean {
 export function inspectedResources(
   state: AgentState,
   wallMs: number,
-): readonly OperationOrder[] | null {
+): readonly OperationRequest[] | null {
   return isWorkUnderWay(state) ? null : listProbes(viewAt(state, wallMs));
 }
 
@@ -64,14 +64,14 @@ export function inspectedResources(
 export function restingResources(
   state: AgentState,
   wallMs: number,
-): readonly OperationOrder[] | null {
+): readonly OperationRequest[] | null {
   if (state.survey !== "done") return null;
   const running = [...state.orders.values()].filter(({ order }) => order.intervalMs === 0);
   const busy = new Set(running.map(({ order }) => withoutNumber(order.resource)));
   return listProbes(viewAt(state, wallMs)).filter(({ resource }) => !busy.has(resource));
 }
 
-function listProbes(view: Viewpoint): readonly OperationOrder[] {
+function listProbes(view: Viewpoint): readonly OperationRequest[] {
   return listPrimitives(view.cib).flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
 }
 
@@ -98,7 +98,8 @@ export function acceptInspection(
   const known = { inspection, atWallMs: wallMs };
   const noted = withInspections(state, { here: known, hostHere, isShared: isSame && isShared });
   return inTurn(noted, [
-    (next) => (isSame ? nothing(next) : logReadiness(next, here?.inspection ?? null, inspection)),
+    (next) =>
+      isSame ? withoutEffects(next) : logReadiness(next, here?.inspection ?? null, inspection),
     (next) => (isSame && isShared ? tellPeer(next, null, now) : shareInspection(next, now)),
     (next) => noteDifferences(next, wallMs),
     writeAgain,
@@ -108,7 +109,8 @@ export function acceptInspection(
 /** Sends the last inspection to the peer, unless it was sent in this ring already. */
 export function shareInspection(state: AgentState, now: Instant): AgentStep {
   const { here, isShared } = state.inspections;
-  if (here === null || isShared || !hasPeer(state) || !isMeetingOver(state)) return nothing(state);
+  if (here === null || isShared || !hasPeer(state) || !isMeetingOver(state))
+    return withoutEffects(state);
   return tellPeer(withInspections(state, { isShared: true }), here.inspection, now);
 }
 
@@ -120,7 +122,7 @@ export function acceptPeerInspection(
 ): AgentStep {
   const { inspection, wallMs, hostFacts: hostThere = null } = message;
   const found = inspection ?? state.inspections.there?.inspection;
-  if (found === undefined) return nothing(state);
+  if (found === undefined) return withoutEffects(state);
   const atWallMs = now + state.wallAheadMs;
   const peerMacs = found.macs ?? state.inspections.peerMacs;
   const clock = judgeClock(state.inspections, wallMs === undefined ? null : wallMs - atWallMs);
@@ -243,7 +245,7 @@ function withInspections(state: AgentState, changes: Partial<Inspections>): Agen
 }
 
 function tellPeer(state: AgentState, inspection: Inspection | null, now: Instant): AgentStep {
-  if (!hasPeer(state)) return nothing(state);
+  if (!hasPeer(state)) return withoutEffects(state);
   const { hostHere } = state.inspections;
   const hostFacts = hostHere === null ? {} : { hostFacts: hostHere };
   const wallMs = now + state.wallAheadMs;
@@ -253,13 +255,13 @@ function tellPeer(state: AgentState, inspection: Inspection | null, now: Instant
 /** Notes when each difference was first seen, and logs when the set of differences changes. */
 function noteDifferences(state: AgentState, wallMs: number): AgentStep {
   const differences = compareNodes(state)?.differences;
-  if (differences === undefined) return nothing(state);
+  if (differences === undefined) return withoutEffects(state);
   const before = state.inspections.differsSince;
   const keys = differences.map(differenceKey);
   const differsSince = new Map(keys.map((key) => [key, before.get(key) ?? wallMs]));
   const noted = withInspections(state, { differsSince });
   const isSame = keys.length === before.size && keys.every((key) => before.has(key));
-  if (isSame) return nothing(noted);
+  if (isSame) return withoutEffects(noted);
   const names = keys.slice(0, NAMES_LOGGED).join(", ");
   const level = keys.length === 0 ? "info" : "warning";
   return perform(noted, log(level, "driftChanged", { count: keys.length, names }));
@@ -287,7 +289,7 @@ function logWarnings(state: AgentState, before: Inspection | null, after: Inspec
 function logBlockers(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
   const was = listProblems(before?.resources ?? [], "blocks");
   const is = listProblems(after.resources, "blocks");
-  if (was.join("\n") === is.join("\n")) return nothing(state);
+  if (was.join("\n") === is.join("\n")) return withoutEffects(state);
   const [first] = is;
   const line =
     first === undefined

@@ -1,5 +1,5 @@
 /** The part of the agent's state about inspections; `inspect.ts` changes it. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { HostFacts, Inspection } from "../../model/index.ts";
 import { type Asker, withoutPeer } from "../asker.ts";
 

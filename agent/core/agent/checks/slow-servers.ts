@@ -6,7 +6,7 @@
  *   taken ──waits for `answer-within`──▶ slow ──taken again, or stopped──▶ taken
  */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readDurationMs } from "../../configuration/index.ts";
 import {
   type ClusterFinding,
@@ -15,7 +15,7 @@ import {
   type NodeName,
   type ResourceId,
 } from "../../model/index.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { findPrimitive } from "../operations/clone-instances.ts";
 import { metaOf } from "../operations/effective-values.ts";
 import { isFailingThere } from "../operations/hanging-copies.ts";
@@ -51,7 +51,7 @@ export function acceptWaiting(
   const limitMs = answerWithinMs(state, resource, now);
   const known = findSlow(state, resource, true);
   const isSlow = limitMs > 0 && forMs >= limitMs;
-  if (!isSlow && known === undefined) return nothing(state);
+  if (!isSlow && known === undefined) return withoutEffects(state);
   const news = { kind: "connectionsWait", resource, forMs: isSlow ? forMs : 0 } as const;
   const share = (next: AgentState): AgentStep => send(next, news, now);
   if (!isSlow) {
@@ -65,8 +65,10 @@ export function acceptWaiting(
   const isNews = known === undefined;
   return inTurn(withSlow(state, slow), [
     (next) =>
-      isNews ? perform(next, log("warning", "serverSlow", { resource, forMs })) : nothing(next),
-    (next) => (isCalled ? perform(next, { kind: "monitorNow", resource }) : nothing(next)),
+      isNews
+        ? perform(next, log("warning", "serverSlow", { resource, forMs }))
+        : withoutEffects(next),
+    (next) => (isCalled ? perform(next, { kind: "monitorNow", resource }) : withoutEffects(next)),
     share,
   ]);
 }
@@ -77,10 +79,10 @@ export function acceptPeerWaiting(
   { resource, forMs }: { readonly resource: ResourceId; readonly forMs: number },
   now: Instant,
 ): AgentStep {
-  if (findPrimitive(state.cib, resource) === null) return nothing(state);
-  if (forMs === 0) return nothing(withEnd(state, resource, false));
+  if (findPrimitive(state.cib, resource) === null) return withoutEffects(state);
+  if (forMs === 0) return withoutEffects(withEnd(state, resource, false));
   const told = { forMs, toldAt: now, calledAt: now, isBeingStopped: false };
-  return nothing(withSlow(state, { resource, isHere: false, ...told }));
+  return withoutEffects(withSlow(state, { resource, isHere: false, ...told }));
 }
 
 /** Forgets a slow server that has failed, once it is stopped or works again. */
@@ -89,8 +91,8 @@ export function settleSlow(state: AgentState): AgentStep {
     ({ resource, isHere, isBeingStopped }) =>
       !isBeingStopped || isFailingThere(historyOf(state, isHere), resource),
   );
-  if (left.length === state.slowServers.length) return nothing(state);
-  return nothing({ ...state, slowServers: left });
+  if (left.length === state.slowServers.length) return withoutEffects(state);
+  return withoutEffects({ ...state, slowServers: left });
 }
 
 /** Slow servers of both nodes as of now, with the names of their nodes. */

@@ -7,8 +7,8 @@ import {
   type Cib,
   emptyCib,
   emptyHistory,
-  type OperationOrder,
   type OperationRecord,
+  type OperationRequest,
 } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { planChanges } from "../changes/plan-changes.ts";
@@ -34,7 +34,7 @@ const CIB: Cib = {
 const NOW = 5_000_000;
 
 /** The start of `web`, as the scheduler orders it. */
-const START: OperationOrder = planOperation(CIB, "web", "start") ?? assert.fail("web: no start");
+const START: OperationRequest = planOperation(CIB, "web", "start") ?? assert.fail("web: no start");
 
 /** A node on which `web` runs as it is configured. */
 function running(): AgentState {

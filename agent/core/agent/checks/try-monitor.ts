@@ -1,7 +1,7 @@
 /** A trial of a new monitor, before the change that adds it, on the node that runs the resource. */
 
-import type { Instant } from "../../base/index.ts";
-import type { OperationOrder } from "../../model/index.ts";
+import type { Instant } from "../../../../base/index.ts";
+import type { OperationRequest } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { perform } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -13,7 +13,7 @@ const QUESTIONS_MAX = 64;
 /** Runs the monitor beside the other operations; its result is not recorded in the history. */
 export function beginTrial(
   state: AgentState,
-  { asker, order }: { readonly asker: Asker; readonly order: OperationOrder },
+  { asker, order }: { readonly asker: Asker; readonly order: OperationRequest },
   now: Instant,
 ): AgentStep {
   if (state.inspections.questions.size >= QUESTIONS_MAX) {

@@ -1,5 +1,5 @@
 /** Orders of `lbctl drill`: see `drill-part.ts`. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   DRILL_LEASE_MS,
   type DrillOrder,

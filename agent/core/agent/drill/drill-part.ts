@@ -7,7 +7,7 @@
  * `away`: this node is in standby, so that the other one gets back what it had. On the node that
  * is `struck` a drill lasts until what was done there is undone. Both end in time by themselves.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { DrillScenario, NameValues, ResourceId } from "../../model/index.ts";
 
 interface AnyDrill {

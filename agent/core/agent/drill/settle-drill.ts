@@ -2,10 +2,10 @@
  * Undoes a drill, whether or not a client still waits for it. A node stays in standby only while
  * its peer is a member, so it still takes over if the peer fails meanwhile.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import { isWorkUnderWay } from "../checks/inspect.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { hasSucceeded, isActive, listActive, newestRecordOf } from "../operations/active.ts";
 import { forget } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
@@ -22,11 +22,11 @@ export const AWAY_MAX_MS = 30_000;
 /** Goes on with the drill, if there is one. */
 export function settleDrill(state: AgentState, now: Instant): AgentStep {
   const { drill } = state;
-  if (drill === null) return nothing(state);
+  if (drill === null) return withoutEffects(state);
   switch (drill.phase) {
     case "struck": {
       const isDone = drill.scenario === "switchover" && hasEnded(state, drill.had);
-      return isDone || now >= drill.endsAt ? endStruck(state, drill, now) : nothing(state);
+      return isDone || now >= drill.endsAt ? endStruck(state, drill, now) : withoutEffects(state);
     }
     case "open":
       return settleOpen(state, drill, now);
@@ -34,7 +34,7 @@ export function settleDrill(state: AgentState, now: Instant): AgentStep {
       return settleReturning(state, drill, now);
     case "away": {
       const isDone = hasEnded(state, drill.had) || now >= drill.endsAt;
-      if (!isDone) return nothing(state);
+      if (!isDone) return withoutEffects(state);
       return inTurn(state, [(next) => goInto(next, "", now), (next) => finish(next, drill)]);
     }
   }
@@ -49,7 +49,7 @@ export function goInto(state: AgentState, standby: "on" | "", now: Instant): Age
 export function endStruck(state: AgentState, drill: StruckDrill, now: Instant): AgentStep {
   const over = { ...state, drill: null };
   if (drill.scenario === "switchover") return goInto(over, "", now);
-  if (drill.scenario !== "server-killed") return nothing(over);
+  if (drill.scenario !== "server-killed") return withoutEffects(over);
   // A server that has not come back is a real failure, and stays one.
   const isBack = (id: ResourceId): boolean =>
     [state.localHistory, state.peerHistory].some((history) => runsIn(history, id));
@@ -65,27 +65,31 @@ function settleOpen(state: AgentState, drill: WatchedDrill, now: Instant): Agent
   const failed = isQuiet && !hasPeer(state) ? `${state.identity.peer.name} was lost` : "";
   const staysFor = drill.staysFor || failed;
   if (now < drill.endsAt) {
-    return nothing(
+    return withoutEffects(
       staysFor === drill.staysFor ? state : { ...state, drill: { ...drill, staysFor } },
     );
   }
   const result = { problem: "lbctl ended before the drill was over" };
   const endsAt = now + RETURN_MAX_MS;
-  return nothing({ ...state, drill: { ...drill, staysFor, result, phase: "returning", endsAt } });
+  return withoutEffects({
+    ...state,
+    drill: { ...drill, staysFor, result, phase: "returning", endsAt },
+  });
 }
 
 function settleReturning(state: AgentState, drill: WatchedDrill, now: Instant): AgentStep {
   const { localHistory, peerHistory, cib } = state;
   const isPeerAway = peerHistory.attributes["standby"] !== undefined;
   const isLate = now >= drill.endsAt;
-  if (!isLate && (isWorkUnderWay(state) || (hasPeer(state) && isPeerAway))) return nothing(state);
+  if (!isLate && (isWorkUnderWay(state) || (hasPeer(state) && isPeerAway)))
+    return withoutEffects(state);
   const had = listActive(localHistory, { cib, now }).map(({ resource }) => resource);
   if (had.length === 0 || drill.staysFor !== "") return finish(state, drill);
   if (isLate) {
     const staysFor = `${state.identity.peer.name} was not ready in time`;
     return finish(state, { ...drill, staysFor });
   }
-  if (whyNotThere(state, now) !== "") return nothing(state);
+  if (whyNotThere(state, now) !== "") return withoutEffects(state);
   const away = { ...drill, had, phase: "away", endsAt: now + AWAY_MAX_MS } as const;
   return goInto({ ...state, drill: away }, "on", now);
 }

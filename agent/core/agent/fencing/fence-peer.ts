@@ -2,8 +2,9 @@
  * Fencing of the peer within the agent: who requests it, who gets the result, and what it frees.
  * `core/fencing` chooses the devices and their order.
  */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import { readDurationMs, readInteger } from "../../configuration/index.ts";
 import {
   beginFencing,
@@ -19,7 +20,7 @@ import {
 import { CLUSTER } from "../../journal/index.ts";
 import type { Action, ActionTask, FenceOutcome, FencingRecord } from "../../model/index.ts";
 import { type Asker, answer, answerEach } from "../asker.ts";
-import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { endAction } from "../operations/end-action.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
 import type { Purpose } from "../operations/operations-part.ts";
@@ -111,7 +112,7 @@ export function settleFencing(state: AgentState, now: Instant): AgentStep {
   // The peer answers again before a device was used: only the path between the agents is cut.
   const needed = answers ? forgetFencing(noted) : noted;
   const { open } = needed.fencing;
-  if (open === null) return nothing(needed);
+  if (open === null) return withoutEffects(needed);
   const facts = factsOf(needed, now);
   // A node that answers is not off, whatever a device has said.
   const isRunning = answers && open.phase === "confirming";
@@ -167,7 +168,7 @@ function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
       (told) => acceptFenceEnd(told, { callId: order.callId, outcome: { kind: "done" } }, now),
     ]);
   }
-  if (ended === null) return nothing(taken);
+  if (ended === null) return withoutEffects(taken);
   const { target, method, isOk, by, tookMs, reason } = ended;
   const fields = { target, method, isOk, by: by.join(" "), tookMs, reason };
   return inTurn(taken, [

@@ -1,6 +1,7 @@
 /** Decides whether and when the peer has to be fenced before a takeover. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import type { Cib, NodeHistory, ProbeTarget } from "../../model/index.ts";

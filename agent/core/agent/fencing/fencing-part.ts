@@ -1,5 +1,5 @@
 /** The part of the agent's state about fencing: of the other node, and of this one by itself. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type Fencing, NO_FENCING } from "../../fencing/index.ts";
 import type { FencingRecord } from "../../model/index.ts";
 import type { Asker } from "../asker.ts";

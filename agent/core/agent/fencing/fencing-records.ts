@@ -2,10 +2,10 @@
  * Shares the records of fencings between the nodes. A fenced node has lost its own records, and
  * needs to know why it was reset.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { mergeRecords } from "../../fencing/index.ts";
 import type { FencingRecord } from "../../model/index.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -16,7 +16,7 @@ export function shareFencings(state: AgentState, now: Instant): AgentStep {
   const { records } = state.fencing;
   const isKnown = fencingsTold?.ring === ring && fencingsTold.records === records;
   const isDue = records.length > 0 && !isKnown && hasPeer(state) && isMeetingOver(state);
-  if (!isDue) return nothing(state);
+  if (!isDue) return withoutEffects(state);
   const told = { ...state, fencingsTold: { ring, records } };
   return send(told, { kind: "fencings", records }, now);
 }

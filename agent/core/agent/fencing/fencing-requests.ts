@@ -1,5 +1,5 @@
 /** Requests of operators about fencing; they are served by the node that is not the target. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ApiRequest } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
 import { inTurn } from "../effects.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { WatchdogFacts, WatchdogFeeding } from "../../model/index.ts";
 import type { RingState } from "../ring/ring-part.ts";
 import type { AgentState } from "../state.ts";

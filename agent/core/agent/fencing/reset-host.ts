@@ -1,10 +1,10 @@
 /** Decides what this node does with its watchdog, and tells the heartbeat process and the peer. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import type { WatchdogFeeding } from "../../model/index.ts";
 import { mayKeep } from "../../witness/index.ts";
-import { inTurn, nothing, perform } from "../effects.ts";
-import { listTooMany } from "../operations/too-many.ts";
+import { inTurn, perform, withoutEffects } from "../effects.ts";
+import { listActiveExclusive } from "../operations/too-many.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -14,9 +14,9 @@ import { noticeMs, resetThisHost, resetWaitMs, usesWatchdog } from "./self-fenci
 
 /** Tells the heartbeat process and the peer what has changed. */
 export function settleSelfFencing(state: AgentState, now: Instant): AgentStep {
-  if (state.ring === null) return nothing(state);
+  if (state.ring === null) return withoutEffects(state);
   return inTurn(state, [
-    (next) => (isOverdue(next, now) ? resetThisHost(next, CLUSTER) : nothing(next)),
+    (next) => (isOverdue(next, now) ? resetThisHost(next, CLUSTER) : withoutEffects(next)),
     settleFeeding,
     (next) => tellPeer(next, now),
   ]);
@@ -62,7 +62,7 @@ function spareMs(state: AgentState): number {
 }
 
 function hasLetGo(state: AgentState, now: Instant): boolean {
-  const active = listTooMany(state);
+  const active = listActiveExclusive(state);
   if (active.length === 0) return true;
   const left = listLeftHere(state, now);
   return active.every((id) => left.has(id));
@@ -78,7 +78,7 @@ function settleFeeding(state: AgentState): AgentStep {
   const isUsed = usesWatchdog(state);
   const isResetting = isUsed && selfFencing.isResetting;
   const feeding: WatchdogFeeding = isUsed ? (isResetting ? "starved" : "fed") : "off";
-  if (feeding === selfFencing.feeding) return nothing(state);
+  if (feeding === selfFencing.feeding) return withoutEffects(state);
   const told = { ...state, selfFencing: { ...selfFencing, feeding, isResetting } };
   return perform(told, { kind: "watchdog", feeding });
 }
@@ -88,7 +88,8 @@ function tellPeer(state: AgentState, now: Instant): AgentStep {
   const { here, told, isResetting } = selfFencing;
   const isSame = told?.facts === here && told.isResetting === isResetting;
   const isKnown = isSame && told.ring === ring;
-  if (here === null || isKnown || !hasPeer(state) || !isMeetingOver(state)) return nothing(state);
+  if (here === null || isKnown || !hasPeer(state) || !isMeetingOver(state))
+    return withoutEffects(state);
   const telling = { ring, facts: here, isResetting };
   const noted = { ...state, selfFencing: { ...selfFencing, told: telling } };
   return send(noted, { kind: "watchdog", facts: here, isResetting }, now);

@@ -3,11 +3,11 @@
  * no fence device, the other node waits until a lost one has surely been reset
  * (docs/decisions/0030).
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readBoolean, readDurationMs, readText } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import type { Cib, WatchdogFacts } from "../../model/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
@@ -29,7 +29,7 @@ export function acceptWatchdog(state: AgentState, facts: WatchdogFacts): AgentSt
  * Stops feeding the watchdog, because a resource cannot be stopped or an operator wants the reset.
  */
 export function resetThisHost(state: AgentState, client: string): AgentStep {
-  if (!usesWatchdog(state) || state.selfFencing.isResetting) return nothing(state);
+  if (!usesWatchdog(state) || state.selfFencing.isResetting) return withoutEffects(state);
   const resetting = { ...state, selfFencing: { ...state.selfFencing, isResetting: true } };
   const timeoutMs = state.selfFencing.here?.timeoutMs ?? 0;
   return perform(resetting, log("error", "hostResets", { client, timeoutMs }));

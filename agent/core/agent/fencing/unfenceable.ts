@@ -1,5 +1,5 @@
 /** Nodes that could not be fenced if they were lost now. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { mayFence } from "../../fencing/index.ts";
 import type { NodeName } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";

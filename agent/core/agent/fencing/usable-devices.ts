@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type FencingLevel, listLevels } from "../../fencing/index.ts";
 import {
   type Cib,

@@ -1,4 +1,4 @@
-import { type Instant, OCF_STATUS } from "../../base/index.ts";
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import type {
   Cib,
   NodeHistory,

@@ -1,9 +1,9 @@
 /** Stops resources on this node at once, outside of any plan, because the peer has them. */
 
-import type { Instant } from "../../base/index.ts";
-import type { OperationOrder, ResourceId } from "../../model/index.ts";
+import type { Instant } from "../../../../base/index.ts";
+import type { OperationRequest, ResourceId } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { inTurn, log, nothing } from "../effects.ts";
+import { inTurn, log, withoutEffects } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -21,7 +21,7 @@ export function giveUpResources(
   resources: readonly ResourceId[],
   now: Instant,
 ): AgentStep {
-  const plan = (id: ResourceId): OperationOrder | null => {
+  const plan = (id: ResourceId): OperationRequest | null => {
     const stop = planStop(state, id, now);
     return stop !== null && isForEveryNode(state.cib, id) ? { ...stop, operation: "demote" } : stop;
   };
@@ -41,13 +41,13 @@ function dropBy(
   state: AgentState,
   drop: {
     readonly resources: readonly ResourceId[];
-    readonly plan: (id: ResourceId) => OperationOrder | null;
+    readonly plan: (id: ResourceId) => OperationRequest | null;
   },
   now: Instant,
 ): AgentStep {
   const orders = drop.resources
     .map(drop.plan)
-    .filter((order): order is OperationOrder => order !== null)
+    .filter((order): order is OperationRequest => order !== null)
     .filter((order) => !isUnderWay(state, order));
   const names = orders.map((order) => order.resource).join(" ");
   const begun = inTurn(
@@ -62,7 +62,7 @@ function dropBy(
 }
 
 /** On a bad network a node is evicted again and again, while its first stop may still hang. */
-function isUnderWay({ orders }: AgentState, { resource, operation }: OperationOrder): boolean {
+function isUnderWay({ orders }: AgentState, { resource, operation }: OperationRequest): boolean {
   const last = [...orders.values()]
     .filter(({ order }) => order.resource === resource && order.intervalMs === 0)
     .reduce<OpenOrder | null>((a, b) => (a === null || b.orderId > a.orderId ? b : a), null);
@@ -70,7 +70,7 @@ function isUnderWay({ orders }: AgentState, { resource, operation }: OperationOr
 }
 
 /** A stop with the parameters of the start, because the configuration may have changed since. */
-function planStop(state: AgentState, id: ResourceId, now: Instant): OperationOrder | null {
+function planStop(state: AgentState, id: ResourceId, now: Instant): OperationRequest | null {
   const history = state.localHistory.resources.find((entry) => entry.resource === id);
   const { lastCall } = history ?? {};
   const what = lastCall === undefined ? "stop" : { stopAs: lastCall };
@@ -81,9 +81,11 @@ function planStop(state: AgentState, id: ResourceId, now: Instant): OperationOrd
 
 /** Ends the drop when its last operation has ended, and tells the peer, which may wait for it. */
 export function settleDrop(state: AgentState, now: Instant): AgentStep {
-  if (!state.isDropping) return nothing(state);
+  if (!state.isDropping) return withoutEffects(state);
   const isUnderWay = [...state.orders.values()].some(({ purpose }) => purpose.kind === "drop");
-  if (isUnderWay) return nothing(state);
+  if (isUnderWay) return withoutEffects(state);
   const ended = withPlanDue({ ...state, isDropping: false });
-  return state.meeting.sentHello === null ? nothing(ended) : send(ended, { kind: "dropped" }, now);
+  return state.meeting.sentHello === null
+    ? withoutEffects(ended)
+    : send(ended, { kind: "dropped" }, now);
 }

@@ -3,7 +3,7 @@
  * rules. The plain members of a resource are not enough: an address whose `ip` comes from one of
  * those would not be asked for before a takeover.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readScore } from "../../configuration/index.ts";
 import {
   INFINITY_SCORE,

@@ -1,7 +1,7 @@
 /** The end of an action: the walk goes on, or the DC on the other node hears of it. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { noteTurnEnd } from "../changes/changes-part.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import { noteInWalk, planAgain } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -35,6 +35,7 @@ export function noteActionEnd(
     readonly reason?: string;
   },
 ): AgentStep {
-  if (state.reload?.transitionId === end.transitionId) return nothing(noteTurnEnd(state, end));
-  return nothing(noteInWalk(state, end));
+  if (state.reload?.transitionId === end.transitionId)
+    return withoutEffects(noteTurnEnd(state, end));
+  return withoutEffects(noteInWalk(state, end));
 }

@@ -1,4 +1,4 @@
-import { type Instant, sortedText } from "../../base/index.ts";
+import { type Instant, sortedText } from "../../../../base/index.ts";
 import { unknownResource } from "../../configuration/index.ts";
 import { clearFailures, giveUpLeftActive, isFailure, releaseLocks } from "../../history/index.ts";
 import {
@@ -8,7 +8,7 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import { type Asker, answer } from "../asker.ts";
-import { inTurn, nothing } from "../effects.ts";
+import { inTurn, withoutEffects } from "../effects.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -36,8 +36,9 @@ export function forgetOn(state: AgentState, wanted: Forgetting, now: Instant): A
   const isFor = (name: string): boolean => node === null || node === name;
   const cleaned = cleanedNotes(state, wanted);
   return inTurn(state, [
-    (next) => (isFor(peer.name) ? forgetThere(next, { what, resource }, now) : nothing(next)),
-    (next) => (isFor(local.name) ? forget(next, { what, resource }, now) : nothing(next)),
+    (next) =>
+      isFor(peer.name) ? forgetThere(next, { what, resource }, now) : withoutEffects(next),
+    (next) => (isFor(local.name) ? forget(next, { what, resource }, now) : withoutEffects(next)),
     (next) => answer(next, { to: asker, now }, { kind: "done", notes: cleaned }),
   ]);
 }
@@ -62,7 +63,7 @@ export function forget(
       return changeHistory(next, resource, { change, now });
     }
     const isDue = what.what === "refresh" || hasFailed(next.localHistory, resource);
-    return isDue ? forgetHere(next, resource, now) : nothing(next);
+    return isDue ? forgetHere(next, resource, now) : withoutEffects(next);
   });
   return inTurn(state, [...parts, planAgain]);
 }
@@ -78,7 +79,7 @@ function forgetThere(
   now: Instant,
 ): AgentStep {
   if (hasPeer(state)) return send(state, { kind: "forget", ...wanted }, now);
-  if (wanted.what !== "refresh" && wanted.what !== "cleanup") return nothing(state);
+  if (wanted.what !== "refresh" && wanted.what !== "cleanup") return withoutEffects(state);
   const ids = targetsOf(state, wanted.resource);
   const unlocked =
     wanted.what === "refresh" ? ids.reduce(releaseLocks, state.peerHistory) : state.peerHistory;

@@ -4,7 +4,7 @@
  * hangs may take the whole timeout of a stop to end, and clients need not wait for that if another
  * copy answers.
  */
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import { isFailure } from "../../history/index.ts";
 import {
   type Cib,

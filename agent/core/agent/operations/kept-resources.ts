@@ -3,8 +3,8 @@
  * start them again, and the peer does not take them over.
  */
 
-import type { Instant } from "../../base/index.ts";
-import { nothing, perform } from "../effects.ts";
+import type { Instant } from "../../../../base/index.ts";
+import { perform, withoutEffects } from "../effects.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -15,14 +15,15 @@ import { viewOf } from "./effective-values.ts";
 export function settleKept(state: AgentState, now: Instant): AgentStep {
   const { kept, cib, ring } = state;
   const isAgreed = isKnownToPeer(state);
-  if (ring === null || (kept.cib === cib && kept.wasAgreed === isAgreed)) return nothing(state);
+  if (ring === null || (kept.cib === cib && kept.wasAgreed === isAgreed))
+    return withoutEffects(state);
   const before = kept.ids;
   // Finding unmanaged resources takes a run of the scheduler. The list cannot grow once the peer is
   // lost, so a takeover skips that run if it was empty.
   const unmanaged = isAgreed || before.length > 0 ? [...listUnmanaged(state, now)] : [];
   const ids = unmanaged.filter((id) => isAgreed || before.includes(id)).sort();
   const settled = { ...state, kept: { cib, wasAgreed: isAgreed, ids } };
-  if (ids.join(" ") === before.join(" ")) return nothing(settled);
+  if (ids.join(" ") === before.join(" ")) return withoutEffects(settled);
   const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))
     .flatMap(({ parameters: { ip } }) => (ip === undefined ? [] : [ip]));

@@ -5,8 +5,8 @@ import { countFailures, recordResult } from "../../history/index.ts";
 import {
   emptyHistory,
   type NodeHistory,
-  type OperationOrder,
   type OperationRecord,
+  type OperationRequest,
 } from "../../model/index.ts";
 import { acceptHeartbeat } from "../ring/heartbeat-events.ts";
 import { leaveRing } from "../ring/leave-ring.ts";
@@ -15,7 +15,7 @@ import { acceptReport, beginOperation } from "./local-operations.ts";
 import { operationsAfterRing } from "./operations-part.ts";
 
 const NOW = 5_000_000;
-const ORDER: OperationOrder = {
+const ORDER: OperationRequest = {
   resource: "vip",
   agent: { standard: "ocf", provider: "heartbeat", type: "IPaddr2" },
   operation: "start",
@@ -238,7 +238,7 @@ suite("an address that has gone", () => {
     });
   }
 
-  function report(state: AgentState, asked: Partial<OperationOrder>, status: number): AgentState {
+  function report(state: AgentState, asked: Partial<OperationRequest>, status: number): AgentState {
     const purpose = { kind: "survey" } as const;
     const { state: begun } = beginOperation(state, { ...ORDER, ...asked }, { purpose, now: NOW });
     const orderId = [...begun.orders.keys()].at(-1) ?? 0;

@@ -1,6 +1,6 @@
 /** Operations on this node: orders to its executor, and their results in its own history. */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { forgetOperation, forgetResource, isFailure, recordResult } from "../../history/index.ts";
 import {
@@ -8,14 +8,14 @@ import {
   endsRecurring,
   isAddressAgent,
   type NodeHistory,
-  type OperationOrder,
   type OperationRecord,
   type OperationReport,
+  type OperationRequest,
   type ResourceId,
 } from "../../model/index.ts";
 import { packFailcounts, packResource } from "../../replication/index.ts";
 import { digestOrder, digestRestart } from "../../scheduler/index.ts";
-import { dropEvent, inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { noteHeldAgain, wasLetGo } from "../ring/let-go.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import { send } from "../ring/send-message.ts";
@@ -34,7 +34,7 @@ const STOP_FRESH_MS = 1000;
 /** Begins one operation on this node and notes it in the history while it is under way. */
 export function beginOperation(
   state: AgentState,
-  order: OperationOrder,
+  order: OperationRequest,
   context: { readonly purpose: Purpose; readonly now: Instant },
 ): AgentStep {
   const { purpose, now } = context;
@@ -45,7 +45,7 @@ export function beginOperation(
 
 function openOrder(
   state: AgentState,
-  order: OperationOrder,
+  order: OperationRequest,
   context: { readonly purpose: Purpose; readonly now: Instant },
 ): AgentStep {
   const { id: orderId, taken } = takeId(state);
@@ -80,7 +80,7 @@ function openOrder(
 }
 
 /** True when the resource ran until just now. A stop after a failed start does not show that. */
-function followsStop(state: AgentState, order: OperationOrder, now: Instant): boolean {
+function followsStop(state: AgentState, order: OperationRequest, now: Instant): boolean {
   if (order.operation !== "start") return false;
   if (wasJustReleased(state, order, now)) return true;
   const histories = hasPeer(state) ? [state.localHistory, state.peerHistory] : [state.localHistory];
@@ -98,7 +98,7 @@ function followsStop(state: AgentState, order: OperationOrder, now: Instant): bo
 /** True when the peer has let go of it just now, and ran it with the parameters of this order. */
 function wasJustReleased(
   { lastRelease }: AgentState,
-  order: OperationOrder,
+  order: OperationRequest,
   now: Instant,
 ): boolean {
   if (lastRelease === null || now - lastRelease.at > STOP_FRESH_MS) return false;
@@ -155,7 +155,7 @@ function recordReport(
  * True when the operation did what was expected of it. A probe may find any state, and the result
  * of a notification is ignored.
  */
-export function isExpected(order: OperationOrder, { outcome }: OperationReport): boolean {
+export function isExpected(order: OperationRequest, { outcome }: OperationReport): boolean {
   return !isFailure({ ...order, outcome });
 }
 
@@ -163,7 +163,7 @@ export function isExpected(order: OperationOrder, { outcome }: OperationReport):
 export function shareResource(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   const history = state.localHistory.resources.find((entry) => entry.resource === resource);
   const failcounts = state.localHistory.failcounts.filter((entry) => entry.resource === resource);
-  if (state.meeting.sentHello === null) return nothing(state);
+  if (state.meeting.sentHello === null) return withoutEffects(state);
   return send(
     state,
     {
@@ -179,10 +179,10 @@ export function shareResource(state: AgentState, resource: ResourceId, now: Inst
 /** Ends the recurring operations of a resource, in the executor and in the state. */
 export function cancelRecurring(
   state: AgentState,
-  which: { readonly resource: ResourceId; readonly matches: (order: OperationOrder) => boolean },
+  which: { readonly resource: ResourceId; readonly matches: (order: OperationRequest) => boolean },
   now: Instant,
 ): AgentStep {
-  const isMeant = (order: OperationOrder): boolean =>
+  const isMeant = (order: OperationRequest): boolean =>
     order.resource === which.resource && order.intervalMs > 0 && which.matches(order);
   const ended = [...state.orders.values()].filter(({ order }) => isMeant(order));
   const effects = ended.map(({ order }): AgentEffect => {
@@ -201,11 +201,11 @@ export function cancelRecurring(
  */
 function closeOrders(
   state: AgentState,
-  matches: (order: OperationOrder) => boolean,
+  matches: (order: OperationRequest) => boolean,
   now: Instant,
 ): AgentStep {
   const closed = [...state.orders.values()].filter(({ order }) => matches(order));
-  if (closed.length === 0) return nothing(state);
+  if (closed.length === 0) return withoutEffects(state);
   const orders = new Map(state.orders);
   for (const { orderId } of closed) orders.delete(orderId);
   const unreported = closed.filter(({ hasReported }) => !hasReported);
@@ -221,7 +221,8 @@ function closeOrders(
 export function forgetHere(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   return inTurn(state, [
     (next) => cancelRecurring(next, { resource, matches: () => true }, now),
-    (next) => nothing({ ...next, localHistory: forgetResource(next.localHistory, resource) }),
+    (next) =>
+      withoutEffects({ ...next, localHistory: forgetResource(next.localHistory, resource) }),
     (next) => shareResource(next, resource, now),
   ]);
 }
@@ -285,7 +286,7 @@ function isNoFault(state: AgentState, { order, purpose }: OpenOrder): boolean {
 
 /** Facts from which the next plan finds out whether a reload is enough for new parameters. */
 function describeRestart(
-  { operation, intervalMs, parameters }: OperationOrder,
+  { operation, intervalMs, parameters }: OperationRequest,
   names: readonly string[] | undefined,
 ): Pick<OperationRecord, "restart"> {
   if (names === undefined || intervalMs > 0 || operation === "notify") return {};
@@ -319,7 +320,7 @@ function describeReport({ order }: OpenOrder, report: OperationReport): AgentEff
  * A change of state or role ends the recurring monitors of its resource, and a recurring operation
  * replaces one of the same name and interval. The executor does both by itself.
  */
-function isReplacedBy(open: OperationOrder, order: OperationOrder): boolean {
+function isReplacedBy(open: OperationRequest, order: OperationRequest): boolean {
   if (open.resource !== order.resource || open.intervalMs === 0) return false;
   const isLike = open.operation === order.operation && open.intervalMs === order.intervalMs;
   return endsRecurring(order.operation) || isLike;

@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { NameValues, NodeName } from "../../model/index.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { send } from "../ring/send-message.ts";

@@ -1,10 +1,10 @@
 /** The part of the agent's state about what runs: operations here, and the histories of both. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   type Cib,
   emptyHistory,
   type NodeHistory,
-  type OperationOrder,
+  type OperationRequest,
   type ResourceId,
 } from "../../model/index.ts";
 import { type Asker, withoutPeer } from "../asker.ts";
@@ -26,7 +26,7 @@ export type Purpose =
 /** An operation that this node's executor has. Recurring ones stay until they are cancelled. */
 export interface OpenOrder {
   readonly orderId: number;
-  readonly order: OperationOrder;
+  readonly order: OperationRequest;
   readonly callId: number;
   readonly purpose: Purpose;
   /** False until the first report has come. */

@@ -1,5 +1,5 @@
 /** The peer's history: as the peer reports it, and what remains of it once the peer is gone. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { addLocks, keepFormerLocks, keepLocks, releaseLocks } from "../../history/index.ts";
 import type {
   ActionTask,
@@ -16,7 +16,7 @@ import {
   unpackHistory,
   unpackResource,
 } from "../../replication/index.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { isActive } from "./active.ts";
@@ -40,7 +40,7 @@ export function acceptHistory(
         taskResource(task) === resource,
     ) ?? false;
   const next = { ...state, peerHistory };
-  return isExpected ? nothing(next) : planAgain(next);
+  return isExpected ? withoutEffects(next) : planAgain(next);
 }
 
 /** The peer's attributes that last until its agent restarts. */

@@ -1,5 +1,5 @@
 /** Carries out one action of a transition on this node, for the DC here or on the peer. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { clearFailures, forgetOperation, isFoundActive } from "../../history/index.ts";
 import type { Action, OperationReport } from "../../model/index.ts";
 import { inTurn } from "../effects.ts";

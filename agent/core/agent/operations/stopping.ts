@@ -7,7 +7,7 @@
  *      └───────────────────────────────────────────────────────────────┘
  */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { markLeftActive, releaseLocks, unmarkLeftActive } from "../../history/index.ts";
 import { isQuiet, isUnheard } from "../../messaging/index.ts";
 import type {
@@ -20,7 +20,7 @@ import type {
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import { type Asker, answerEach } from "../asker.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import { isStartDoubtful } from "../plan/settle-plan.ts";
@@ -57,7 +57,7 @@ export function beginStopping(state: AgentState, asker: Asker | null, now: Insta
 /** Leaves the cluster once no managed resource is active here. */
 export function settleStopping(state: AgentState, now: Instant): AgentStep {
   const { stopping } = state;
-  if (stopping === null || stopping.hasLeft || isBusy(state)) return nothing(state);
+  if (stopping === null || stopping.hasLeft || isBusy(state)) return withoutEffects(state);
   const mine = listActiveIds(state.localHistory);
   const states = describePresent(schedulerInput(state, now));
   // A resource that could not be stopped is left alone like an unmanaged one, and still runs.
@@ -70,7 +70,7 @@ export function settleStopping(state: AgentState, now: Instant): AgentStep {
   const isOnItsOwn = hasPeer(state)
     ? state.meeting.problem !== null || isPeerDeaf(state)
     : isStartDoubtful(state, now);
-  return isOnItsOwn ? dropResources(state, managed, now) : nothing(state);
+  return isOnItsOwn ? dropResources(state, managed, now) : withoutEffects(state);
 }
 
 /**
@@ -81,7 +81,7 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
   const untold = state.localHistory.resources.filter(
     ({ resource, wasLeftActive }) => unmanaged.includes(resource) && wasLeftActive !== true,
   );
-  if (unmanaged.length > 0 && isPeerDeaf(state)) return nothing(state);
+  if (unmanaged.length > 0 && isPeerDeaf(state)) return withoutEffects(state);
   if (untold.length === 0 || !hasPeer(state)) return leave(state, now);
   const names = untold.map(({ resource }) => resource).join(" ");
   return inTurn(state, [
@@ -122,7 +122,7 @@ function leave(state: AgentState, now: Instant): AgentStep {
 
 function sayGoodbye(state: AgentState, now: Instant): AgentStep {
   const { stopping } = state;
-  if (stopping === null) return nothing(state);
+  if (stopping === null) return withoutEffects(state);
   const tookMs = now - stopping.beganAt;
   const left = { ...state, stopping: { ...stopping, askers: [], hasLeft: true, tookMs } };
   const { moved, stopped, stayed } = sortLeft(left);
@@ -188,7 +188,7 @@ function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep
       return changeHistory(next, resource, { change, now });
     }),
     (next) => answerAll(next, { kind: "failed", text }, now),
-    (next) => nothing({ ...next, stopping: null }),
+    (next) => withoutEffects({ ...next, stopping: null }),
     (next) => shareAttributes(next, now),
   ]);
 }

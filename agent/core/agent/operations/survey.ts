@@ -1,9 +1,9 @@
 /** The survey: probes at the agent's start that find the resources already active on this node. */
 
-import type { Instant } from "../../base/index.ts";
-import { listPrimitives, type OperationOrder } from "../../model/index.ts";
+import type { Instant } from "../../../../base/index.ts";
+import { listPrimitives, type OperationRequest } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { inTurn, nothing } from "../effects.ts";
+import { inTurn, withoutEffects } from "../effects.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep, Part } from "../state.ts";
@@ -17,13 +17,13 @@ const SURVEY_MAX_MS = 5000;
 
 /** Begins or ends the survey. It comes before the hello to the peer. */
 export function settleSurvey(state: AgentState, now: Instant): AgentStep {
-  if (state.survey === "done") return nothing(state);
+  if (state.survey === "done") return withoutEffects(state);
   if (state.survey === "running") return endSurvey(state, now);
   // It waits for the heartbeat process, which renews the lease of any address that is found.
-  if (state.ring === null) return nothing(state);
+  if (state.ring === null) return withoutEffects(state);
   const unmanaged = listUnmanaged(state, now);
   const view = viewOf(state, now);
-  const orders = listPrimitives(state.cib).flatMap((primitive): readonly OperationOrder[] => {
+  const orders = listPrimitives(state.cib).flatMap((primitive): readonly OperationRequest[] => {
     const order = planOperationOn(view, primitive.id, "probe");
     if (order === null) return [];
     const probe = unmanaged.has(primitive.id) ? order : { ...order, removesDouble: true };
@@ -46,7 +46,7 @@ export function settleSurvey(state: AgentState, now: Instant): AgentStep {
 function endSurvey(state: AgentState, now: Instant): AgentStep {
   const isUnderWay = [...state.orders.values()].some(({ purpose }) => purpose.kind === "survey");
   const hasTime = state.surveyEndsAt !== null && now < state.surveyEndsAt;
-  if (isUnderWay && hasTime) return nothing(state);
+  if (isUnderWay && hasTime) return withoutEffects(state);
   const found: AgentState = { ...noteOwnFound(state, now), survey: "done", surveyEndsAt: null };
   return planAgain(found);
 }

@@ -4,7 +4,7 @@ import { isActive, isExclusive } from "./active.ts";
 import { isForEveryNode } from "./clone-instances.ts";
 
 /** Lists what is active here and must not be active on the other node as well. */
-export function listTooMany({ cib, localHistory }: AgentState): readonly ResourceId[] {
+export function listActiveExclusive({ cib, localHistory }: AgentState): readonly ResourceId[] {
   return localHistory.resources
     .filter((entry) => isActive(entry) && mayBeTooMany(cib, entry))
     .map(({ resource }) => resource);

@@ -5,7 +5,7 @@
 import {
   type Action,
   isBuiltInAddressAgent,
-  type OperationOrder,
+  type OperationRequest,
   type ResourceId,
 } from "../../model/index.ts";
 
@@ -13,7 +13,7 @@ import {
 export const HANDOVERS_AT_ONCE_MAX = 12;
 
 /** An action that is an operation of an address. */
-interface OfAddress extends Pick<OperationOrder, "resource" | "operation"> {
+interface OfAddress extends Pick<OperationRequest, "resource" | "operation"> {
   readonly id: number;
 }
 

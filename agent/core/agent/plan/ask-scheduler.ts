@@ -1,6 +1,7 @@
 /** The input of the scheduler as this node knows it, and what the scheduler makes of it. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import {
   type Cib,
   emptyHistory,

@@ -1,5 +1,5 @@
 import { markEnded } from "../../transition/index.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
 /** The state in which another plan is due: something changed that the last one did not count on. */
@@ -7,9 +7,9 @@ export function withPlanDue(state: AgentState): AgentState {
   return state.isPlanDue ? state : { ...state, isPlanDue: true };
 }
 
-/** The same as a step. */
+/** Requests a new plan, as a step. */
 export function planAgain(state: AgentState): AgentStep {
-  return nothing(withPlanDue(state));
+  return withoutEffects(withPlanDue(state));
 }
 
 /** Notes the end of an action in the walk; one of a former transition makes the DC plan again. */

@@ -1,5 +1,5 @@
 /** The part of the agent's state about the transition that this node plans and walks as the DC. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId, Transition } from "../../model/index.ts";
 import type { Walk } from "../../transition/index.ts";
 

@@ -1,6 +1,7 @@
 /** The DC plans and walks transitions. */
+
+import { earliest, type Instant } from "../../../../base/index.ts";
 import { decidePresence, isAboutToDecide } from "../../arbitration/index.ts";
-import { earliest, type Instant } from "../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import type { Action } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
@@ -12,7 +13,7 @@ import {
   readyActions,
 } from "../../transition/index.ts";
 import { mayKeep } from "../../witness/index.ts";
-import { inTurn, log, nothing, perform, takeId } from "../effects.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
 import { isServing } from "../fencing/fencing-due.ts";
 import { resetThisHost } from "../fencing/self-fencing.ts";
 import { noteActionEnd } from "../operations/end-action.ts";
@@ -40,11 +41,11 @@ const PLAN_REST_MS = 1000;
 
 /** Goes on with the walk, and plans when that is due and nothing is under way. */
 export function settlePlan(given: AgentState, now: Instant): AgentStep {
-  if (!isDcHere(given)) return nothing({ ...given, walk: null, isPlanDue: false });
+  if (!isDcHere(given)) return withoutEffects({ ...given, walk: null, isPlanDue: false });
   const state = settleSteadiness(given, now);
   if (state.walk !== null) return advanceWalk(passSlowStarts(state, now), now);
   const isTimeDue = (state.plan?.recheckAt ?? now + 1) <= now;
-  if (!mayPlan(state, now) || !(state.isPlanDue || isTimeDue)) return nothing(state);
+  if (!mayPlan(state, now) || !(state.isPlanDue || isTimeDue)) return withoutEffects(state);
   return beginTransition(state, now);
 }
 
@@ -94,7 +95,7 @@ function beginTransition(state: AgentState, now: Instant): AgentStep {
   const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };
   // A node that leaves decides by itself when it has nothing left: a walk would only lead to the
   // next plan.
-  if (plan.actions.every(({ task }) => task.kind === "shutdown")) return nothing(planned);
+  if (plan.actions.every(({ task }) => task.kind === "shutdown")) return withoutEffects(planned);
   const walk = beginWalk(transitionId, plan);
   const decisions = wordsOfDecisions(plan, state.plan?.states ?? []);
   const fields = { transitionId, actions: plan.actions.length, decisions };
@@ -114,11 +115,11 @@ function countPlan(state: AgentState, now: Instant): AgentState["planRate"] {
 
 function advanceWalk(state: AgentState, now: Instant): AgentStep {
   const current = state.walk;
-  if (current === null) return nothing(state);
+  if (current === null) return withoutEffects(state);
   const walk = state.isPlanDue ? abortWalk(current) : current;
   if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now);
   const ready = readyActions(walk);
-  if (ready.length === 0) return nothing({ ...state, walk });
+  if (ready.length === 0) return withoutEffects({ ...state, walk });
   const there = startsForPeer(state, walk, ready);
   const others = [
     ...ready.filter((action) => !there.includes(action)),
@@ -127,7 +128,7 @@ function advanceWalk(state: AgentState, now: Instant): AgentStep {
   const begun = { ...state, walk: markBegun(walk, [...others, ...there], now) };
   const message = { kind: "actions", transitionId: walk.transitionId, actions: there } as const;
   return inTurn(begun, [
-    (next) => (there.length === 0 ? nothing(next) : send(next, message, now)),
+    (next) => (there.length === 0 ? withoutEffects(next) : send(next, message, now)),
     ...others.map((action) => (next: AgentState) => dispatch(next, action, now)),
     (next) => advanceWalk(next, now),
   ]);
@@ -147,7 +148,7 @@ function dispatch(state: AgentState, action: Action, now: Instant): AgentStep {
   if (!hasPeer(state)) {
     const isOwn = action.node === state.identity.local.name;
     const isHeld = decidePresence(state.arbitration) === "held";
-    return isOwn && isHeld ? resetThisHost(state, CLUSTER) : nothing(state);
+    return isOwn && isHeld ? resetThisHost(state, CLUSTER) : withoutEffects(state);
   }
   return send(state, { kind: "action", transitionId, action }, now);
 }

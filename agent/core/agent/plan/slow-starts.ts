@@ -2,7 +2,7 @@
  * If a cloned server starts slowly on one node, the resources that wait for it go to the node whose
  * copy works. Otherwise the address would be down for the whole start.
  */
-import { earliest, type Instant } from "../../base/index.ts";
+import { earliest, type Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
   type Action,

@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { decideQuorum, type Quorum } from "../../quorum/index.ts";
 import type { AgentState } from "../state.ts";
 import { hasPeer } from "./ring-part.ts";

@@ -1,6 +1,6 @@
 /** Network interfaces of this host without a carrier, and which of them matter. */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { listPrimitives, type Primitive, type ResourceId } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import { viewOf } from "../operations/effective-values.ts";

@@ -1,7 +1,7 @@
 /** Reports of the heartbeat process: rings, suspicion, links, leases. */
-import { canonicalJson, type Instant } from "../../base/index.ts";
+import { canonicalJson, type Instant } from "../../../../base/index.ts";
 import type { HeartbeatReport } from "../../model/index.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { acceptWatchdog } from "../fencing/self-fencing.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { describeVersions, findPeerVersions } from "../status/describe-versions.ts";
@@ -20,33 +20,33 @@ export function acceptHeartbeat(
   switch (report.kind) {
     case "ready": {
       const { scheduling, incarnation } = report;
-      return nothing({ ...state, heartbeat: { ...heartbeat, scheduling, incarnation } });
+      return withoutEffects({ ...state, heartbeat: { ...heartbeat, scheduling, incarnation } });
     }
     case "ringChanged":
       return changeRing(state, report, now);
     case "peerSuspected":
-      return nothing(notePeerSuspected(state, now));
+      return withoutEffects(notePeerSuspected(state, now));
     case "peerHeard":
-      return nothing(notePeerHeard(state));
+      return withoutEffects(notePeerHeard(state));
     case "peerVoice":
-      return nothing(notePeerVoice(state, report.voice, now));
+      return withoutEffects(notePeerVoice(state, report.voice, now));
     case "peerFacts":
-      return nothing({ ...state, peerFacts: report.facts });
+      return withoutEffects({ ...state, peerFacts: report.facts });
     case "linkChanged": {
       const linksUp = state.identity.local.addresses.map((_address, link) =>
         link === report.link ? report.isUp : (heartbeat.linksUp[link] ?? false),
       );
-      return nothing({ ...state, heartbeat: { ...heartbeat, linksUp } });
+      return withoutEffects({ ...state, heartbeat: { ...heartbeat, linksUp } });
     }
     case "counters":
-      return nothing({ ...state, heartbeat: { ...heartbeat, counters: report.counters } });
+      return withoutEffects({ ...state, heartbeat: { ...heartbeat, counters: report.counters } });
     case "packetsRefused":
       return noteRefused(state, report);
     case "leaseLost": {
       const { ip, reason, wasRemoved } = report;
       return inTurn(state, [
         (next) => perform(next, log("warning", "leaseLost", { ip, reason })),
-        (next) => (wasRemoved === true ? nothing(next) : acceptLetGo(next, ip, now)),
+        (next) => (wasRemoved === true ? withoutEffects(next) : acceptLetGo(next, ip, now)),
       ]);
     }
     case "paused": {
@@ -62,7 +62,7 @@ export function acceptHeartbeat(
     case "leaseReleased":
     case "linksOpened": // Of interest to whoever starts the agent.
     case "fatal": // The composition root ends the process.
-      return nothing(state);
+      return withoutEffects(state);
   }
 }
 
@@ -75,7 +75,7 @@ function noteRefused(
   const noted = { ...state, heartbeat: { ...state.heartbeat, refused, speaks: ours } };
   const theirs = findPeerVersions(state.identity, refused);
   const isKnown = canonicalJson(before) === canonicalJson(theirs);
-  if (theirs === null || isKnown) return nothing(noted);
+  if (theirs === null || isKnown) return withoutEffects(noted);
   const text = describeVersions(state.identity, { theirs, ours });
   return perform(noted, log("warning", "versionRefused", { text }));
 }

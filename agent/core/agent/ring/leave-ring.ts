@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { openChannel } from "../../messaging/index.ts";
 import { changesAfterRing } from "../changes/changes-part.ts";
 import { checksAfterRing } from "../checks/checks-part.ts";

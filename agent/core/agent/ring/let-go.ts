@@ -3,10 +3,10 @@
  * it gave way to the peer. Their monitors then find them gone. That is no failure of the address,
  * and must not ban it from this node when the peer is lost as well.
  */
-import { isAddressAgent, type OperationOrder } from "../../model/index.ts";
+import { isAddressAgent, type OperationRequest } from "../../model/index.ts";
 import type { AgentState } from "../state.ts";
 
-type Called = Pick<OperationOrder, "agent" | "parameters">;
+type Called = Pick<OperationRequest, "agent" | "parameters">;
 
 /** The heartbeat process has let go of the address. */
 export function noteLetGo(state: AgentState, ip: string): AgentState {

@@ -1,7 +1,7 @@
 /** The heartbeat process has let go of an address: `let-go.ts` says why that is not a failure. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { uncountMonitor } from "../../history/index.ts";
-import { inTurn, nothing } from "../effects.ts";
+import { inTurn, withoutEffects } from "../effects.ts";
 import { changeHistory } from "../operations/local-operations.ts";
 import { planAgain } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -17,9 +17,9 @@ export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentS
     ({ lastCall }) =>
       lastCall !== undefined && wasLetGo(noted, lastCall) && !wasLetGo(state, lastCall),
   );
-  if (entry === undefined) return nothing(noted);
+  if (entry === undefined) return withoutEffects(noted);
   const history = uncountMonitor(state.localHistory, entry);
-  if (history === state.localHistory) return nothing(noted);
+  if (history === state.localHistory) return withoutEffects(noted);
   return inTurn(noted, [
     (next) => changeHistory(next, entry.resource, { change: () => history, now }),
     planAgain,

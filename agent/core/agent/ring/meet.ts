@@ -4,7 +4,7 @@
  *   ring of two ──own survey and drop done──▶ hello sent ──peer's hello──▶ DC known
  *   DC known ──DC: peer stored the CIB, peer dropped what is kept here──▶ over: the DC may plan
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { listAncestors, stampOf } from "../../configuration/index.ts";
 import { type AgentEffect, type ChangeApart, renderCibVersion } from "../../model/index.ts";
 import {
@@ -16,7 +16,7 @@ import {
 } from "../../replication/index.ts";
 import { cibForPeer, digestNewer } from "../changes/older-peer.ts";
 import { forgetUnshared, notePeerLosses } from "../changes/unshared-changes.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { listActive, listActiveIds } from "../operations/active.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/peer-history.ts";
@@ -34,8 +34,8 @@ const MEETING_MIN_MS = 5000;
 /** Says hello once per ring, as soon as this node knows what it has and wants to keep. */
 export function greet(state: AgentState, now: Instant): AgentStep {
   const isReady = state.survey === "done" && !state.isDropping && state.openCommit === null;
-  if (!hasPeer(state) || state.meeting.sentHello !== null || !isReady) return nothing(state);
-  if (state.adopting !== null) return nothing(state);
+  if (!hasPeer(state) || state.meeting.sentHello !== null || !isReady) return withoutEffects(state);
+  if (state.adopting !== null) return withoutEffects(state);
   const hello: Hello = {
     kind: "hello",
     stamp: stampOf(state.cib),
@@ -88,14 +88,14 @@ export function notePeerDropped(state: AgentState): AgentStep {
   const noted = withPlanDue({ ...state, meeting: { ...state.meeting, awaitsDrop: false } });
   const resources = listActiveIds(state.localHistory);
   return resources.length === 0
-    ? nothing(noted)
+    ? withoutEffects(noted)
     : perform(noted, { kind: "announceAgain", resources });
 }
 
 /** Logs when the nodes take too long to agree: messages may not get through, or a probe hangs. */
 export function settleMeeting(state: AgentState, now: Instant): AgentStep {
   const deadline = meetingDeadline(state);
-  if (deadline === null || now < deadline) return nothing(state);
+  if (deadline === null || now < deadline) return withoutEffects(state);
   const { config, peer } = state.identity;
   const { sentHello, peerHello } = state.meeting;
   const problem =
@@ -117,7 +117,7 @@ export function meetingDeadline(state: AgentState): Instant | null {
 
 function meet(state: AgentState, now: Instant): AgentStep {
   const { sentHello, peerHello } = state.meeting;
-  if (sentHello === null || peerHello === null) return nothing(state);
+  if (sentHello === null || peerHello === null) return withoutEffects(state);
   const { local, peer } = state.identity;
   const here: Side = { nodeId: local.id, hello: sentHello };
   const there: Side = { nodeId: peer.id, hello: peerHello };
@@ -141,9 +141,14 @@ function meet(state: AgentState, now: Instant): AgentStep {
   const again: AgentEffect = { kind: "announceAgain", resources: ownership.shared };
   return inTurn(met, [
     (next) => perform(next, log("info", "dcChanged", { dc })),
-    (next) => (isSame ? nothing(forgetUnshared(next)) : isDc ? shareCib(next, now) : nothing(next)),
-    (next) => (keepsHere ? perform(next, again) : nothing(next)),
-    (next) => (keepsThere ? giveUpResources(next, ownership.shared, now) : nothing(next)),
+    (next) =>
+      isSame
+        ? withoutEffects(forgetUnshared(next))
+        : isDc
+          ? shareCib(next, now)
+          : withoutEffects(next),
+    (next) => (keepsHere ? perform(next, again) : withoutEffects(next)),
+    (next) => (keepsThere ? giveUpResources(next, ownership.shared, now) : withoutEffects(next)),
   ]);
 }
 

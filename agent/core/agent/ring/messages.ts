@@ -1,5 +1,5 @@
 /** Dispatches the peer's messages of this ring, in the order in which they were sent. */
-import { assert, type Instant } from "../../base/index.ts";
+import { assert, type Instant } from "../../../../base/index.ts";
 import { receivePacket } from "../../messaging/index.ts";
 import type { Action, MessagePacket } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
@@ -11,7 +11,7 @@ import { notePeerLosses } from "../changes/unshared-changes.ts";
 import { acceptDeepAnswer, acceptDeepQuestion } from "../checks/deep-checks.ts";
 import { acceptPeerInspection } from "../checks/inspect.ts";
 import { acceptPeerWaiting } from "../checks/slow-servers.ts";
-import { dropEvent, inTurn, nothing } from "../effects.ts";
+import { dropEvent, inTurn, withoutEffects } from "../effects.ts";
 import { acceptFencings } from "../fencing/fencing-records.ts";
 import { acceptPeerWatchdog } from "../fencing/known-watchdogs.ts";
 import { resetThisHost } from "../fencing/self-fencing.ts";
@@ -46,7 +46,7 @@ export function acceptPacket(state: AgentState, packet: MessagePacket, now: Inst
   const ring = state.ring;
   const parts = texts.map((text) => (next: AgentState): AgentStep => {
     // A message may end the ring for this node: the rest of the packet is then ignored.
-    return next.ring === ring ? acceptMessage(next, parseMessage(text), now) : nothing(next);
+    return next.ring === ring ? acceptMessage(next, parseMessage(text), now) : withoutEffects(next);
   });
   const taken = inTurn({ ...state, channel: received.state }, parts);
   const effects = [...packetsOf(received.effects), ...taken.effects];
@@ -58,7 +58,7 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     case "hello":
       return acceptHello(state, message, now);
     case "madeApart":
-      return nothing(noteMadeThere(state, message.made, now));
+      return withoutEffects(noteMadeThere(state, message.made, now));
     case "cib":
       return acceptCib(state, message, now);
     case "cibStored":
@@ -94,11 +94,11 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     case "forwardReply":
       return acceptForwardReply(state, message);
     case "fencings":
-      return nothing(acceptFencings(state, message.records));
+      return withoutEffects(acceptFencings(state, message.records));
     case "lostChanges":
-      return nothing(notePeerLosses(state, message.lost));
+      return withoutEffects(notePeerLosses(state, message.lost));
     case "watchdog":
-      return nothing(acceptPeerWatchdog(state, message, now));
+      return withoutEffects(acceptPeerWatchdog(state, message, now));
     case "resetHost":
       return resetThisHost(state, message.client);
     case "stoodStill":

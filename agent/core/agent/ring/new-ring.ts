@@ -1,13 +1,13 @@
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import { isSameRing, type RingReason, renderRing } from "../../model/index.ts";
 import { finishCommitAlone } from "../changes/commit.ts";
 import { failForwarded } from "../changes/forwarded-requests.ts";
-import { dropEvent, inTurn, log, nothing, perform } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { isActive, isFenceDevice } from "../operations/active.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { forgetGone } from "../operations/peer-history.ts";
-import { listTooMany } from "../operations/too-many.ts";
+import { listActiveExclusive } from "../operations/too-many.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { leaveRing } from "./leave-ring.ts";
 import { forgetPeerFacts } from "./own-facts.ts";
@@ -28,7 +28,7 @@ export function changeRing(state: AgentState, change: RingChange, now: Instant):
   return inTurn(leaveRing(state, change, now), [
     (next) =>
       perform(next, log("info", "ringChanged", fields), { kind: "writeRingSeq", seq: ring.seq }),
-    (next) => (isAlone ? goOnAlone(next, reason, now) : nothing(next)),
+    (next) => (isAlone ? goOnAlone(next, reason, now) : withoutEffects(next)),
   ]);
 }
 
@@ -46,11 +46,11 @@ function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentSt
   const isGone = reason !== "started" && decidePresence(state.arbitration) === "offline";
   // A node that has said goodbye runs only what it leaves running on purpose.
   const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
-  const exclusive = listTooMany(state).filter((id) => !state.kept.ids.includes(id));
+  const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
   return inTurn(isGone ? forgetPeerFacts(forgetGone(state)) : state, [
     failForwarded,
     (next) => finishCommitAlone(next, now),
     // An evicted node was away for a token timeout or longer. It drops first and asks later.
-    (next) => (mustDrop ? giveUpResources(next, exclusive, now) : nothing(next)),
+    (next) => (mustDrop ? giveUpResources(next, exclusive, now) : withoutEffects(next)),
   ]);
 }

@@ -1,7 +1,7 @@
 /** Facts that the nodes state about themselves in their tokens. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { compareCibVersion, type TokenFacts } from "../../model/index.ts";
-import { nothing, perform } from "../effects.ts";
+import { perform, withoutEffects } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { decideClaim } from "../takeover/claim.ts";
 
@@ -16,7 +16,8 @@ export function settleFacts(state: AgentState, now: Instant): AgentStep {
     release: state.identity.release,
   };
   const claims = decideClaim(state, now);
-  if (isAdvertised(facts, state.advertised) && claims === state.claims) return nothing(state);
+  if (isAdvertised(facts, state.advertised) && claims === state.claims)
+    return withoutEffects(state);
   return perform({ ...state, advertised: facts, claims }, { kind: "advertise", facts, claims });
 }
 

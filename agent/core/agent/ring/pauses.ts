@@ -1,9 +1,9 @@
 /**
  * Pauses of a node. Both nodes show them for a while, because nothing else explains what followed.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type ClusterFinding, findingOf, type NodeName, type Pause } from "../../model/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { hasPeer, isMeetingOver } from "./ring-part.ts";
 import { send } from "./send-message.ts";
@@ -24,7 +24,7 @@ export function settlePauses(state: AgentState, now: Instant): AgentStep {
   const { pauses, ring } = state;
   const { here, toldIn } = pauses;
   const isDue = here !== null && toldIn !== ring && hasPeer(state) && isMeetingOver(state);
-  if (!isDue) return nothing(state);
+  if (!isDue) return withoutEffects(state);
   const told = { ...state, pauses: { ...pauses, toldIn: ring } };
   return send(told, { kind: "stoodStill", pause: here.pause, agoMs: now - here.at }, now);
 }
@@ -35,7 +35,10 @@ export function acceptPeerPause(
   { pause, agoMs }: { readonly pause: Pause; readonly agoMs: number },
   now: Instant,
 ): AgentStep {
-  return nothing({ ...state, pauses: { ...state.pauses, there: { pause, at: now - agoMs } } });
+  return withoutEffects({
+    ...state,
+    pauses: { ...state.pauses, there: { pause, at: now - agoMs } },
+  });
 }
 
 /** The last pause of each node, for as long as it is shown. */

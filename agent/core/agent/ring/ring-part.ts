@@ -1,5 +1,5 @@
 /** The part of the agent's state about the ring: who is in it, and how far the meeting is. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { KeptChange } from "../../configuration/index.ts";
 import type { Channel } from "../../messaging/index.ts";
 import type {

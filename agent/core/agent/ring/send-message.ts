@@ -1,9 +1,9 @@
 /** The channel to the peer of this ring: messages out, packets in. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type ChannelEffect, sendText, stepTime } from "../../messaging/index.ts";
 import type { AgentEffect } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 
 /**
@@ -11,7 +11,7 @@ import type { AgentState, AgentStep } from "../state.ts";
  * state.
  */
 export function send(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
-  if (state.channel === null) return nothing(state);
+  if (state.channel === null) return withoutEffects(state);
   const sent = sendText(state.channel, JSON.stringify(message), now);
   if (sent.kind === "refused") {
     const fields = { message: message.kind, reason: sent.reason };
@@ -27,8 +27,8 @@ export function packetsOf(effects: readonly ChannelEffect[]): readonly AgentEffe
 
 /** Sends again what the peer has not acknowledged in time. */
 export function settleChannel(state: AgentState, now: Instant): AgentStep {
-  if (state.channel === null) return nothing(state);
+  if (state.channel === null) return withoutEffects(state);
   const stepped = stepTime(state.channel, now);
-  if (stepped.state === state.channel) return nothing(state);
+  if (stepped.state === state.channel) return withoutEffects(state);
   return { state: { ...state, channel: stepped.state }, effects: packetsOf(stepped.effects) };
 }

@@ -1,6 +1,6 @@
 /** Reactions to a change of the votes, and to an operator's order to go on without them. */
-import type { Instant } from "../../base/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import type { Instant } from "../../../../base/index.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { doubtPeer } from "../takeover/loss-of-peer.ts";
@@ -14,7 +14,7 @@ import { hasPeer } from "./ring-part.ts";
  */
 export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   const quorum = countVotes(state, now);
-  if (quorum.isQuorate === state.wasQuorate) return nothing(state);
+  if (quorum.isQuorate === state.wasQuorate) return withoutEffects(state);
   const changed = withPlanDue({ ...state, wasQuorate: quorum.isQuorate });
   const line = log("info", "quorumChanged", { isQuorate: quorum.isQuorate });
   const startsAlone = quorum.isQuorate && !hasPeer(state) && state.arbitration.reason === "started";

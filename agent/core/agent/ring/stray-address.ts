@@ -1,8 +1,8 @@
 /** An address on this host although its resource runs on the peer: somebody added it by hand. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { hasSucceeded, newestRecordOf } from "../operations/active.ts";
 import { dropResources } from "../operations/drop-resources.ts";
 import { schedulerInput } from "../plan/ask-scheduler.ts";
@@ -34,7 +34,7 @@ export interface SeenAddress {
  * announces it again. In doubt the address stays: see docs/decisions/0023.
  */
 export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant): AgentStep {
-  if (!isStray(state, seen, now)) return nothing(state);
+  if (!isStray(state, seen, now)) return withoutEffects(state);
   const { resource, ip, prefixLength, nic } = seen;
   const runsOn = state.identity.peer.name;
   const line = log("warning", "strayAddress", { resource, ip, nic, runsOn });

@@ -2,7 +2,7 @@
  * A peer whose agent keeps crashing and restarting. Its resources keep running, but are never
  * monitored for long enough to notice a failure. So they leave that node until its agent is stable.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   type ClusterFinding,
   findingOf,

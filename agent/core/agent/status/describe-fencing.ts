@@ -1,5 +1,5 @@
 /** Findings about nodes that could not be fenced, shown before one of them is lost. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { type ClusterFinding, findingOf, type NodeName } from "../../model/index.ts";
 import { isStonithEnabled } from "../fencing/self-fencing.ts";
 import { listUnfenceable, type Unfenceable } from "../fencing/unfenceable.ts";

@@ -1,6 +1,6 @@
 /** This node in one line, for the supervisor that started it. */
 
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { listActiveIds } from "../operations/active.ts";
 import { nodeAttributes } from "../operations/node-attributes.ts";

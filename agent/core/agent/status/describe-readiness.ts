@@ -1,6 +1,6 @@
 /** Tells people and programs whether the nodes could take over now, and whether they differ. */
-import type { Instant } from "../../base/index.ts";
-import { isLoose } from "../../inspection/index.ts";
+import type { Instant } from "../../../../base/index.ts";
+import { isUnmanagedByOperator } from "../../inspection/index.ts";
 import {
   type ClusterStatus,
   type DriftStatus,
@@ -46,7 +46,7 @@ export function describeReadiness(
   if (wanted.length === 0) return [];
   return nodes.map((node) => {
     const missing = wanted.filter((one) => !one.nodes.includes(node.name));
-    const loose = missing.filter((one) => isLoose(one, nodes));
+    const loose = missing.filter((one) => isUnmanagedByOperator(one, nodes));
     return describeNode(state, { node, missing, loose, plan }, now);
   });
 }

@@ -1,7 +1,7 @@
 /** The cluster as this node sees it, for people and programs. */
 
+import { compareText, type Instant, sortedText } from "../../../../base/index.ts";
 import { decidePresence, describeCoverage } from "../../arbitration/index.ts";
-import { compareText, type Instant, sortedText } from "../../base/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
 import { isFailure, isProbe } from "../../history/index.ts";
 import { listFindings, listSwitchedOff, type StatusFacts } from "../../inspection/index.ts";

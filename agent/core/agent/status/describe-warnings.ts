@@ -1,7 +1,7 @@
 /** Findings about the cluster's own state, most urgent first. */
 
+import { type Instant, OCF_STATUS, sortedText } from "../../../../base/index.ts";
 import { decidePresence, explainHold } from "../../arbitration/index.ts";
-import { type Instant, OCF_STATUS, sortedText } from "../../base/index.ts";
 import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
 import { isUnheard } from "../../messaging/index.ts";
 import {

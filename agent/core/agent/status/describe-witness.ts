@@ -1,6 +1,7 @@
 /** Status and findings about the witness. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import {
   type ClusterFinding,
   findingOf,

@@ -1,5 +1,5 @@
 /** Finds what the configuration or a failure keeps off a node that would have to take over. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   type Cib,
   emptyHistory,

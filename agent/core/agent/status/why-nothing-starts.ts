@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { KEPT_BY, listPrimitives } from "../../model/index.ts";
 import { lacksDevice } from "../fencing/fencing-due.ts";

@@ -5,8 +5,8 @@
  *
  *   together ──the peer is lost──▶ apart, announcing now and then ──meeting over──▶ together
  */
-import type { Instant } from "../../base/index.ts";
-import { nothing, perform } from "../effects.ts";
+import type { Instant } from "../../../../base/index.ts";
+import { perform, withoutEffects } from "../effects.ts";
 import { listActive } from "../operations/active.ts";
 import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
@@ -27,17 +27,21 @@ export interface Announcing {
 export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   const { announcing } = state;
   if (hasPeer(state)) {
-    if (announcing === null || !isMeetingOver(state) || state.isDropping) return nothing(state);
+    if (announcing === null || !isMeetingOver(state) || state.isDropping)
+      return withoutEffects(state);
     return announce({ ...state, announcing: null }, now);
   }
   // A peer that said goodbye holds nothing.
   if (state.ring === null || state.ring.reason === "goodbye") {
-    return nothing(announcing === null ? state : { ...state, announcing: null });
+    return withoutEffects(announcing === null ? state : { ...state, announcing: null });
   }
   if (announcing === null) {
-    return nothing({ ...state, announcing: { apartSinceAt: now, nextAt: now + GAP_MIN_MS } });
+    return withoutEffects({
+      ...state,
+      announcing: { apartSinceAt: now, nextAt: now + GAP_MIN_MS },
+    });
   }
-  if (now < announcing.nextAt) return nothing(state);
+  if (now < announcing.nextAt) return withoutEffects(state);
   const { apartSinceAt } = announcing;
   const shareMs = Math.floor((now - apartSinceAt) / GAP_SHARE);
   const gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MIN_MS, shareMs));
@@ -53,6 +57,6 @@ function announce(state: AgentState, now: Instant): AgentStep {
   const active = listActive(state.localHistory, { cib: state.cib, now });
   const resources = active.map(({ resource }) => resource);
   return resources.length === 0
-    ? nothing(state)
+    ? withoutEffects(state)
     : perform(state, { kind: "announceAgain", resources });
 }

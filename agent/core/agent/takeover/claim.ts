@@ -2,8 +2,9 @@
  * A node that does not hear its peer claims the takeover in its tokens. If the peer hears them, it
  * releases its resources first (docs/decisions/0021).
  */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isClaiming } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import { listPrimitives, type Transition, withoutNumber } from "../../model/index.ts";
 import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
 import { type CloneFacts, cloneOf } from "../operations/clone-instances.ts";

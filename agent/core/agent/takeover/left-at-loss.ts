@@ -3,7 +3,7 @@
  * everything else before the other one takes over. These stay, because nothing would start them
  * again. Both nodes derive the list from the same configuration, and later changes do not alter it.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import { markLeftActive } from "../../history/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import { isActive } from "../operations/active.ts";

@@ -1,5 +1,5 @@
+import type { Instant } from "../../../../base/index.ts";
 import { type Loss, noteLoss, notePeerJoined } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import { HELD_FOR_AGENT_MAX_MS, type RingReason } from "../../model/index.ts";
 import { noteApart, noteTogether } from "../../witness/index.ts";
 import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";

@@ -1,16 +1,17 @@
 /** An address that this node loses while the peer is lost too. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import {
   type Cib,
   INFINITY_SCORE,
   isAddressAgent,
   type LocationConstraint,
-  type OperationOrder,
+  type OperationRequest,
   ownConstraintId,
   type ResourceId,
 } from "../../model/index.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import { cancelRecurring } from "../operations/local-operations.ts";
 import type { OpenOrder } from "../operations/operations-part.ts";
 import { hasPeer } from "../ring/ring-part.ts";
@@ -24,23 +25,23 @@ import { askAgain } from "./own-at-loss.ts";
  * here. So it is probed like the peer's addresses, and started only if it stays silent: the single
  * probe of a start may get lost. If the peer is heard, it would report the address itself.
  */
-export function doubtAddress(
+export function reprobeAfterFailure(
   state: AgentState,
   open: OpenOrder | undefined,
   now: Instant,
 ): AgentStep {
   const { order } = open ?? {};
-  if (order === undefined || !isAddressAgent(order.agent)) return nothing(state);
-  if (!isTelling(order) || hasPeer(state)) return nothing(state);
+  if (order === undefined || !isAddressAgent(order.agent)) return withoutEffects(state);
+  if (!isTelling(order) || hasPeer(state)) return withoutEffects(state);
   const { resource } = order;
-  if (!hasFailedHere(state, resource)) return nothing(state);
+  if (!hasFailedHere(state, resource)) return withoutEffects(state);
   const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
-  if (state.kept.ids.includes(resource)) return nothing(doubted);
+  if (state.kept.ids.includes(resource)) return withoutEffects(doubted);
   // Its monitor would repair it here once the nodes meet, although the peer may have it by then.
   return cancelRecurring(doubted, { resource, matches: () => true }, now);
 }
 
-function isTelling({ operation, intervalMs }: OperationOrder): boolean {
+function isTelling({ operation, intervalMs }: OperationRequest): boolean {
   return operation === "start" || (operation === "monitor" && intervalMs > 0);
 }
 

@@ -2,8 +2,9 @@
  * Finds the resources that a node may restart while its peer is lost and may still be running. The
  * peer applies the same rule to the same facts, so no resource is on both lists.
  */
+
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import { noteElsewhere } from "../../arbitration/index.ts";
-import { type Instant, OCF_STATUS } from "../../base/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import type { LeftToOthers, ResourceHistory, ResourceId } from "../../model/index.ts";
 import { listEvidence } from "../fencing/fencing-due.ts";

@@ -3,10 +3,10 @@
  * meanwhile. So it is given up before the link comes back, when both would answer for it.
  */
 
-import { earliest, type Instant } from "../../base/index.ts";
+import { earliest, type Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
-import { nothing } from "../effects.ts";
+import { withoutEffects } from "../effects.ts";
 import { listActiveIds } from "../operations/active.ts";
 import { viewOf } from "../operations/effective-values.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
@@ -21,11 +21,11 @@ import { listYielded, yieldToPeer } from "./yield-to-peer.ts";
  */
 export function settleOwnLink(state: AgentState, now: Instant): AgentStep {
   const dueAt = ownLinkDeadline(state, now);
-  if (dueAt === null || now < dueAt) return nothing(state);
+  if (dueAt === null || now < dueAt) return withoutEffects(state);
   return yieldToPeer(state, listYielded(state, now), now);
 }
 
-/** Time at which that is due; null: no managed address here is on a link that is down. */
+/** When to release the addresses on a dead link; null: no managed address here is on one. */
 export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null {
   const { arbitration, isDropping, survey } = state;
   const dead = listDeadNics(state, now);

@@ -3,9 +3,9 @@
  * service network works again both answer, and without the heartbeat they cannot agree. So one of
  * them gives way as soon as it sees the other's answer.
  */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
-import { inTurn, log, nothing, perform } from "../effects.ts";
+import { inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { listYielded, yieldToPeer } from "./yield-to-peer.ts";
@@ -27,10 +27,10 @@ export function acceptRival(
   const { local, peer } = identity;
   const isPeer = inspections.peerMacs.includes(answeredBy);
   if (!isPeer || local.id < peer.id || hasPeer(state) || isDropping || survey !== "done") {
-    return nothing(state);
+    return withoutEffects(state);
   }
   const yielded = listYielded(state, now);
-  if (!yielded.includes(resource)) return nothing(state);
+  if (!yielded.includes(resource)) return withoutEffects(state);
   const line = log("warning", "peerHeld", { peer: peer.name, ip, answeredBy });
   return inTurn(state, [(next) => perform(next, line), (next) => yieldToPeer(next, yielded, now)]);
 }

@@ -1,6 +1,7 @@
 /** The part of the agent's state about a lost peer: what it may hold, and who may take it over. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { type Arbitration, initialArbitration } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import type { LeftToOthers, ResourceId } from "../../model/index.ts";
 import { initialWitness, type Witness, witnessTimes } from "../../witness/index.ts";
 import type { Identity } from "../state.ts";

@@ -1,4 +1,6 @@
 /** Finds out by evidence whether a lost peer is gone, and frees what it had. */
+
+import type { Instant } from "../../../../base/index.ts";
 import {
   decidePresence,
   isClaiming,
@@ -13,10 +15,9 @@ import {
   stepArbitration,
   type Veto,
 } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import type { AgentEffect, PeerVoice, ProbeAnswer } from "../../model/index.ts";
 import { mayTakeOver, notePeerWord } from "../../witness/index.ts";
-import { dropEvent, log, nothing, perform } from "../effects.ts";
+import { dropEvent, log, perform, withoutEffects } from "../effects.ts";
 import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
 import { notePeerSign } from "../fencing/known-watchdogs.ts";
 import { mayPeerStillRun } from "../fencing/self-fencing.ts";
@@ -75,7 +76,7 @@ export function acceptProbe(
   const [is] = arbitration.answers;
   const { peer, wasAnswered } = state.arbitration;
   const isNews = peer === "lost" && is !== undefined && !wasAnswered;
-  if (!isNews) return nothing(noted);
+  if (!isNews) return withoutEffects(noted);
   const fields = { peer: state.identity.peer.name, ip: is.ip, answeredBy: is.answeredBy ?? "" };
   return perform(noted, log("warning", "peerHeld", fields));
 }

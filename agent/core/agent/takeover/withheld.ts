@@ -2,9 +2,10 @@
  * Logs why the resources of a lost peer are not taken over, and when that ends: nothing else
  * explains an outage in which nothing happens.
  */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, STILL_ASKING } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
-import { log, nothing, perform } from "../effects.ts";
+import { log, perform, withoutEffects } from "../effects.ts";
 import { hasPeer } from "../ring/ring-part.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
@@ -28,21 +29,22 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   const isHeld = isLost && decidePresence(state.arbitration) === "held";
   const peer = identity.peer.name;
   if (!isHeld) {
-    if (withheld === null) return nothing(state);
+    if (withheld === null) return withoutEffects(state);
     const ended = { ...state, withheld: null };
-    if (withheld.said === null) return nothing(ended);
+    if (withheld.said === null) return withoutEffects(ended);
     const fields = { peer, isOver: true, forMs: now - withheld.sinceAt };
     return perform(ended, log("info", "takeoverWithheld", fields));
   }
-  if (withheld === null) return nothing({ ...state, withheld: { sinceAt: now, said: null } });
+  if (withheld === null)
+    return withoutEffects({ ...state, withheld: { sinceAt: now, said: null } });
   const { sinceAt, said } = withheld;
   const isDue = now >= (said === null ? sinceAt + SAID_AFTER_MS : said.at + SAID_EVERY_MS);
-  if (!isDue) return nothing(state);
+  if (!isDue) return withoutEffects(state);
   const reason = explainTakeoverHold(state, now);
   const isSame = withoutNumbers(reason ?? "") === withoutNumbers(said?.reason ?? "");
   // The probe between two answers of an address is no new reason.
   const isNews = reason !== null && !isSame && (reason !== STILL_ASKING || said === null);
-  if (!isNews) return nothing(state);
+  if (!isNews) return withoutEffects(state);
   const noted = { ...state, withheld: { sinceAt, said: { reason, at: now } } };
   const fields = { peer, isOver: false, forMs: now - sinceAt, reason };
   return perform(noted, log("warning", "takeoverWithheld", fields));

@@ -1,6 +1,7 @@
 /** Asks and tells the witness, and draws the conclusions from its answers. */
+
+import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent, noteElsewhere } from "../../arbitration/index.ts";
-import type { Instant } from "../../base/index.ts";
 import type { WitnessAnswer } from "../../model/index.ts";
 import {
   acceptAnswer,
@@ -14,10 +15,10 @@ import {
   type WitnessFacts,
   witnessDeadline,
 } from "../../witness/index.ts";
-import { dropEvent, inTurn, log, nothing, perform } from "../effects.ts";
+import { dropEvent, inTurn, log, perform, withoutEffects } from "../effects.ts";
 import { notePeerSign } from "../fencing/known-watchdogs.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { listTooMany } from "../operations/too-many.ts";
+import { listActiveExclusive } from "../operations/too-many.ts";
 import { withPlanDue } from "../plan/plan-again.ts";
 import { countVotes } from "../ring/count-votes.ts";
 import { hasPeer } from "../ring/ring-part.ts";
@@ -47,7 +48,7 @@ export function acceptWitness(
   const isSign = peerSeenAt !== before.peerSeenAt && records?.peer?.by === witness.peer;
   const signed = isSign && !hasPeer(state) ? notePeerSign(state, now) : state;
   const changed = { ...signed, witness };
-  if (is === null) return nothing(changed);
+  if (is === null) return withoutEffects(changed);
   const problem = witness.trouble === null ? {} : { problem: witness.trouble.problem };
   const isWell = witness.trouble === null;
   return perform(changed, log(isWell ? "info" : "warning", "witnessChanged", { is, ...problem }));
@@ -74,7 +75,7 @@ export function overruleWitness(state: AgentState): AgentState {
 
 /** Asks the witness when that is due, and gives up the resources if its consent is missing. */
 export function settleWitness(state: AgentState, now: Instant): AgentStep {
-  if (state.witness === null) return nothing(state);
+  if (state.witness === null) return withoutEffects(state);
   const { state: witness, order } = stepWitness(state.witness, factsOf(state, now), now);
   return inTurn({ ...state, witness }, [
     (next) => perform(next, ...(order === null ? [] : [order])),
@@ -88,7 +89,7 @@ function boundLeases(state: AgentState, witness: Witness, now: Instant): AgentSt
   // Resources that an earlier agent left running are probed first; the limit begins after that.
   const isBound = witnessInForce(state) !== null && state.survey === "done";
   const leasesEndAt = isBound ? keepsUntil(witness) : null;
-  if (leasesEndAt === state.leasesEndAt) return nothing(state);
+  if (leasesEndAt === state.leasesEndAt) return withoutEffects(state);
   const forMs = leasesEndAt === null ? null : Math.max(0, leasesEndAt - now);
   return perform({ ...state, leasesEndAt }, { kind: "boundLeases", forMs });
 }
@@ -100,16 +101,16 @@ export function settleWitnessAt(state: AgentState, now: Instant): Instant | null
 
 function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   const { separation } = witness;
-  if (separation === null || mayKeep(witness, now)) return nothing(state);
-  if (witnessInForce(state) === null) return nothing(state);
+  if (separation === null || mayKeep(witness, now)) return withoutEffects(state);
+  if (witnessInForce(state) === null) return withoutEffects(state);
   const isDone = separation.letGoAt !== null && now < separation.letGoAt + LET_GO_AGAIN_MS;
-  if (isDone || state.isDropping || state.survey !== "done") return nothing(state);
-  const active = listTooMany(state);
-  if (active.length === 0) return nothing(state);
+  if (isDone || state.isDropping || state.survey !== "done") return withoutEffects(state);
+  const active = listActiveExclusive(state);
+  if (active.length === 0) return withoutEffects(state);
   // Nothing would start unmanaged resources again, and no peer takes them over.
   const left = listLeftHere(state, now);
   const given = active.filter((id) => !left.has(id));
-  if (given.length === 0) return nothing(state);
+  if (given.length === 0) return withoutEffects(state);
   const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state, now), now);
   const freed = withPlanDue({ ...state, arbitration, witness: noteLetGo(witness, now) });
   return giveUpResources(freed, given, now);
@@ -120,7 +121,7 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
     // A resource that is restarted in place also belongs to this node between stop and start.
-    hasOwn: listTooMany(state).length > 0 || state.walk !== null,
+    hasOwn: listActiveExclusive(state).length > 0 || state.walk !== null,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
   };

@@ -1,8 +1,8 @@
 /** A node without its peer lets go of the service, because the peer has it or may take it over. */
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { listTooMany } from "../operations/too-many.ts";
+import { listActiveExclusive } from "../operations/too-many.ts";
 import { listUnmanaged } from "../plan/ask-scheduler.ts";
 import type { AgentState, AgentStep } from "../state.ts";
 import { doubtPeer } from "./loss-of-peer.ts";
@@ -14,7 +14,7 @@ import { NOTHING_OWN } from "./own-at-loss.ts";
  */
 export function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {
   const unmanaged = listUnmanaged(state, now);
-  return listTooMany(state).filter((id) => !unmanaged.has(id));
+  return listActiveExclusive(state).filter((id) => !unmanaged.has(id));
 }
 
 /**

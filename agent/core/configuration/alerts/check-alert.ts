@@ -1,4 +1,4 @@
-import { shownValue } from "../../base/index.ts";
+import { shownValue } from "../../../../base/index.ts";
 import {
   ALERT_AGENTS,
   type Alert,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { canonicalJson } from "../../base/index.ts";
+import { canonicalJson } from "../../../../base/index.ts";
 import { type Change, type Cib, emptyCib, type OperationInput } from "../../model/index.ts";
 import { applyChanges, checkCib, descendsFrom, parseCib, stampOf } from "../index.ts";
 

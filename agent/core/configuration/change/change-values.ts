@@ -1,4 +1,4 @@
-import { parseBoolean } from "../../base/index.ts";
+import { parseBoolean } from "../../../../base/index.ts";
 import {
   type Assignments,
   type ChangeOf,

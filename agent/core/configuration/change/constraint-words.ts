@@ -1,6 +1,6 @@
 /** Parses the words of constraints as people write them, and reports invalid ones. */
 
-import { parseBoolean } from "../../base/index.ts";
+import { parseBoolean } from "../../../../base/index.ts";
 import {
   type Change,
   type Cib,

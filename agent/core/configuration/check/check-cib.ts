@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../base/index.ts";
+import { canonicalJson } from "../../../../base/index.ts";
 import {
   type Cib,
   type CibNode,

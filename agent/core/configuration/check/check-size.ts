@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../base/index.ts";
+import { canonicalJson } from "../../../../base/index.ts";
 import type { Problem } from "../../model/index.ts";
 
 /** Longest configuration, in characters of JSON: it must fit into one message to the peer. */

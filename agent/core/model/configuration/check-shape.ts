@@ -1,5 +1,5 @@
 /** Checks of values that come from outside, by their shapes. */
-import { quote } from "../../base/index.ts";
+import { quote } from "../../../../base/index.ts";
 import type { Problem } from "../names.ts";
 import type { Form, Shape } from "./shape.ts";
 

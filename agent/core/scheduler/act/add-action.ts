@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import type { NameValues } from "../../model/index.ts";
 import { type Binding, ORDER } from "../binding.ts";
 import { isClean, isPromotable, primitivesIn, quorumPolicy, topOf } from "../fact-questions.ts";

@@ -1,4 +1,4 @@
-import { compareText, sortedText } from "../../base/index.ts";
+import { compareText, sortedText } from "../../../../base/index.ts";
 import type { ActiveRole, NameValues } from "../../model/index.ts";
 import { isExcluded, namesOf, primitivesIn, renderRole } from "../fact-questions.ts";
 import type { Node, Resource } from "../facts.ts";

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import type { Assignment } from "../assignment.ts";
 import type { Facts, Resource } from "../facts.ts";
 import { beginOperations, type Operations } from "../operations.ts";

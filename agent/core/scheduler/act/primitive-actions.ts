@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../../../base/index.ts";
 import { ORDER } from "../binding.ts";
 import { currentNode, isMultiplyActive } from "../fact-questions.ts";
 import type { Copy, Migration, Node, Resource } from "../facts.ts";

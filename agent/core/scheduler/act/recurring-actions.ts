@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import { DEPENDS, NEEDS } from "../binding.ts";
 import { isConfigured, type OperationKey } from "../calls/operation-settings.ts";
 import { isClean, topOf } from "../fact-questions.ts";

@@ -160,8 +160,8 @@ function addShare(
   { of, spared }: Walk,
 ): Scores {
   const theirs = of(source).scores;
-  // Nodes that a resource avoids are no better for what keeps apart from it, unless it has a single
-  // node left: then the other one makes way.
+  // Anti-colocation ignores negative scores, unless the source has a single node left: then the
+  // other resource makes way.
   const ignoresAvoided = strength < 0 && theirs.filter(({ score }) => score >= 0).length !== 1;
   return scores.map((entry): Candidate => {
     const { node, score: before } = entry;

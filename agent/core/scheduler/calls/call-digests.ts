@@ -5,10 +5,10 @@ import {
   escapeXml,
   md5,
   sortedText,
-} from "../../base/index.ts";
+} from "../../../../base/index.ts";
 import {
   type NameValues,
-  type OperationOrder,
+  type OperationRequest,
   type ResourceAgentName,
   renderResourceAgentName,
 } from "../../model/index.ts";
@@ -42,7 +42,7 @@ export function digestSettings(
 }
 
 /** The same digest of a complete order. */
-export function digestOrder(order: OperationOrder): string {
+export function digestOrder(order: OperationRequest): string {
   return digestSettings(order, order);
 }
 

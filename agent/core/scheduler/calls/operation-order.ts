@@ -1,8 +1,8 @@
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import {
   type Cib,
   listPrimitives,
-  type OperationOrder,
+  type OperationRequest,
   type Primitive,
   type ResourceId,
 } from "../../model/index.ts";
@@ -28,7 +28,7 @@ export function buildOrder(
   resource: ResourceId,
   settings: OperationSettings,
   call: ResourceAgentCall,
-): OperationOrder {
+): OperationRequest {
   const { task, intervalMs, timeoutMs, checkLevel } = settings;
   return {
     resource,
@@ -53,7 +53,7 @@ export function planOperationOn(
   view: Viewpoint,
   id: ResourceId,
   what: PlannedOperation,
-): OperationOrder | null {
+): OperationRequest | null {
   return planFrom(sourceFor(view), id, what);
 }
 
@@ -62,7 +62,7 @@ export function planOperation(
   cib: Cib,
   id: ResourceId,
   what: PlannedOperation,
-): OperationOrder | null {
+): OperationRequest | null {
   return planFrom(sourceAt(cib, null), id, what);
 }
 
@@ -82,7 +82,7 @@ export function defineOrphan(id: ResourceId, { agent, parameters }: ResourceAgen
   return { kind: "primitive", id, agent, parameters, meta: {}, operations: [] };
 }
 
-function planFrom(source: Source, id: ResourceId, what: PlannedOperation): OperationOrder | null {
+function planFrom(source: Source, id: ResourceId, what: PlannedOperation): OperationRequest | null {
   const stopAs = typeof what === "object" ? what.stopAs : null;
   const configured = listPrimitives(source.cib).find((each) => each.id === id);
   const primitive = configured ?? (stopAs && defineOrphan(id, stopAs));

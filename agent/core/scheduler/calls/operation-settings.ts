@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../../../base/index.ts";
 import type { OnFail, OperationDefinition, Primitive } from "../../model/index.ts";
 import type { Copy, Facts, Resource } from "../facts.ts";
 import { ROLE, readRole } from "../role.ts";

@@ -1,4 +1,4 @@
-import { compareText } from "../../base/index.ts";
+import { compareText } from "../../../../base/index.ts";
 import type { NodeHistory, NodeState, ResourceHistory, SchedulerInput } from "../../model/index.ts";
 import { healthValues } from "../fact-questions.ts";
 import type { Node } from "../facts.ts";

@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../../../base/index.ts";
 import { KEPT_BY } from "../../model/index.ts";
 import { isDisabled, topOf, withParents } from "../fact-questions.ts";
 import type { Configured, Definition, Facts, Resource } from "../facts.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import type { FailureResponse } from "../calls/operation-settings.ts";
 import { isPromotable, topOf } from "../fact-questions.ts";
 import type { Demand, Entry, Facts, History, Node, Resource } from "../facts.ts";

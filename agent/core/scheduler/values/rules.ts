@@ -1,4 +1,4 @@
-import { assertNever, compareText } from "../../base/index.ts";
+import { assertNever, compareText } from "../../../../base/index.ts";
 import type { Condition, NameValues, ResourceAgentName, Rule } from "../../model/index.ts";
 import { addDuration, matchesDateSpec, parseTimeS } from "./calendar.ts";
 import { compareVersions, readWhole } from "./scalars.ts";

@@ -1,4 +1,4 @@
-import { compareText, parseBoolean, parseMs } from "../../base/index.ts";
+import { compareText, parseBoolean, parseMs } from "../../../../base/index.ts";
 import { INFINITY_SCORE, type NameValues } from "../../model/index.ts";
 
 /** Reads a yes or no as people write it; anything else gives `fallback`. */

@@ -1,4 +1,4 @@
-import { compareText, OCF_STATUS } from "../../../base/index.ts";
+import { compareText, OCF_STATUS } from "../../../../../base/index.ts";
 import type { OperationRecord, ResourceHistory } from "../../../model/index.ts";
 import { isProbe } from "../../calls/operation-settings.ts";
 import type { Entry, History, Node } from "../../facts.ts";

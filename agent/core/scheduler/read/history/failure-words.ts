@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../../../../base/index.ts";
 import {
   describeOutcome,
   type OperationOutcome,

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../../../../base/index.ts";
 import { isProbe } from "../../calls/operation-settings.ts";
 import type { Entry } from "../../facts.ts";
 import type { Draft } from "../../memo.ts";

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../../../../base/index.ts";
 import type { Entry, Node } from "../../facts.ts";
 import { ROLE } from "../../role.ts";
 import { nodeNamed, type Replay, setActive } from "../reading.ts";

@@ -1,4 +1,4 @@
-import { compareText, OCF_STATUS } from "../../../base/index.ts";
+import { compareText, OCF_STATUS } from "../../../../../base/index.ts";
 import type { OperationRecord, ResourceHistory, SchedulerInput } from "../../../model/index.ts";
 import type { ResourceAgentCall } from "../../calls/call-digests.ts";
 import { defineOrphan } from "../../calls/operation-order.ts";

@@ -1,4 +1,4 @@
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../../../../base/index.ts";
 import { isRedefined } from "../../calls/changed-calls.ts";
 import { type FailureResponse, isProbe, settleOperation } from "../../calls/operation-settings.ts";
 import { canFence, isClean, isPromotable } from "../../fact-questions.ts";

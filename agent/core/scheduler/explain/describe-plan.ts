@@ -1,8 +1,8 @@
-import { earliest } from "../../base/index.ts";
+import { earliest } from "../../../../base/index.ts";
 import type {
   ActionTask,
   NameValues,
-  OperationOrder,
+  OperationRequest,
   ResourceId,
   Transition,
 } from "../../model/index.ts";
@@ -139,7 +139,7 @@ function describeOrder(
   facts: Facts,
   action: Action,
   copy: Copy & { readonly id: ResourceId },
-): OperationOrder {
+): OperationRequest {
   const { task, migration } = action;
   const { resource, node, id } = copy;
   // A stop uses the agent and parameters of the start: a changed address must not stay behind.
@@ -147,7 +147,7 @@ function describeOrder(
   // A history of Pacemaker records the agent, but not the parameters.
   const isKnown = last && (resource.isOrphan || !facts.isForeign);
   const settings = settleOperation(facts, copy, action);
-  const order: Draft<OperationOrder> = buildOrder(
+  const order: Draft<OperationRequest> = buildOrder(
     id,
     settings,
     isKnown ? last : callOn(facts, copy),

@@ -1,7 +1,8 @@
 /** The XML output of `crm_mon`, valid against the schemas that Pacemaker publishes for it. */
-import { compareText } from "../../../agent/core/base/index.ts";
+
 import { readBoolean, readDurationMs, readText } from "../../../agent/core/configuration/index.ts";
 import type { FailureStatus, NodeStatus } from "../../../agent/core/model/index.ts";
+import { compareText } from "../../../base/index.ts";
 import { type XmlTree, xml, xmlUnlessEmpty } from "../../cib-xml/xml-text.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import { isShown } from "../../render/status/status-sections.ts";

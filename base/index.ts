@@ -1,4 +1,5 @@
 export { assert, assertNever, InvariantError } from "./assert.ts";
+export { editDistance } from "./edit-distance.ts";
 export { earlier, earliest, type Instant } from "./instant.ts";
 export { md5 } from "./md5.ts";
 export { OCF_STATUS } from "./ocf-status.ts";

@@ -2,7 +2,7 @@
  * `lbctl as NAME ARGUMENTS...`: emulates the Pacemaker, corosync or pcs command NAME, for the
  * scripts, exporters and checks that call it.
  */
-import { visibleLine } from "../../agent/core/base/index.ts";
+import { visibleLine } from "../../base/index.ts";
 import type { Session } from "../session.ts";
 import { CIBADMIN } from "./cibadmin.ts";
 import { CFGTOOL } from "./corosync-cfgtool.ts";

@@ -1,4 +1,4 @@
-import { sortedText } from "../../base/index.ts";
+import { sortedText } from "../../../../base/index.ts";
 import { INFINITY_SCORE, type PlaceCause, renderScore } from "../../model/index.ts";
 import { companyOf, listLacking } from "../assign/utilization.ts";
 import { type Assigned, isUsable, placesOf, scoreOn } from "../assignment.ts";

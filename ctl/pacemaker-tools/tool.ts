@@ -1,8 +1,8 @@
 /** The framework of `lbctl as NAME`: each emulated command describes its options as data. */
 
 import { Command, CommanderError } from "commander";
-import { oneLine, visibleLine } from "../../agent/core/base/index.ts";
 import { type ClusterStatus, RELEASE } from "../../agent/core/model/index.ts";
+import { oneLine, visibleLine } from "../../base/index.ts";
 import { CtlError, EXIT, systemCode } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
 import { inLines } from "../shown-facts.ts";

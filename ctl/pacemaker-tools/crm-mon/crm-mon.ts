@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
-import { escapeXml, hideSecrets } from "../../../agent/core/base/index.ts";
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
+import { escapeXml, hideSecrets } from "../../../base/index.ts";
 import { type XmlTree, xml } from "../../cib-xml/xml-text.ts";
 import { CtlError } from "../../ctl-error.ts";
 import { renderMonLine } from "../../render/status/render-mon.ts";

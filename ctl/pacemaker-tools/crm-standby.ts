@@ -1,4 +1,4 @@
-import { parseBoolean } from "../../agent/core/base/index.ts";
+import { parseBoolean } from "../../base/index.ts";
 import type { Session } from "../session.ts";
 import { badUsage, COMMON_OPTIONS, type Given, notFound, runAsWords, type Tool } from "./tool.ts";
 
