@@ -1,58 +1,113 @@
 #!/usr/bin/env bash
-# Sets up, checks, and runs every test but the long simulations. Arguments go to mocha, such as
-# `--grep WORDS`. The last line is `N passed, N failed`; the check counts as one of them.
+# Runs tiers of tests: scripts/test.sh TIER... [ARGUMENT OF MOCHA]..., such as `--grep WORDS`.
+#   quick  needs Node.js alone: every test that is in no other tier, and the check unless mocha has
+#          arguments. The check counts as one test.
+#   host   needs root or system packages: *.host.test.ts, test/conformance, test/packaging
+#   lab    makes hosts of namespaces: test/pair, test/examples, test/lab
+# The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
-bash scripts/setup.sh test || exit $?
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
+
+tiers=" "
+while [[ ${1:-} =~ ^(quick|host|lab)$ ]]; do tiers+="$1 " && shift; done
+wants() { [[ $tiers == *" $1 "* ]]; }
+if [ "$tiers" = " " ]; then
+  printf 'test: tier "%s": expected quick, host or lab\n' "${1:-}" >&2
+  exit 2
+fi
+mocha_arguments=("$@")
+if [ "$tiers" = " quick " ]; then purpose=sim; else purpose=test; fi
+bash scripts/setup.sh "$purpose" || exit $?
+
+marked='**/*.host.test.ts'
+host_folders='test/{conformance,packaging}/**/*.test.ts'
+lab_folders='test/{pair,examples,lab}/**/*.test.ts'
+# All the commands that a quick test may call, beside Node.js.
+basic_tools=(sh bash env cat chmod cp echo false grep head ln ls mkdir mkfifo mv nice rm sed sleep
+  tail timeout touch tr true wc dirname basename readlink)
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 passed=0 failed=0
-if bash scripts/check.sh --no-tests; then passed=1; else failed=1; fi
 
-# Tests that take a folder of outside material find it here; without it they have none to run on.
 if [ -z "${LB_SHARED:-}" ] && [ -d ../shared ]; then
   LB_SHARED=$(readlink -f ../shared)
   export LB_SHARED
 fi
 
-# Each part has a session of its own: Linux shares the processors among sessions first, so a long
-# computation of one part does not hold up the processes with deadlines of another.
+# part NAME COMMAND...: begins a run of mocha. Each has a session of its own: Linux shares the
+# processors among sessions first, so a long computation of one part does not hold up the processes
+# with deadlines of another.
+parts=()
 declare -A pid_of
 trap 'kill -- "${pid_of[@]/#/-}" 2>/dev/null; exit 130' INT TERM HUP
-begin_part() {
+part() {
   local name=$1
   shift
   LB_TEST_COUNTS=$folder/$name.counts LB_TEST_FAILURES=$folder/$name.failures \
-    setsid node_modules/.bin/mocha --reporter scripts/reporter.cjs "$@" &
+    setsid "$@" --reporter scripts/reporter.cjs "${mocha_arguments[@]}" &
   pid_of[$name]=$!
+  parts+=("$name")
 }
-add_part() {
-  local name=$1 status=$2 tests_passed=0 tests_failed=0
-  if read -r tests_passed tests_failed <"$folder/$name.counts"; then
-    passed=$((passed + tests_passed)) failed=$((failed + tests_failed))
-  fi 2>/dev/null
-  # mocha that ends without its counts, or badly with none failed, has not run the tests.
-  if [ "$status" -ne 0 ] && [ "$tests_failed" -eq 0 ]; then failed=$((failed + 1)); fi
+# The same for a part that is shown when it has ended, so that lines do not mix.
+beside() { part "$@" >"$folder/$1.said" 2>&1; }
+
+finish_parts() {
+  local name status tests_passed tests_failed
+  for name in "${parts[@]}"; do
+    wait "${pid_of[$name]}"
+    status=$? tests_passed=0 tests_failed=0
+    unset "pid_of[$name]"
+    cat "$folder/$name.said" 2>/dev/null
+    if read -r tests_passed tests_failed <"$folder/$name.counts"; then
+      passed=$((passed + tests_passed)) failed=$((failed + tests_failed))
+    fi 2>/dev/null
+    # mocha that ends without its counts, or badly with none failed, has not run the tests.
+    if [ "$status" -ne 0 ] && [ "$tests_failed" -eq 0 ]; then failed=$((failed + 1)); fi
+  done
+  parts=()
 }
-# Tests with a pair wait most of their time: several run at once, and the others beside them.
-with_a_pair='test/{pair,examples,lab}/**/*.test.ts'
-# The seeds are one file that takes minutes: among the others it would begin last.
-seeds=test/sim/seeds.test.ts
-beside() { begin_part "$@" >"$folder/$1.said" 2>&1; }
-beside seeds "$@" "$seeds"
-# One file at a time in each: some run real processes with deadlines, and need a processor.
-beside programs "$@" '{agent,base,cockpit,ctl,proto,xml}/**/*.test.ts'
-beside others "$@" --ignore "$with_a_pair" --ignore "$seeds" '{resource-agents,test}/**/*.test.ts'
-begin_part pairs --parallel --jobs 3 "$@" "$with_a_pair"
-wait "${pid_of[pairs]}"
-add_part pairs $?
-for name in programs others seeds; do
-  wait "${pid_of[$name]}"
-  add_part "$name" $?
-  cat "$folder/$name.said"
-done
+
+# Quick tests get no more than they may need, so that one in the wrong tier fails on every machine:
+# the basic tools, and in place of root a user without privileges, where the kernel allows it.
+run_quick() {
+  local tool path
+  mkdir "$folder/tools"
+  ln -s "$(node -p process.execPath)" "$folder/tools/node"
+  for tool in "${basic_tools[@]}"; do
+    if path=$(type -P "$tool"); then ln -s "$path" "$folder/tools/"; fi
+  done
+  local mocha=(env "PATH=$folder/tools" node_modules/.bin/mocha)
+  local as_nobody=(unshare --user --map-user=65534 --map-group=65534)
+  if [ "$EUID" -eq 0 ] && "${as_nobody[@]}" node -e 'fs.accessSync(".", 2)' 2>/dev/null; then
+    mocha=("${as_nobody[@]}" "${mocha[@]}")
+  fi
+  mocha+=(--ignore "$marked" --ignore "$host_folders" --ignore "$lab_folders")
+  beside agent "${mocha[@]}" '{agent,base,proto,xml}/**/*.test.ts'
+  beside ctl "${mocha[@]}" '{cockpit,ctl}/**/*.test.ts'
+  beside others "${mocha[@]}" '{resource-agents,test}/**/*.test.ts'
+  if [ "${#mocha_arguments[@]}" -eq 0 ]; then
+    if bash scripts/check.sh --no-tests; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
+  fi
+  finish_parts
+}
+
+# Most of these wait most of their time, so both tiers run at once.
+run_host_and_lab() {
+  local mocha=(node_modules/.bin/mocha --timeout 600000)
+  if wants lab; then part pairs "${mocha[@]}" --parallel --jobs 3 "$lab_folders"; fi
+  if wants host; then
+    # One file at a time in each: some run real processes with deadlines, and need a processor.
+    beside marked "${mocha[@]}" --ignore 'test/**' --ignore 'node_modules/**' "$marked"
+    beside computing "${mocha[@]}" --ignore "$host_folders" --ignore "$lab_folders" "test/$marked"
+    beside folders "${mocha[@]}" "$host_folders"
+  fi
+  finish_parts
+}
+
+if wants quick; then run_quick; fi
+run_host_and_lab
 # Last, where also the end of a long log shows them.
 cat "$folder"/*.failures 2>/dev/null
 printf '%d passed, %d failed\n' "$passed" "$failed"

@@ -128,7 +128,7 @@ export function checkFileNames(files: readonly SourceFile[]): readonly Finding[]
     const first = seen.get(key);
     seen.set(key, first ?? file.path);
     const problems = [
-      /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.test|\.long|\.d)?\.ts$/.test(base) ? "" : "not kebab-case",
+      /^[a-z0-9]+(?:-[a-z0-9]+)*(?:(?:\.host)?\.test|\.d)?\.ts$/.test(base) ? "" : "not kebab-case",
       emptyWord(file.path),
       top === undefined || base === "index.ts" || first === undefined ? "" : `same as ${first}`,
     ];
@@ -139,7 +139,7 @@ export function checkFileNames(files: readonly SourceFile[]): readonly Finding[]
 }
 
 function emptyWord(path: string): string {
-  const words = path.replace(/(?:\.test|\.long|\.d)?\.ts$/, "").split(/[/-]/);
+  const words = path.replace(/(?:(?:\.host)?\.test|\.d)?\.ts$/, "").split(/[/-]/);
   const found = words.find((word) => EMPTY_WORDS.includes(word));
   return found === undefined ? "" : `"${found}" says nothing`;
 }

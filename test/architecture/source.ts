@@ -44,7 +44,7 @@ export function readSources(root: string, folders: readonly string[]): readonly 
 
 /** True for tests, which may use what the code beside them may not. */
 export function isTest(file: SourceFile): boolean {
-  return /\.(test|long)\.ts$/.test(file.path);
+  return file.path.endsWith(".test.ts");
 }
 
 /** A finding at an offset of the file's text. */

@@ -24,7 +24,7 @@ const MAY_USE: Readonly<Record<string, readonly string[]>> = {
   assign: [],
   act: ["values", "calls"],
   order: ["act"],
-  words: ["calls", "assign", "order"],
+  explain: ["calls", "assign", "order"],
 };
 
 /** Makes every later change of a value, or of anything that it refers to, throw. */
