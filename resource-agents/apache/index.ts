@@ -5,9 +5,12 @@ import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from ".
 import { failed, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { checkInstalled } from "../server-process/installed.ts";
-import { RESERVE_MS } from "../server-process/processes/end-processes.ts";
-import { awaitServing, DEEP_CHECK_LEVEL, serverAgent } from "../server-process/server-agent.ts";
-import { withGroups } from "../web-checks/index.ts";
+import {
+  DEEP_CHECK_LEVEL,
+  monitorServer,
+  type ServerKind,
+  serverAgent,
+} from "../server-process/server-agent.ts";
 import { checkDeep, explainStatus, findServerDeep, readServerChecks } from "./check-server.ts";
 import { APACHE_METADATA } from "./metadata.ts";
 import { findServerProcesses } from "./processes.ts";
@@ -20,24 +23,37 @@ import { makeRunFolders, startServer, testConfig } from "./start-server.ts";
 import { findStatusPlace } from "./status-page.ts";
 import { stopServer } from "./stop-server.ts";
 
-/** The resource agent for an Apache httpd server. */
-export const APACHE_AGENT: ResourceAgent = serverAgent({
+const APACHE: ServerKind<ApacheSettings, Server> = {
+  name: "httpd",
+  showConfig: ({ configFile }) => configFile,
   metadata: APACHE_METADATA,
   readSettings: readApacheSettings,
   findParent,
+  // Only a status page that was not given has to be looked for in the configuration.
+  describeToMonitor: async (context, settings) =>
+    settings.statusUrl === null
+      ? describeServer(context, settings)
+      : describeKnownServer(context, settings),
+  findProcesses: ({ settings }) => findServerProcesses(settings),
+  explainServing: explainStatus,
+  statusUrlOf: (server) => findStatusPlace(server).url,
+  checkDeep: (server, { endsAt }) => checkDeep(server, endsAt),
+  memberGroupsOf: ({ config }) => config?.facts.memberGroups ?? null,
   start: async (context, settings) => {
     const server = await describeInstalled(context, settings);
     return "status" in server ? server : startServer(server);
   },
   stop: (context, settings) => stopServer(describeKnownServer(context, settings)),
-  monitor,
   validate,
   reload,
   checkReadiness: checkServerReadiness,
   findDeep: async (context, settings) =>
     findServerDeep(await describeServer(context, settings, true)),
   listCompared: listServerCompared,
-});
+};
+
+/** The resource agent for an Apache httpd server. */
+export const APACHE_AGENT: ResourceAgent = serverAgent(APACHE);
 
 /** Describes the server and makes its run folders; a failure when it is not installed here. */
 async function describeInstalled(
@@ -58,31 +74,6 @@ async function withRunFolders(server: Server): Promise<Server> {
   const described = await describeServer(server.context, server.settings);
   await makeRunFolders(described);
   return described;
-}
-
-async function monitor(
-  context: ResourceAgentContext,
-  settings: ApacheSettings,
-): Promise<ResourceAgentResult> {
-  const endsAt = performance.now() + context.timeoutMs - RESERVE_MS;
-  if (findParent(settings) === null) {
-    return failed(OCF_STATUS.notRunning, `httpd of "${settings.configFile}": not running`);
-  }
-  // Only a status page that was not given has to be looked for in the configuration.
-  const isPageGiven = settings.statusUrl !== null;
-  const server = isPageGiven
-    ? describeKnownServer(context, settings)
-    : await describeServer(context, settings);
-  const failure = await awaitServing(explainStatus(server), {
-    context,
-    find: () => findServerProcesses(settings),
-    findParent: () => findParent(settings),
-    url: findStatusPlace(server).url,
-  });
-  if (failure !== null) return failure;
-  if (context.checkLevel < DEEP_CHECK_LEVEL) return SUCCEEDED;
-  const groups = server.config?.facts.memberGroups ?? null;
-  return withGroups(await checkDeep(server, endsAt), groups, { context, endsAt });
 }
 
 async function validate(
@@ -110,5 +101,5 @@ async function reload(
   const server = await describeInstalled(context, settings);
   if ("status" in server) return server;
   const reloaded = await reloadServer(server, parent);
-  return reloaded.status === OCF_STATUS.ok ? monitor(context, settings) : reloaded;
+  return reloaded.status === OCF_STATUS.ok ? monitorServer(APACHE, context, settings) : reloaded;
 }

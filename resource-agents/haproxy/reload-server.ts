@@ -1,17 +1,16 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { messageOf, OCF_STATUS } from "../../base/index.ts";
-import { failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
+import { failed, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
-import { deadlineOf, signalAll } from "../server-process/processes/end-processes.ts";
-import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
+import type { ReloadLook } from "../server-process/master-agent.ts";
+import type { ServerProcess } from "../server-process/processes/find-processes.ts";
 import { findProcessAge } from "../server-process/processes/process-age.ts";
 import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
 import { explainServing } from "./check-server.ts";
-import { findHaproxyProcesses, findMaster } from "./processes.ts";
-import { explainListening, type HaproxyServer, testHaproxyConfig } from "./server.ts";
+import { findHaproxyProcesses } from "./processes.ts";
+import { explainListening, type HaproxyServer } from "./server.ts";
 
 const NOT_RELOADED = "haproxy did not reload";
-const POLL_MS = 10;
 const PEERS_POLL_MS = 100;
 /** Part of the action's time that is kept for the reload itself while peers are waited for. */
 const RELOAD_MS = 5000;
@@ -19,24 +18,36 @@ const RELOAD_MS = 5000;
 const SERVES_WITHIN_MS = 3000;
 
 /**
- * Tests the configuration, waits until the server has learnt from its peers, saves the state of the
- * members to the configured file, tells the master to reload, and waits until the new worker
- * serves. The old one finishes its requests, so that none is lost.
+ * Waits until the server has learnt from its peers, and saves the state of the members to the
+ * configured file. The reload is over when a new worker serves.
  */
-export async function reloadHaproxy(server: HaproxyServer): Promise<ResourceAgentResult> {
-  const endsAt = deadlineOf(server.context);
-  const master = findMaster(server.settings);
-  if (master === null)
-    return failed(OCF_STATUS.notRunning, "haproxy: not running, nothing to reload");
-  const refusal = await testHaproxyConfig(server);
-  if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal.reason);
+export async function prepareReload(
+  server: HaproxyServer,
+  _master: ServerProcess,
+  endsAt: number,
+): Promise<ReloadLook> {
   await waitForPeers(server, endsAt - RELOAD_MS);
   await keepState(server);
-  const old = await workersOf(server);
-  signalAll([master], "SIGUSR2");
-  const problem = await untilReplaced(server, { master, old: new Set(old), endsAt });
-  if (problem === null) return SUCCEEDED;
-  return failed(OCF_STATUS.error, explainListening(server, problem));
+  const old = new Set(await workersOf(server));
+  const fail = (why: string) => failed(OCF_STATUS.error, explainListening(server, why));
+  let problem = `${NOT_RELOADED}: the old worker still serves`;
+  let failsAt = Number.POSITIVE_INFINITY;
+  return async () => {
+    const list = await listProcesses(server);
+    if (list !== null && list.failedReloads > 0 && list.workers.every((pid) => old.has(pid))) {
+      const why = "its master could not use the configuration, and keeps the old worker";
+      return fail(`${NOT_RELOADED}: ${why}`);
+    }
+    const workers = list?.workers ?? (await workersOf(server));
+    if (workers.some((pid) => !old.has(pid))) {
+      const explained = await explainServing(server);
+      if (explained === null) return SUCCEEDED;
+      // A new worker answers at once. A problem has to be reported before the next monitor fails.
+      failsAt = Math.min(failsAt, performance.now() + SERVES_WITHIN_MS);
+      problem = reloadedBut(explained);
+    }
+    return performance.now() >= failsAt ? fail(problem) : problem;
+  };
 }
 
 /**
@@ -87,39 +98,4 @@ async function workersOf(server: HaproxyServer): Promise<readonly number[]> {
   if (list !== null) return list.workers;
   const { parent, others } = findHaproxyProcesses(server.settings);
   return others.filter(({ parentPid }) => parentPid === parent?.pid).map(({ pid }) => pid);
-}
-
-interface Replacement {
-  readonly master: ServerProcess;
-  readonly old: ReadonlySet<number>;
-  readonly endsAt: number;
-}
-
-/** Null when a new worker serves; else the reason. */
-async function untilReplaced(
-  server: HaproxyServer,
-  { master, old, ...given }: Replacement,
-): Promise<string | null> {
-  const { context } = server;
-  let { endsAt } = given;
-  const notYet = `${NOT_RELOADED}: the old worker still serves`;
-  let problem = notYet;
-  for (;;) {
-    if (!isAlive(master)) return `${NOT_RELOADED}: its master has ended`;
-    const list = await listProcesses(server);
-    if (list !== null && list.failedReloads > 0 && list.workers.every((pid) => old.has(pid))) {
-      const why = "its master could not use the configuration, and keeps the old worker";
-      return `${NOT_RELOADED}: ${why}`;
-    }
-    const workers = list?.workers ?? (await workersOf(server));
-    if (workers.some((pid) => !old.has(pid))) {
-      const explained = await explainServing(server);
-      if (explained === null) return null;
-      // A new worker answers at once. A problem has to be reported before the next monitor fails.
-      if (problem === notYet) endsAt = Math.min(endsAt, performance.now() + SERVES_WITHIN_MS);
-      problem = reloadedBut(explained);
-    }
-    if (context.signal.aborted || performance.now() >= endsAt) return problem;
-    await context.wait(POLL_MS);
-  }
 }

@@ -5,6 +5,7 @@ import { isDone } from "../contract.ts";
 import { readText } from "../host-checks/index.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
+import type { Refusal } from "../server-process/master-agent.ts";
 import { makeFolder } from "../server-process/processes/run-files.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
 import { findHaproxyProcesses, findMaster, masterSocketOf } from "./processes.ts";
@@ -43,7 +44,7 @@ export function describeHaproxy(
  * The arguments that start the server: a master in the background, with its own socket if this
  * release supports one. With `-c` appended they test the same configuration.
  */
-export async function serverWords({ context, settings }: HaproxyServer): Promise<string[]> {
+async function serverWords({ context, settings }: HaproxyServer): Promise<string[]> {
   const { options, pidFile, binary } = settings;
   const socket = masterSocketPath(context, settings);
   const version = await readServerVersion(context, binary, "-vv");
@@ -65,16 +66,12 @@ export function masterSocket(server: HaproxyServer): string | null {
   return masterSocketOf(readText(`/proc/${master.pid}/cmdline`).split("\0"));
 }
 
-/** Makes the folders that a boot empties and that the distribution's unit would have made. */
-export function makeRunFolders({ context, settings, config }: HaproxyServer): void {
+/** Makes the folders that a boot empties and the unit would have made. Gives the arguments. */
+export function prepareStart(server: HaproxyServer): Promise<string[]> {
+  const { context, settings, config } = server;
   const paths = [settings.pidFile, ...config.statsSockets, masterSocketPath(context, settings)];
   for (const folder of new Set(paths.map((path) => dirname(path)))) makeFolder(context, folder);
-}
-
-/** The server's refusal of its configuration; `isLate`: it gave no answer in time. */
-export interface Refusal {
-  readonly reason: string;
-  readonly isLate: boolean;
+  return serverWords(server);
 }
 
 /** Tests the configuration: null when the server accepts it. */
@@ -83,7 +80,7 @@ export async function testHaproxyConfig(server: HaproxyServer): Promise<Refusal 
   const version = await readServerVersion(context, settings.binary, "-vv");
   if (version !== null && !isAtLeast(version, ...MASTER_SINCE)) {
     const reason = `binary "${settings.binary}": ${version.text}, expected 1.8 or newer`;
-    return { reason, isLate: false };
+    return { reason };
   }
   const words = [...(await serverWords(server)), "-c"];
   const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);

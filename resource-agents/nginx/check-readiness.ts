@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
-import { blocks } from "../contract.ts";
+import { blocks, warns } from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -9,7 +9,7 @@ import {
 } from "../host-checks/index.ts";
 import { checkLogs } from "../server-process/check-logs.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
-import { verifyWith, withFile } from "../server-process/config-complaint.ts";
+import { verifyWith } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
 import { isConfigTest } from "./processes.ts";
 import { tcpListens } from "./read-config.ts";
@@ -51,12 +51,12 @@ async function checkConfig(server: NginxServer): Promise<ReadinessFinding[]> {
   const { settings, config } = server;
   const words = ["nginx", "-t", "-c", settings.configFile, ...settings.options];
   const remedy = verifyWith(words.map(shellWord));
-  const finding = (severity: "blocks" | "warns", told: string): ReadinessFinding[] => [
-    { severity, problem: withFile(settings.configFile, told), remedy },
-  ];
-  if (!config.isDaemon) return finding("blocks", `"daemon off", expected "daemon on" or nothing`);
+  if (!config.isDaemon) {
+    const problem = `${settings.configFile}: "daemon off", expected "daemon on" or nothing`;
+    return [blocks(problem, remedy)];
+  }
   const refusal = await testNginxConfig(server);
   // A missing address may come with the service; `checkPlaces` reports it.
   if (refusal === null || refusal.isAddressMissing) return [];
-  return finding(refusal.isLate ? "warns" : "blocks", refusal.reason);
+  return [(refusal.isLate ? warns : blocks)(refusal.reason, remedy)];
 }

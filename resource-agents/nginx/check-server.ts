@@ -21,7 +21,6 @@ import {
   readWebChecks,
   runChecksUntil,
   type WebChecksResult,
-  withGroups,
 } from "../web-checks/index.ts";
 import { findMaster } from "./processes.ts";
 import { hostOfListen, type Listen, tcpListens } from "./read-config.ts";
@@ -51,22 +50,18 @@ export async function explainServing(server: NginxServer): Promise<string | null
   return listen === null ? null : askWorker(listen, options);
 }
 
-/**
- * Runs the configured checks of level 10 and above. If pages fail, the members are probed too,
- * until `allAt` at the latest.
- */
+/** Runs the configured checks of level 10 and above; those of pages end at `endsAt`. */
 export async function checkDeeper(
   server: NginxServer,
-  ends: { readonly checksAt: number; readonly allAt: number },
+  endsAt: number,
 ): Promise<ResourceAgentResult> {
-  const { context, settings, config } = server;
-  const pages = await checkPages(server, ends.checksAt);
+  const { context, settings } = server;
+  const pages = await checkPages(server, endsAt);
   const isServing = pages.status === OCF_STATUS.ok || pages.status === OCF_STATUS.degraded;
   if (isServing && context.checkLevel >= LEVEL_EXTERNAL && settings.external30Command !== null) {
-    const external = await runExternal(server, settings.external30Command);
-    if (external !== null) return external;
+    return (await runExternal(server, settings.external30Command)) ?? pages;
   }
-  return withGroups(pages, config.memberGroups, { context, endsAt: ends.allAt });
+  return pages;
 }
 
 /** Finds the deep checks that fail on this host, whether the server runs here or not. */

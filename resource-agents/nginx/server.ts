@@ -1,8 +1,15 @@
 import { dirname } from "node:path";
-import type { CommandResult, ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { OCF_STATUS } from "../../base/index.ts";
+import {
+  type CommandResult,
+  failed,
+  isDone,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+} from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
-import { placeFirst } from "../server-process/config-complaint.ts";
+import { placeFirst, withFile } from "../server-process/config-complaint.ts";
+import type { Refusal } from "../server-process/master-agent.ts";
 import { makeFolder } from "../server-process/processes/run-files.ts";
 import { knownBuild, readBuild } from "./build.ts";
 import { findNginxProcesses } from "./processes.ts";
@@ -20,15 +27,6 @@ export interface NginxServer {
   readonly config: NginxConfig;
 }
 
-/** The server's refusal of its configuration. */
-export interface Refusal {
-  readonly reason: string;
-  /** True: only an address that is not on this host keeps it from starting. */
-  readonly isAddressMissing: boolean;
-  /** True: it gave no answer in time, which says nothing about the configuration. */
-  readonly isLate: boolean;
-}
-
 /** Describes the server, after asking its binary where it looks for its files. */
 export async function describeNginx(
   context: ResourceAgentContext,
@@ -39,16 +37,27 @@ export async function describeNginx(
 }
 
 /** Describes the server without a child process, for actions that must not wait for one. */
-export function describeKnownNginx(
+export async function describeKnownNginx(
   context: ResourceAgentContext,
   settings: NginxSettings,
-): NginxServer {
+): Promise<NginxServer> {
   return { context, settings, config: readNginxConfig(settings, knownBuild(settings.binary)) };
 }
 
 /** The command line arguments that select this server. */
-export function serverWords({ configFile, options }: NginxSettings): string[] {
+function serverWords({ configFile, options }: NginxSettings): string[] {
   return ["-c", configFile, ...options];
+}
+
+/** Makes the folder of the PID file. Gives the arguments of a start, or the reason against it. */
+export async function prepareStart(server: NginxServer): Promise<string[] | ResourceAgentResult> {
+  const { context, settings, config } = server;
+  if (!config.isDaemon) {
+    const reason = `${settings.configFile}: "daemon off", expected a server in the background`;
+    return failed(OCF_STATUS.notInstalled, reason);
+  }
+  makeFolder(context, dirname(config.pidFile));
+  return serverWords(settings);
 }
 
 /** All processes of the server, and those that a dead master left behind. */
@@ -67,8 +76,8 @@ export async function testNginxConfig(server: NginxServer): Promise<Refusal | nu
   const result = await context.run(settings.binary, words, { timeoutMs, environment });
   if (isDone(result)) return null;
   const reason = explainOutput(result);
-  const isAddressMissing = /bind\(\) to .* failed \(99:/.test(reason);
-  return { reason, isAddressMissing, isLate: result.kind === "timedOut" };
+  if (/bind\(\) to .* failed \(99:/.test(reason)) return { reason, isAddressMissing: true };
+  return { reason: withFile(settings.configFile, reason), isLate: result.kind === "timedOut" };
 }
 
 /** Puts the reasons why the server cannot listen here in front of its own complaint. */

@@ -20,8 +20,9 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { type AskedServer, answerOrStill } from "../web-checks/index.ts";
-import type { ServerProcess } from "./processes/find-processes.ts";
+import { answerOrStill, type MemberGroup, withGroups } from "../web-checks/index.ts";
+import { RESERVE_MS } from "./processes/end-processes.ts";
+import type { ServerProcess, ServerProcesses } from "./processes/find-processes.ts";
 import type { SettingsResult, WithSettings } from "./read-parameters.ts";
 import { MONITOR_PARAMETERS } from "./server-parameters.ts";
 
@@ -29,16 +30,34 @@ import { MONITOR_PARAMETERS } from "./server-parameters.ts";
 export const DEEP_CHECK_LEVEL = 10;
 
 /** One kind of server. Its functions are called only with parameters that were accepted. */
-export interface ServerKind<Settings> {
+export interface ServerKind<Settings, Server> {
+  /** For messages, such as `nginx`. */
+  readonly name: string;
+  /** The files of its configuration, for messages. */
+  readonly showConfig: (settings: Settings) => string;
   readonly metadata: ResourceAgentMetadata;
   /** Finds out what `readSettings` needs a child process for. `watches` does without it. */
   readonly prepare?: (context: ResourceAgentContext) => Promise<void>;
   readonly readSettings: (context: ResourceAgentContext) => SettingsResult<Settings>;
   /** The live parent process, or null. */
   readonly findParent: (settings: Settings) => ServerProcess | null;
+  /** Gathers what a monitor needs, without a child process where that is possible. */
+  readonly describeToMonitor: WithSettings<Settings, Server>;
+  /** All processes of the server, and those that a dead parent left behind. */
+  readonly findProcesses: (server: Server) => ServerProcesses;
+  /** Asks the server. Null when it serves, else what came instead. */
+  readonly explainServing: (server: Server) => Promise<string | null>;
+  /** The address at which it is asked; null: at a socket of this host. */
+  readonly statusUrlOf: (server: Server) => URL | null;
+  /** Runs the deep checks. `halfAt` and `endsAt` mark half and all of the monitor's time. */
+  readonly checkDeep: (
+    server: Server,
+    times: { readonly halfAt: number; readonly endsAt: number },
+  ) => Promise<ResourceAgentResult>;
+  /** Null: not known. */
+  readonly memberGroupsOf: (server: Server) => readonly MemberGroup[] | null;
   readonly start: WithSettings<Settings>;
   readonly stop: WithSettings<Settings>;
-  readonly monitor: WithSettings<Settings>;
   readonly validate: WithSettings<Settings>;
   /** Makes the running server read its configuration again. */
   readonly reload: WithSettings<Settings>;
@@ -48,7 +67,7 @@ export interface ServerKind<Settings> {
 }
 
 /** The resource agent for one kind of server. */
-export function serverAgent<Settings>(kind: ServerKind<Settings>): ResourceAgent {
+export function serverAgent<Settings, Server>(kind: ServerKind<Settings, Server>): ResourceAgent {
   const checked =
     <Result>(
       act: WithSettings<Settings, Result>,
@@ -65,7 +84,7 @@ export function serverAgent<Settings>(kind: ServerKind<Settings>): ResourceAgent
     metadata: kind.metadata,
     start: action(kind.start),
     stop: action(kind.stop),
-    monitor: action(kind.monitor),
+    monitor: action((context, settings) => monitorServer(kind, context, settings)),
     validate: action(kind.validate),
     reload: async () => SUCCEEDED,
     reloadService: action(kind.reload),
@@ -81,13 +100,28 @@ export function serverAgent<Settings>(kind: ServerKind<Settings>): ResourceAgent
   };
 }
 
-/** Waits for a server's answer to a monitor. Null when it serves, else the monitor's failure. */
-export async function awaitServing(
-  answer: Promise<string | null>,
-  server: AskedServer & { readonly findParent: () => ServerProcess | null },
-): Promise<ResourceAgentResult | null> {
-  const problem = await answerOrStill(answer, server);
-  if (problem === null) return null;
+/** Asks the server and, from level 10, runs its deep checks. If those fail, probes its members. */
+export async function monitorServer<Settings, Server>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+): Promise<ResourceAgentResult> {
+  const halfAt = performance.now() + context.timeoutMs / 2;
+  const endsAt = halfAt + context.timeoutMs / 2 - RESERVE_MS;
+  const isGone = (): boolean => kind.findParent(settings) === null;
+  if (isGone()) {
+    const reason = `${kind.name} of "${kind.showConfig(settings)}": not running`;
+    return failed(OCF_STATUS.notRunning, reason);
+  }
+  const server = await kind.describeToMonitor(context, settings);
+  const problem = await answerOrStill(kind.explainServing(server), {
+    context,
+    find: () => kind.findProcesses(server),
+    url: kind.statusUrlOf(server),
+  });
   // A server that ended while it was asked has stopped rather than failed.
-  return failed(server.findParent() === null ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
+  if (problem !== null) return failed(isGone() ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
+  if (context.checkLevel < DEEP_CHECK_LEVEL) return SUCCEEDED;
+  const result = await kind.checkDeep(server, { halfAt, endsAt });
+  return withGroups(result, kind.memberGroupsOf(server), { context, endsAt });
 }

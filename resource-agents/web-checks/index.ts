@@ -28,4 +28,4 @@ export {
   withoutCredentials,
 } from "./read-web-checks.ts";
 export { joinResults, runChecksUntil } from "./run-web-checks.ts";
-export { type AskedServer, answerOrStill } from "./standing-still.ts";
+export { answerOrStill } from "./standing-still.ts";

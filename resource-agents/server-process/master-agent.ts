@@ -1,0 +1,181 @@
+/** The actions of a server whose master process is driven by signals: nginx and HAProxy. */
+
+import { OCF_STATUS } from "../../base/index.ts";
+import {
+  type CommandResult,
+  failed,
+  isDone,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+} from "../contract.ts";
+import { checkInstalled, type NeededFiles } from "./installed.ts";
+import { deadlineOf, signalAll } from "./processes/end-processes.ts";
+import { endMaster } from "./processes/end-server.ts";
+import { isAlive, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
+import { removeForeignPidFile } from "./processes/run-files.ts";
+import { type ServerKind, serverAgent } from "./server-agent.ts";
+import { startUntilServing } from "./start-until-serving.ts";
+
+interface MasterSettings {
+  readonly binary: string;
+  readonly environment: Readonly<Record<string, string>>;
+  /** Longest time that requests may take to finish at a stop. */
+  readonly gracefulMs: number;
+}
+
+interface MasterServer<Settings = MasterSettings> {
+  readonly context: ResourceAgentContext;
+  readonly settings: Settings;
+}
+
+/** The server's refusal of its configuration. */
+export interface Refusal {
+  readonly reason: string;
+  /** True: only an address that is not on this host keeps it from starting. */
+  readonly isAddressMissing?: boolean;
+  /** True: it gave no answer in time, which says nothing about the configuration. */
+  readonly isLate?: boolean;
+}
+
+/** One look at a reload that is under way: its result, or the problem if the time ends now. */
+export type ReloadLook = () => Promise<ResourceAgentResult | string>;
+
+/** One kind of such a server. */
+export interface MasterKind<Settings, Server>
+  extends Omit<ServerKind<Settings, Server>, "start" | "stop" | "validate" | "reload"> {
+  readonly neededFiles: (settings: Settings) => NeededFiles;
+  readonly describe: (context: ResourceAgentContext, settings: Settings) => Promise<Server>;
+  /** The live master without its workers or, if there is none, its leftovers. */
+  readonly findMasterOrLeft: (server: Server) => ServerProcesses;
+  /** `errorLog` is null if the server logs to no file. */
+  readonly filesOf: (server: Server) => { pidFile: string; errorLog: string | null };
+  /** Makes the folders that a start needs. Gives the arguments, or the reason not to start. */
+  readonly prepareStart: (server: Server) => Promise<string[] | ResourceAgentResult>;
+  /** Null when the server accepts its configuration. */
+  readonly testConfig: (server: Server) => Promise<Refusal | null>;
+  /** The server's complaints in one line. */
+  readonly explainOutput: (result: CommandResult) => string;
+  /** Puts the reasons why the server cannot listen here in front of a complaint. */
+  readonly explainListening: (server: Server, complaint: string) => string;
+  /** Tells the master to finish its requests and end. */
+  readonly gracefulSignal: NodeJS.Signals;
+  readonly reloadSignal: NodeJS.Signals;
+  readonly reloadPollMs: number;
+  /** Does what must come before the signal of a reload, and notes the old workers. */
+  readonly prepareReload: (
+    server: Server,
+    master: ServerProcess,
+    endsAt: number,
+  ) => Promise<ReloadLook>;
+}
+
+/** The resource agent for one kind of such a server. */
+export function masterAgent<Settings extends MasterSettings, Server extends MasterServer<Settings>>(
+  kind: MasterKind<Settings, Server>,
+): ResourceAgent {
+  const ifInstalled =
+    (act: (kind: MasterKind<Settings, Server>, server: Server) => Promise<ResourceAgentResult>) =>
+    async (context: ResourceAgentContext, settings: Settings) =>
+      checkInstalled(kind.neededFiles(settings)) ??
+      act(kind, await kind.describe(context, settings));
+  return serverAgent({
+    ...kind,
+    start: ifInstalled(start),
+    stop: async (context, settings) => stop(kind, await kind.describe(context, settings)),
+    validate: ifInstalled(validate),
+    reload: ifInstalled(reload),
+  });
+}
+
+function start<Settings, Server extends MasterServer>(
+  kind: MasterKind<Settings, Server>,
+  server: Server,
+): Promise<ResourceAgentResult> {
+  return startUntilServing({
+    context: server.context,
+    name: kind.name,
+    parentWord: "master",
+    find: () => kind.findMasterOrLeft(server),
+    stop: () => stop(kind, server),
+    launch: () => launch(kind, server),
+    explain: () => kind.explainServing(server),
+    errorLog: kind.filesOf(server).errorLog,
+  });
+}
+
+async function launch<Settings, Server extends MasterServer>(
+  kind: MasterKind<Settings, Server>,
+  server: Server,
+): Promise<ResourceAgentResult | null> {
+  const { context, settings } = server;
+  const words = await kind.prepareStart(server);
+  if ("status" in words) return words;
+  removeForeignPidFile(context, kind.filesOf(server).pidFile);
+  const result = await context.run(settings.binary, words, { environment: settings.environment });
+  if (isDone(result)) return null;
+  // The test runs only after a failed start; it distinguishes a broken file from a port in use.
+  const refusal = await kind.testConfig(server);
+  if (refusal !== null && !refusal.isLate && !refusal.isAddressMissing) {
+    return failed(OCF_STATUS.notInstalled, refusal.reason);
+  }
+  const complaint = `${kind.name} did not start: ${kind.explainOutput(result)}`;
+  return failed(OCF_STATUS.error, kind.explainListening(server, complaint));
+}
+
+function stop<Settings, Server extends MasterServer>(
+  kind: MasterKind<Settings, Server>,
+  server: Server,
+): Promise<ResourceAgentResult> {
+  return endMaster(server.context, {
+    find: () => kind.findProcesses(server),
+    gracefulSignal: kind.gracefulSignal,
+    gracefulMs: server.settings.gracefulMs,
+    pidFile: kind.filesOf(server).pidFile,
+  });
+}
+
+async function validate<Settings, Server>(
+  kind: MasterKind<Settings, Server>,
+  server: Server,
+): Promise<ResourceAgentResult> {
+  const refusal = await kind.testConfig(server);
+  // A missing address may come with the service, and the file itself was parsed without errors.
+  if (refusal === null || refusal.isAddressMissing) return SUCCEEDED;
+  // Not "not configured", which would hold for both nodes: the other host's file may be good.
+  return failed(OCF_STATUS.notInstalled, refusal.reason);
+}
+
+/**
+ * Tests the configuration, tells the master to read it, and waits until workers with the new one
+ * serve. The old ones finish their requests, so that none is lost.
+ */
+async function reload<Settings, Server extends MasterServer<Settings>>(
+  kind: MasterKind<Settings, Server>,
+  server: Server,
+): Promise<ResourceAgentResult> {
+  const { context, settings } = server;
+  const endsAt = deadlineOf(context);
+  const master = kind.findParent(settings);
+  if (master === null) {
+    return failed(OCF_STATUS.notRunning, `${kind.name}: not running, nothing to reload`);
+  }
+  const explain = (problem: string): string => kind.explainListening(server, problem);
+  const refusal = await kind.testConfig(server);
+  if (refusal?.isAddressMissing) {
+    return failed(OCF_STATUS.error, `not reloaded: ${explain(refusal.reason)}`);
+  }
+  if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal.reason);
+  const look = await kind.prepareReload(server, master, endsAt);
+  signalAll([master], kind.reloadSignal);
+  while (isAlive(master)) {
+    const seen = await look();
+    if (typeof seen !== "string") return seen;
+    if (context.signal.aborted || performance.now() >= endsAt) {
+      return failed(OCF_STATUS.error, explain(seen));
+    }
+    await context.wait(kind.reloadPollMs);
+  }
+  return failed(OCF_STATUS.error, explain(`${kind.name} did not reload: its master has ended`));
+}
