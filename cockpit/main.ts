@@ -6,7 +6,8 @@ import { followPair } from "./live/follow-pair.ts";
 import { NO_FACTS } from "./live/pair-facts.ts";
 import { TaskRunner } from "./operate/run-task.ts";
 import { followTheme } from "./theme.ts";
-import { type Actions, type PageFacts, renderPage } from "./view/page.ts";
+import { type PageFacts, renderPage } from "./view/page.ts";
+import type { Actions } from "./view/task-dialog.ts";
 
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);

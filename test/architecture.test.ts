@@ -11,7 +11,11 @@ import {
   checkSyntax,
   checkTypeAssertions,
 } from "./architecture/checks.ts";
-import { checkImportTable, checkModulesAreClosed } from "./architecture/import-table.ts";
+import {
+  checkImportTable,
+  checkModulesAreClosed,
+  checkNoCircles,
+} from "./architecture/import-table.ts";
 import { type Finding, readSources } from "./architecture/source.ts";
 import { checkStateParts } from "./architecture/state-parts.ts";
 
@@ -27,13 +31,14 @@ const EXCEPTIONS: readonly Exception[] = [];
 const RULES = [
   { sentence: "a folder imports only what the import table allows", check: checkImportTable },
   { sentence: "a module is imported through its index.ts", check: checkModulesAreClosed },
+  { sentence: "no files import each other in a circle", check: checkNoCircles },
   { sentence: "the core is pure", check: checkCoreIsPure },
   { sentence: "no enum, namespace, default export, export * or non-null !", check: checkSyntax },
   { sentence: "no type assertion outside of base and wire", check: checkTypeAssertions },
   { sentence: "a file has at most 500 lines of at most 100 columns", check: checkSizes },
   { sentence: "file names are kebab-case, unique and say something", check: checkFileNames },
   { sentence: "a module's public names have doc comments", check: checkDocComments },
-  { sentence: "a part of the agent's state is written by its own folder", check: checkStateParts },
+  { sentence: "a part of the agent's state has one writer", check: checkStateParts },
 ] as const;
 
 suite("architecture", () => {

@@ -2,23 +2,14 @@
 import { h, type JSX } from "preact";
 import { hostClock } from "../live/host-clock.ts";
 import type { PairFacts, PairStatus } from "../live/pair-facts.ts";
-import type { Task } from "../operate/list-tasks.ts";
 import type { OpenTask } from "../operate/run-task.ts";
 import { drawOutages } from "../outages/draw-outages.ts";
 import { drawPair } from "../picture/draw-pair.ts";
 import { viewPair } from "../picture/view-pair.ts";
 import { renderFindings, renderVerdict } from "./findings.ts";
 import { renderTasks } from "./task-buttons.ts";
-import { renderDialog } from "./task-dialog.ts";
+import { type Actions, renderDialog } from "./task-dialog.ts";
 import { renderTimeline } from "./timeline.ts";
-
-/** Actions that the user can take. */
-export interface Actions {
-  open(task: Task): void;
-  agree(): void;
-  stop(): void;
-  close(): void;
-}
 
 /** Everything that the page is made of. */
 export interface PageFacts {

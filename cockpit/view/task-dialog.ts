@@ -1,7 +1,7 @@
 /** The dialog that shows the plan of a command, asks for confirmation, and shows the result. */
 import { h, type JSX } from "preact";
+import type { Task } from "../operate/list-tasks.ts";
 import type { OpenTask } from "../operate/run-task.ts";
-import type { Actions } from "./page.ts";
 
 const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
   planning: "Checking what it would do…",
@@ -10,6 +10,14 @@ const TITLES: Readonly<Record<OpenTask["phase"], string>> = {
   done: "Done.",
   refused: "It failed:",
 };
+
+/** Actions that the user can take. */
+export interface Actions {
+  open(task: Task): void;
+  agree(): void;
+  stop(): void;
+  close(): void;
+}
 
 /** Renders the open task; Escape closes it, unless its command runs. */
 export function renderDialog(open: OpenTask, actions: Actions): JSX.Element {

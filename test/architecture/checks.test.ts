@@ -11,7 +11,7 @@ import {
   checkSyntax,
   checkTypeAssertions,
 } from "./checks.ts";
-import { checkImportTable, checkModulesAreClosed } from "./import-table.ts";
+import { checkImportTable, checkModulesAreClosed, checkNoCircles } from "./import-table.ts";
 import { type Finding, importsOf, type SourceFile, sourceFile } from "./source.ts";
 import { checkStateParts } from "./state-parts.ts";
 
@@ -38,6 +38,13 @@ const rows: readonly Row[] = [
   [checkImportTable, "agent/core/quorum/a.ts", 'import {\n  a,\n  b,\n} from "node:fs";', 1],
   [checkImportTable, "agent/core/quorum/a.test.ts", 'import assert from "node:assert/strict";', 0],
   [checkImportTable, "agent/core/quorum/a.test.ts", 'import a from "../history/index.ts";', 1],
+  [checkImportTable, "agent/core/agent/ring/a.ts", 'import { a } from "../queries/b.ts";', 0],
+  [checkImportTable, "agent/core/agent/ring/a.ts", 'import { a } from "../plan/b.ts";', 1],
+  [checkImportTable, "agent/core/agent/ring/a.ts", 'import { a } from "../step-agent.ts";', 1],
+  [checkImportTable, "agent/core/agent/ring/a.test.ts", 'import { a } from "../step-agent.ts";', 0],
+  [checkImportTable, "agent/core/agent/queries/a.ts", 'import { a } from "../updates/b.ts";', 1],
+  [checkImportTable, "agent/core/agent/dispatch/a.ts", 'import { a } from "../plan/b.ts";', 0],
+  [checkImportTable, "agent/core/agent/new/a.ts", 'import { a } from "../state/b.ts";', 1],
   [checkImportTable, "agent/core/agent/a.ts", 'import { a } from "../history/index.ts";', 0],
   [checkImportTable, "agent/core/agent/a.ts", 'import { a } from "../../wire/index.ts";', 1],
   [checkImportTable, "agent/core/quorum/a.ts", 'import { a } from "../agent/index.ts";', 1],
@@ -182,7 +189,7 @@ suite("architecture checks", () => {
     const part = "export interface RingPart {\n  readonly ring: { readonly seq: number };\n}";
     const count = (path: string, text: string): number =>
       checkStateParts([
-        sourceFile("agent/core/agent/ring/ring-part.ts", part),
+        sourceFile("agent/core/agent/state/ring-part.ts", part),
         sourceFile(`agent/core/agent/${path}`, text),
       ]).length;
     assert.equal(count("ring/a.ts", "const a = { ...state, ring };"), 0);
@@ -190,7 +197,22 @@ suite("architecture checks", () => {
     assert.equal(count("plan/a.ts", "const a = { ...b(state), c: { d }, ring: null };"), 1);
     assert.equal(count("plan/a.ts", "const a = { ring, seq: { ...b, seq: 1 } };"), 0);
     assert.equal(count("plan/a.ts", "function a(b: Bell) {\n  return { ...b, ring };\n}"), 0);
+    assert.equal(count("updates/ring-updates.ts", "const a = { ...state, ring };"), 0);
+    assert.equal(count("updates/plan-updates.ts", "const a = { ...state, ring };"), 1);
+    assert.equal(count("queries/a.ts", "const a = ask({ ...state, ring });"), 0);
+    assert.equal(count("queries/a.ts", "export function a(b: B): AgentState {\n}"), 1);
     assert.equal(count("plan/a.test.ts", "const a = { ...state, ring };"), 0);
+  });
+
+  test("a circle is found, also one of types, and two ways to one file are none", () => {
+    const count = (last: string): number =>
+      checkNoCircles([
+        sourceFile("ctl/a.ts", 'import { b } from "./b.ts";\nimport { c } from "./c.ts";'),
+        sourceFile("ctl/b.ts", 'export { c } from "./c.ts";'),
+        sourceFile("ctl/c.ts", last),
+      ]).length;
+    assert.equal(count(""), 0);
+    assert.equal(count('import type { A } from "./a.ts";'), 1);
   });
 
   test("a finding names the line", () => {

@@ -14,6 +14,7 @@ interface Row {
   readonly files: string;
   /** Prefixes of what may be imported besides the own folder and `base`, such as `library:`. */
   readonly mayImport: readonly string[];
+  readonly testsMayImport?: readonly string[];
 }
 
 const BASE = "base/";
@@ -39,11 +40,62 @@ const SHARED_BY_AGENTS = [
   "resource-agents/web-checks/",
 ];
 
+/** The modules of the core. Another one is a decision of the team, not of a commit. */
+const CORE_MODULES = [
+  "agent",
+  "arbitration",
+  "configuration", // Pure changes to the CIB and their validation.
+  "fencing",
+  "guard", // Decides when the heartbeat process may hold an address.
+  "history",
+  "journal", // The course of events, from both nodes.
+  "inspection", // Compares what should be the same on both nodes.
+  "membership",
+  "messaging", // Ordered messages between the two members of one ring.
+  "model",
+  "quorum",
+  "replication",
+  "scheduler",
+  "transition",
+  "witness", // Picks the node that may serve when they do not hear each other.
+];
+
+const AGENT = "agent/core/agent/";
+
+/**
+ * The layers of the agent, lowest first. A folder may import those of lower layers, and none of its
+ * own layer. docs/architecture.md says what belongs where.
+ */
+const AGENT_LAYERS = [
+  ["state"],
+  ["queries"],
+  ["status", "updates"],
+  ["operations"],
+  ["alerts", "changes", "checks", "drill", "fencing", "plan", "ring", "takeover"],
+  ["dispatch"],
+];
+
+const AGENT_ROWS = AGENT_LAYERS.flatMap((layer, height): readonly Row[] => {
+  const below = AGENT_LAYERS.slice(0, height).flatMap((names) =>
+    names.map((name) => `${AGENT}${name}/`),
+  );
+  const modules = CORE_MODULES.filter((name) => name !== "agent").map((name) => `${CORE}${name}/`);
+  // A test of a part may drive it through the whole step.
+  const testsMayImport = [AGENT];
+  return layer.map((name) => ({
+    files: `${AGENT}${name}/`,
+    mayImport: [...modules, ...below],
+    testsMayImport,
+  }));
+});
+
 const IMPORT_TABLE: readonly Row[] = [
   { files: BASE, mayImport: [] },
   { files: MODEL, mayImport: [] },
-  // Composes the modules into one step; a folder, because a single file would be too long.
-  { files: "agent/core/agent/", mayImport: [CORE] },
+  ...AGENT_ROWS,
+  // A new folder needs its place in a layer.
+  { files: `${AGENT}*/`, mayImport: [] },
+  { files: AGENT, mayImport: [CORE] },
   { files: "agent/core/*/", mayImport: [MODEL] },
   { files: CORE, mayImport: [CORE] },
   { files: PORTS, mayImport: [MODEL] },
@@ -121,26 +173,6 @@ const IMPORT_TABLE: readonly Row[] = [
 /** Imports that a test may have besides those of its row: testing tools and shared helpers. */
 const TESTS_MAY_IMPORT = ["node:", "library:mocha", "library:fast-check", "test/"];
 
-/** The modules of the core. Another one is a decision of the team, not of a commit. */
-const CORE_MODULES = [
-  "agent",
-  "arbitration",
-  "configuration", // Pure changes to the CIB and their validation.
-  "fencing",
-  "guard", // Decides when the heartbeat process may hold an address.
-  "history",
-  "journal", // The course of events, from both nodes.
-  "inspection", // Compares what should be the same on both nodes.
-  "membership",
-  "messaging", // Ordered messages between the two members of one ring.
-  "model",
-  "quorum",
-  "replication",
-  "scheduler",
-  "transition",
-  "witness", // Picks the node that may serve when they do not hear each other.
-];
-
 /** Folders whose files other than `index.ts` are private to them. */
 const MODULES = /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|base|xml)\//;
 
@@ -151,7 +183,7 @@ export function checkImportTable(files: readonly SourceFile[]): readonly Finding
       (each) => each !== null,
     );
     if (row === undefined || row === null) return [];
-    const forTests = isTest(file) ? TESTS_MAY_IMPORT : [];
+    const forTests = isTest(file) ? [...TESTS_MAY_IMPORT, ...(row.testsMayImport ?? [])] : [];
     const allowed = [row.folder, BASE, ...row.mayImport, ...forTests];
     return importsOf(file)
       .filter(({ target }) => !allowed.some((prefix) => matches(target, prefix)))
@@ -159,17 +191,32 @@ export function checkImportTable(files: readonly SourceFile[]): readonly Finding
   });
 }
 
+/** Imports that close a circle of files of the product, also those of types alone. */
+export function checkNoCircles(files: readonly SourceFile[]): readonly Finding[] {
+  const product = files.filter(({ path }) => !path.startsWith("test/"));
+  const byPath = new Map(product.map((file) => [file.path, file]));
+  const done = new Set<string>();
+  const visit = (file: SourceFile | undefined, before: readonly string[]): readonly Finding[] => {
+    if (file === undefined || done.has(file.path)) return [];
+    done.add(file.path);
+    const way = [...before, file.path];
+    return importsOf(file).flatMap((each) => {
+      const index = way.indexOf(each.target);
+      if (index < 0) return visit(byPath.get(each.target), way);
+      return [report(file, each, `circle: ${[...way.slice(index), each.target].join(" → ")}`)];
+    });
+  };
+  return product.flatMap((file) => visit(file, []));
+}
+
 function matches(target: string, prefix: string): boolean {
   const isPrefix = prefix.endsWith("/") || prefix.endsWith(":");
   return isPrefix ? target.startsWith(prefix) : target === prefix;
 }
 
-function ownFolder(
-  path: string,
-  row: Row,
-): { readonly folder: string; readonly mayImport: readonly string[] } | null {
+function ownFolder(path: string, row: Row): (Row & { readonly folder: string }) | null {
   const match = new RegExp(`^${row.files.replace("*", "[^/]+")}`).exec(path);
-  return match === null ? null : { folder: match[0], mayImport: row.mayImport };
+  return match === null ? null : { ...row, folder: match[0] };
 }
 
 function report(file: SourceFile, { offset }: Import, message: string): Finding {

@@ -1,32 +1,48 @@
-// Ownership of the agent's state: only the folder that declares a part may write it.
+// Ownership of the agent's state: each part has one writer, and queries write nothing.
 
 import { posix } from "node:path";
 
-import { depths, type Finding, findingAt, isTest, type SourceFile } from "./source.ts";
+import { depths, type Finding, findInCode, findingAt, isTest, type SourceFile } from "./source.ts";
 
 const AGENT = "agent/core/agent";
-/** `export interface RingPart {`, or the state itself, whose own members belong to no folder. */
+/** `export interface RingPart {`, or the state itself, whose own members belong to `effects.ts`. */
 const PART = /\bexport\s+interface\s+(?:\w+Part|AgentState)\b[^{]*\{/g;
+const READ_ONLY = /^agent\/core\/agent\/(?:queries|status)\//;
+const EXPORTS_STATE = /^export function(?:(?!\{\n)[^;])*\): Agent(?:State|Step)\b/gm;
 const MEMBER = /\breadonly\s+(\w+)\??:/g;
 
 /**
- * Copies of the state, `{ ...state, cib }`, that change a member of a part of another folder. What
- * is written in two steps, first into an object and then from it, is not found.
+ * Copies of the state, `{ ...state, cib }`, that change a member of another part. What is written
+ * in two steps, first into an object and then from it, is not found. A query may make such a copy
+ * to ask "what if", but cannot hand it out.
  */
 export function checkStateParts(files: readonly SourceFile[]): readonly Finding[] {
   const own = files.filter((file) => file.path.startsWith(`${AGENT}/`) && !isTest(file));
   const owners = new Map(own.flatMap(membersOf));
-  return own.flatMap((file) =>
-    copiesIn(file).flatMap(({ name, offset }) => {
+  return own.flatMap((file) => {
+    if (READ_ONLY.test(file.path)) {
+      return findInCode(file, EXPORTS_STATE, {
+        rule: "parts",
+        message: "a query returns no state",
+      });
+    }
+    return copiesIn(file).flatMap(({ name, offset }) => {
       const owner = owners.get(name);
-      if (owner === undefined || owner === posix.dirname(file.path)) return [];
-      const message = `${name} belongs to ${owner}: call a function of that folder`;
+      if (owner === undefined || owner === partOf(file)) return [];
+      const message = `${name} belongs to ${owner}: call a function of that part`;
       return [findingAt(file, offset, { rule: "parts", message })];
-    }),
-  );
+    });
+  });
 }
 
-/** The members of the parts in this file, with the folder that they belong to. */
+/** `ring` for `state/ring-part.ts`, `updates/ring-updates.ts` and all files in `ring/`. */
+function partOf({ path }: SourceFile): string {
+  if (/\/(?:state\/agent-state|updates\/effects)\.ts$/.test(path)) return "effects";
+  const named = /\/(?:state\/(\w+)-part|updates\/(\w+)-updates)\.ts$/.exec(path);
+  return named?.[1] ?? named?.[2] ?? posix.basename(posix.dirname(path));
+}
+
+/** The members of the parts in this file, with the name of their part. */
 function membersOf(file: SourceFile): readonly (readonly [string, string])[] {
   const depth = depths(file.code);
   return [...file.code.matchAll(PART)].flatMap((match) => {
@@ -35,7 +51,7 @@ function membersOf(file: SourceFile): readonly (readonly [string, string])[] {
     const end = file.code.indexOf("\n}", begin);
     return [...file.code.slice(begin, end).matchAll(MEMBER)]
       .filter(({ index }) => depth[begin + index] === inside)
-      .map(([, name = ""]) => [name, posix.dirname(file.path)] as const);
+      .map(([, name = ""]) => [name, partOf(file)] as const);
   });
 }
 

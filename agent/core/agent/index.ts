@@ -8,20 +8,21 @@ export {
   stepAlerts,
 } from "./alerts/step-alerts.ts";
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
-export { wayToPeer } from "./checks/closed-ports.ts";
+export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
+export { runsEverywhere } from "./queries/clone-instances.ts";
+export { wayToPeer } from "./queries/closed-ports.ts";
 export {
   inspectedResources,
   isStoppedHere,
   isWorkUnderWay,
   listDifferingFiles,
   restingResources,
-} from "./checks/inspect.ts";
-export { runsEverywhere } from "./checks/runs-everywhere.ts";
+} from "./queries/inspected.ts";
 export { hasSameStrayGrounds } from "./ring/stray-address.ts";
-export { type AgentStart, type AgentState, initialAgent } from "./state.ts";
+export { type AgentState, initialAgent } from "./state/agent-state.ts";
+export type { AgentStart } from "./state/identity.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";
 export { describeStatus } from "./status/describe-status.ts";
 export { explainWarnings } from "./status/describe-warnings.ts";
 export { looksTheSame } from "./status/looks-the-same.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";
-export { mayRepairHere } from "./takeover/may-repair.ts";

@@ -1,9 +1,7 @@
 /**
- * The agent: one event in, a new state and the effects out. Each folder beside this file has a part
- * of the state, and the steps that change it: `ring` (membership), `takeover` (what a lost peer may
- * hold), `plan` (the scheduler's transitions), `operations` (what runs), `changes` (requests of
- * clients), `checks` (needs of resources, deep checks, slow servers), `fencing` and `drill`;
- * `status` describes the state to people.
+ * The agent: one event in, a new state and the effects out. `dispatch/` gives the event to the
+ * parts that it concerns. Then every part draws its conclusions, in the phases below.
+ * A pass looks at the state alone, and does nothing if nothing is due.
  */
 
 import { earliest, type Instant } from "../../../base/index.ts";
@@ -11,58 +9,103 @@ import { arbitrationDeadline } from "../arbitration/index.ts";
 import { fencingDeadline } from "../fencing/index.ts";
 import { nextDeadline as channelDeadline } from "../messaging/index.ts";
 import type { AgentEvent } from "../model/index.ts";
-import { finishAdopting } from "./changes/adopt-cib.ts";
-import { noteWrittenHere, settleCommits } from "./changes/commit.ts";
+import { settleCommits } from "./changes/commit.ts";
 import { takingBackDeadline } from "./changes/confirmation.ts";
 import { settleForwarded } from "./changes/forwarded-requests.ts";
 import { settleReload } from "./changes/reload.ts";
-import { acceptRequest } from "./changes/requests.ts";
-import { keepUnshared, listSetAside, settleLosses } from "./changes/unshared-changes.ts";
-import { answerChecks, settleChecks } from "./checks/check-now.ts";
-import {
-  acceptDeepLook,
-  acceptOperation,
-  deepDeadline,
-  settleDeepChecks,
-} from "./checks/deep-checks.ts";
-import {
-  acceptInspection,
-  closeQuestion,
-  noteClockSet,
-  shareInspection,
-} from "./checks/inspect.ts";
-import { acceptWaiting, settleSlow } from "./checks/slow-servers.ts";
-import { endTrial } from "./checks/try-monitor.ts";
+import { keepUnshared, settleLosses } from "./changes/unshared-changes.ts";
+import { settleChecks } from "./checks/check-now.ts";
+import { deepDeadline, settleDeepChecks } from "./checks/deep-checks.ts";
+import { shareInspection } from "./checks/inspect.ts";
+import { settleSlow } from "./checks/slow-servers.ts";
+import { acceptEvent } from "./dispatch/agent-events.ts";
+import { beginAction } from "./dispatch/run-task.ts";
 import { settleDrill } from "./drill/settle-drill.ts";
-import { dropEvent, inTurn, withoutEffects } from "./effects.ts";
-import { acceptFenceEnd, settleFencing } from "./fencing/fence-peer.ts";
+import { settleFencing } from "./fencing/fence-peer.ts";
 import { shareFencings } from "./fencing/fencing-records.ts";
 import { letGoDeadline, settleSelfFencing } from "./fencing/reset-host.ts";
-import { selfFencingDeadline } from "./fencing/self-fencing.ts";
 import { settleDrop } from "./operations/drop-resources.ts";
 import { settleKept } from "./operations/kept-resources.ts";
 import { settleStopping } from "./operations/stopping.ts";
 import { settleSurvey } from "./operations/survey.ts";
-import { withPlanDue } from "./plan/plan-again.ts";
 import { planDeadline, settlePlan } from "./plan/settle-plan.ts";
-import { countVotes } from "./ring/count-votes.ts";
-import { noteAddress, noteNic } from "./ring/down-nics.ts";
-import { acceptHeartbeat } from "./ring/heartbeat-events.ts";
+import { countVotes } from "./queries/ring-members.ts";
+import { selfFencingDeadline } from "./queries/self-fencing.ts";
+import { settleChannel } from "./ring/channel-packets.ts";
 import { greet, meetingDeadline, settleMeeting } from "./ring/meet.ts";
-import { acceptPacket } from "./ring/messages.ts";
 import { settleFacts } from "./ring/own-facts.ts";
 import { settlePauses } from "./ring/pauses.ts";
-import { settleChannel } from "./ring/send-message.ts";
-import { settleQuorum } from "./ring/settle-quorum.ts";
-import { acceptAddress } from "./ring/stray-address.ts";
-import type { AgentState, AgentStep } from "./state.ts";
+import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { reprobeAfterFailure } from "./takeover/lost-address.ts";
 import { ownLinkDeadline, settleOwnLink } from "./takeover/own-link.ts";
-import { acceptRival } from "./takeover/rival-owner.ts";
-import { acceptProbe, settleArbitration } from "./takeover/weigh-evidence.ts";
+import { settleQuorum } from "./takeover/settle-quorum.ts";
+import { settleArbitration } from "./takeover/weigh-evidence.ts";
 import { settleWithheld } from "./takeover/withheld.ts";
-import { acceptWitness, settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
+import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
+import { inTurn } from "./updates/effects.ts";
+
+type Pass = (state: AgentState, now: Instant) => AgentStep;
+
+/**
+ * What ends by itself. First, because the later phases wait for the survey and for a drop, and must
+ * go on in the step in which these end: no further event may come.
+ */
+const CATCH_UP: readonly Pass[] = [
+  settleDrill, // May set standby, or clean up: the plan below has to see that.
+  settleChannel, // Repeats old packets before this step sends new ones.
+  settleSurvey,
+  settleDrop,
+  settleMeeting,
+];
+
+/**
+ * Whether this node may keep what it has, and take over from a lost peer. Before the plan, which
+ * starts what this phase frees. Giving up comes before taking: a drop vetoes a takeover.
+ */
+const ARBITRATE: readonly Pass[] = [
+  settleOwnLink,
+  settleQuorum, // May begin the probes of a node that starts alone.
+  settleWitness, // Its consent is a condition of the next pass.
+  settleArbitration,
+  settleFencing, // Is due by the evidence of the pass before.
+];
+
+/** The rest of the scheduler's input, so that no plan is out of date as soon as it is made. */
+const UPDATE_INPUT: readonly Pass[] = [
+  greet, // Waits for an open commit, so it goes before the next one begins.
+  settleCommits,
+  settleDeepChecks,
+  settleSlow, // Looks at the history, in which the pass before may have recorded a result.
+];
+
+/** Starts and stops resources. Before all reports, because effects are performed in order. */
+const ACT: readonly Pass[] = [
+  (state, now) => settlePlan(state, now, beginAction),
+  settleReload,
+  settleStopping, // Leaves only if the plan has begun nothing more.
+];
+
+/** Tells clients, the network, the disk and the peer. Nothing here changes what was decided. */
+const REPORT: readonly Pass[] = [
+  settleForwarded,
+  settleAnnouncing,
+  settleChecks,
+  shareInspection,
+  keepUnshared,
+  settleLosses,
+  shareFencings,
+  settleKept,
+  settlePauses,
+  settleWithheld,
+];
+
+/**
+ * The watchdog and the tokens. Last, because the peer acts on them: they must follow from the final
+ * state of the step, such as a reset that the plan has ordered.
+ */
+const SIGNAL: readonly Pass[] = [settleSelfFencing, settleFacts];
+
+const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
 
 /**
  * Advances the agent by one event. `now` never goes back. Pure: the driver performs the effects.
@@ -70,35 +113,7 @@ import { acceptWitness, settleWitness, settleWitnessAt } from "./takeover/witnes
 export function stepAgent(state: AgentState, event: AgentEvent, now: Instant): AgentStep {
   return inTurn(state, [
     (next) => acceptEvent(next, event, now),
-    (next) => settleDrill(next, now),
-    (next) => settleChannel(next, now),
-    (next) => settleSurvey(next, now),
-    (next) => settleDrop(next, now),
-    (next) => settleMeeting(next, now),
-    (next) => settleOwnLink(next, now),
-    (next) => settleQuorum(next, now),
-    (next) => settleWitness(next, now),
-    (next) => settleArbitration(next, now),
-    (next) => settleFencing(next, now),
-    (next) => greet(next, now),
-    (next) => settleCommits(next, now),
-    (next) => settleDeepChecks(next, now),
-    settleSlow,
-    (next) => settlePlan(next, now),
-    (next) => settleReload(next, now),
-    (next) => settleStopping(next, now),
-    (next) => settleForwarded(next, now),
-    (next) => settleAnnouncing(next, now),
-    (next) => settleChecks(next, now),
-    (next) => shareInspection(next, now),
-    keepUnshared,
-    (next) => settleLosses(next, now),
-    (next) => shareFencings(next, now),
-    (next) => settleKept(next, now),
-    (next) => settlePauses(next, now),
-    (next) => settleWithheld(next, now),
-    (next) => settleSelfFencing(next, now),
-    (next) => settleFacts(next, now),
+    ...PASSES.map((pass) => (next: AgentState) => pass(next, now)),
   ]);
 }
 
@@ -123,80 +138,4 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     takingBackDeadline(state, now),
     state.drill?.endsAt ?? null,
   ]);
-}
-
-function acceptEvent(state: AgentState, event: AgentEvent, now: Instant): AgentStep {
-  switch (event.kind) {
-    case "heartbeat":
-      return acceptHeartbeat(state, event.report, now);
-    case "packetReceived":
-      return acceptPacket(state, event.packet, now);
-    case "operationReported":
-      return inTurn(state, [
-        (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),
-        (next) => reprobeAfterFailure(next, state.orders.get(event.report.orderId), now),
-      ]);
-    case "cibWritten":
-      return acceptWritten(state, event, now);
-    case "addressesProbed":
-      return acceptProbe(state, event, now);
-    case "addressSeen":
-      return acceptAddress(state, event, now);
-    case "rivalSeen":
-      return acceptRival(state, event, now);
-    case "witnessAnswered":
-      return acceptWitness(state, event, now);
-    case "nicChanged":
-      return withoutEffects(noteNic(state, event, now));
-    case "addressPlaced":
-      return withoutEffects(noteAddress(state, event));
-    case "inspected":
-      return inTurn(state, [
-        (next) => acceptInspection(next, event, now),
-        (next) => answerChecks(next, event.askId, now),
-      ]);
-    case "deepLooked":
-      return acceptDeepLook(state, event, now);
-    case "connectionsWait":
-      return acceptWaiting(state, event, now);
-    case "filesRead":
-      return closeQuestion(
-        state,
-        { askId: event.askId, now },
-        { kind: "files", files: event.files },
-      );
-    case "monitorTried":
-      return endTrial(state, event, now);
-    case "fenceEnded":
-      return acceptFenceEnd(state, event, now);
-    case "setAsideListed":
-      return withoutEffects(listSetAside(state, event.copies));
-    case "requested":
-      return acceptRequest(state, event, now);
-    case "timePassed":
-      return noteWallClock(state, event.wallMs - now);
-  }
-}
-
-const CLOCK_JUMP_MS = 1000;
-
-/** Rules about dates are checked again when somebody sets the clock. */
-function noteWallClock(state: AgentState, wallAheadMs: number): AgentStep {
-  const byMs = wallAheadMs - state.wallAheadMs;
-  if (Math.abs(byMs) < CLOCK_JUMP_MS) return withoutEffects(state);
-  const noted = { ...noteClockSet(state, byMs), wallAheadMs };
-  return withoutEffects(state.plan === null ? noted : withPlanDue(noted));
-}
-
-function acceptWritten(
-  state: AgentState,
-  written: { readonly writeId: number; readonly problem: string | null },
-  now: Instant,
-): AgentStep {
-  if (state.openCommit?.writeId === written.writeId) {
-    return noteWrittenHere(state, written.problem, now);
-  }
-  if (state.adopting?.writeId === written.writeId)
-    return finishAdopting(state, written.problem, now);
-  return dropEvent(state);
 }

@@ -10,6 +10,7 @@ import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { ApiReply, ApiRequest } from "./request.ts";
+import type { LogEventName } from "./status/cluster-event.ts";
 import type { DeepFinding } from "./status/deep-check.ts";
 import type { HostFacts } from "./status/host-facts.ts";
 import type { Inspection, ShownFile } from "./status/inspection.ts";
@@ -136,58 +137,6 @@ export type AgentEvent =
   | { readonly kind: "requested"; readonly requestId: number; readonly request: ApiRequest }
   /** A deadline, or a sign of life that was asked for. */
   | { readonly kind: "timePassed"; readonly wallMs: number };
-
-/** The closed list of events that the core logs. */
-export const LOG_EVENT_NAMES = [
-  "ringChanged",
-  "dcChanged",
-  "peerHeld",
-  "takeoverAllowed",
-  "takeoverWithheld",
-  "quorumChanged",
-  "commandGiven",
-  "commandRefused",
-  "attributeChanged",
-  "cibCommitted",
-  "cibAdopted",
-  "cibSetAside",
-  "changeMadeAgain",
-  "changeSetAside",
-  "cibWriteFailed",
-  "transitionStarted",
-  "transitionFinished",
-  "transitionAborted",
-  "operationFinished",
-  "operationRepaired",
-  "deepCheckJudged",
-  "serverSlow",
-  "serverTakesConnections",
-  "resourcesDropped",
-  "resourcesLeftActive",
-  "leaseLost",
-  "paused",
-  "heartbeatWarning",
-  "meetingStalled",
-  "versionRefused",
-  "messageRefused",
-  "channelBroken",
-  "readinessChanged",
-  "readinessWarned",
-  "driftChanged",
-  "stopping",
-  "strayAddress",
-  "fencingBegun",
-  "fencingEnded",
-  "witnessChanged",
-  "watchdogChanged",
-  "hostResets",
-  "restarting",
-  "drillBegun",
-  "drillEnded",
-] as const;
-
-/** Name of an event that the core logs. */
-export type LogEventName = (typeof LOG_EVENT_NAMES)[number];
 
 /** All effects of the agent, as data; performed in list order. */
 export type AgentEffect =

@@ -152,7 +152,6 @@ export type {
   AgentEffect,
   AgentEvent,
   Deadline,
-  LogEventName,
   OperationReport,
   ProbeAnswer,
   ProbeTarget,
@@ -228,6 +227,7 @@ export type {
   Forecast,
   MonitorTrial,
 } from "./request.ts";
+export type { LogEventName } from "./status/cluster-event.ts";
 export {
   type ClusterEvent,
   type EventCode,

@@ -2,9 +2,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { status as GRPC, type ServerWritableStream } from "@grpc/grpc-js";
 import { canonicalJson } from "../../../base/index.ts";
+import type { ApiReply, ApiRequest } from "../../core/model/index.ts";
 import { type ApiMessage, encodeStatus } from "../../wire/index.ts";
-import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
+
+interface StatusSource {
+  readonly handle: (request: ApiRequest) => Promise<ApiReply>;
+  readonly countEvents?: () => number;
+  readonly refused: CallTally;
+}
 
 /** Each client costs one status computation after every change. Further clients are refused. */
 const WATCHERS_MAX = 16;
@@ -43,7 +49,7 @@ export class StatusWatch {
   }
 
   /** Serves one client until it hangs up. Never rejects. */
-  async serve(call: Call, parts: ApiServerParts & { readonly refused: CallTally }): Promise<void> {
+  async serve(call: Call, parts: StatusSource): Promise<void> {
     if (this.#calls.size >= WATCHERS_MAX) {
       const details = `${WATCHERS_MAX} clients are already watching the status`;
       call.emit("error", { code: GRPC.FAILED_PRECONDITION, details });

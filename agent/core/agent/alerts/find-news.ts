@@ -12,7 +12,7 @@ import {
   wordsOf,
 } from "../../journal/index.ts";
 import type { AlertSubject, ClusterEvent, EventCode, News } from "../../model/index.ts";
-import type { AgentState } from "../state.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 
 /** One piece of news, and what it is about. */

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { CRASH_AND_KILL, ended, exampleEvents } from "../../../../test/agent/example-events.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { Alert, AlertCall } from "../../model/index.ts";
-import { initialAgent } from "../state.ts";
+import { initialAgent } from "../state/agent-state.ts";
 import { type AlertsEvent, lineOf, listSilent, NO_ALERTS, stepAlerts } from "./step-alerts.ts";
 
 const SCRIPT: Alert = { id: "s", path: "/bin/tell", options: {}, meta: {}, recipients: [] };

@@ -23,7 +23,7 @@ import {
   type ClusterFinding,
   findingOf,
 } from "../../model/index.ts";
-import type { AgentState } from "../state.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { findEndedOutages, readNews, type SubjectNews, tellOutages } from "./find-news.ts";
 
 /** Events from which interruptions are found. */

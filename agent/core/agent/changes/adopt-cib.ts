@@ -8,13 +8,13 @@ import {
   type UnsharedChange,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
-import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { SYNC_COMMIT_ID } from "../ring/meet.ts";
-import { isMeetingStranger } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { cibFromPeer, refuseForPeer } from "../queries/older-peer.ts";
+import { isMeetingStranger } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { SYNC_COMMIT_ID } from "../state/ring-part.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 import { waitAgain, withNotes } from "./confirmation.ts";
-import { cibFromPeer, refuseForPeer } from "./older-peer.ts";
 import { giveWay } from "./unshared-changes.ts";
 
 /** The DC's configuration has arrived: it is written first, then adopted and acknowledged. */

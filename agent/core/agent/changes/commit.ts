@@ -5,19 +5,21 @@
  *   queued ──▶ writing here ──▶ (peer is a member) writing there ──▶ in force, acknowledged
  *                 └─refused by the disk: nothing is changed      └─peer lost: saved on one disk
  */
+
 import type { Instant } from "../../../../base/index.ts";
 import { checkSize } from "../../configuration/index.ts";
 import { renderCibVersion } from "../../model/index.ts";
-import { answer, answerEach } from "../asker.ts";
-import { warnOfUnusedEntries } from "../checks/inspect.ts";
-import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { withPlanDue } from "../plan/plan-again.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import type { Commit } from "./changes-part.ts";
+import { warnOfUnusedEntries } from "../queries/inspected.ts";
+import { cibForPeer } from "../queries/older-peer.ts";
+import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutPeer } from "../state/asker.ts";
+import type { ChangesPart, Commit } from "../state/changes-part.ts";
+import { answer, answerEach } from "../updates/answer.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 import { applyCommit, delayTakingBack, takeBack, withNotes } from "./confirmation.ts";
-import { cibForPeer } from "./older-peer.ts";
 import { withUnshared } from "./unshared-changes.ts";
 
 /** Most changes that may wait for their turn. */
@@ -150,4 +152,21 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
     (next) => perform(next, log("info", "cibCommitted", fields)),
     (next) => answer(next, { to: open.commit.asker, now: end.now }, reply),
   ]);
+}
+
+/** The ring has ended: work in progress goes on, but the peer no longer waits for it. */
+export function changesAfterRing({
+  commits,
+  openCommit,
+  adopting,
+  reload,
+}: ChangesPart): Pick<ChangesPart, "commits" | "openCommit" | "adopting" | "reload"> {
+  const forget = (commit: Commit): Commit => ({ ...commit, asker: withoutPeer(commit.asker) });
+  return {
+    commits: commits.map(forget),
+    openCommit: openCommit && { ...openCommit, commit: forget(openCommit.commit) },
+    // It may reach the disk at any moment, and is then in force even though no client waits for it.
+    adopting: adopting && { ...adopting, commitId: null },
+    reload: reload && { ...reload, asker: withoutPeer(reload.asker) },
+  };
 }

@@ -4,15 +4,10 @@ import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { exampleCreate } from "../../../../test/configuration/example-create.ts";
 import { type Change, renderFinding } from "../../model/index.ts";
 import type { Hello } from "../../replication/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
-import type { Commit } from "./changes-part.ts";
-import {
-  applyCommit,
-  explainUnconfirmed,
-  refuseUnconfirmed,
-  waitAgain,
-  withNotes,
-} from "./confirmation.ts";
+import { explainUnconfirmed } from "../queries/unconfirmed.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import type { Commit } from "../state/changes-part.ts";
+import { applyCommit, refuseUnconfirmed, waitAgain, withNotes } from "./confirmation.ts";
 
 const AWAIT: Change = { kind: "awaitConfirmation", withinMs: 60_000, until: "10:41" };
 const prioritize = (id: string): Change => ({

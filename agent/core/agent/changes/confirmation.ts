@@ -7,7 +7,8 @@
  * Both disks keep the configuration as it would be without the unconfirmed changes. Every other
  * change is applied to that copy too, so that it survives when they are taken back.
  */
-import { type Instant, quote } from "../../../../base/index.ts";
+
+import type { Instant } from "../../../../base/index.ts";
 import {
   applyChanges,
   type ChangeContext,
@@ -16,28 +17,17 @@ import {
   nextVersion,
 } from "../../configuration/index.ts";
 import { CLUSTER, renderSeconds } from "../../journal/index.ts";
-import {
-  type ApiReply,
-  type Change,
-  type Cib,
-  type CibNotes,
-  type ClusterFinding,
-  type Deadline,
-  findingOf,
-  type Unconfirmed,
-} from "../../model/index.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
-import type { Commit } from "./changes-part.ts";
+import type { ApiReply, Change, Cib, CibNotes, Deadline, Unconfirmed } from "../../model/index.ts";
+import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import { CONFIRM, namesOf } from "../queries/unconfirmed.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { type Commit, endOfWait } from "../state/changes-part.ts";
 
 /** Most commands that are named; the newest are kept. */
 const COMMANDS_MAX = 16;
 
 /** Time before a failed attempt to take changes back is repeated. */
 const RETRY_MS = 10_000;
-
-const CONFIRM = "lbctl config confirm";
 
 /** The configuration after a commit, with its notes; or why there is none. */
 export type CommitResult =
@@ -148,13 +138,6 @@ export function withNotes(state: AgentState, cibNotes: CibNotes, now: Instant): 
   return { ...state, cibNotes, takeBackAt };
 }
 
-/** The end of the wait. Setting the clock cannot make it longer than was requested. */
-export function endOfWait({ unconfirmed }: CibNotes, now: Instant, wallAheadMs: number): Deadline {
-  if (unconfirmed === null) return null;
-  const leftMs = unconfirmed.untilWallMs - now - wallAheadMs;
-  return now + Math.min(Math.max(leftMs, 0), unconfirmed.withinMs);
-}
-
 /** After a failed write, the next attempt to take changes back waits a while. */
 export function delayTakingBack(state: AgentState, now: Instant): AgentState {
   const { takeBackAt } = state;
@@ -199,16 +182,4 @@ export function refuseUnconfirmed(state: AgentState, changes: readonly Change[])
   const { name } = state.identity.peer;
   const text = `${name} runs an older release, which cannot take changes back; update it first`;
   return { kind: "failed", text };
-}
-
-/** A finding for the changes that wait for a confirmation. */
-export function explainUnconfirmed({ cibNotes }: AgentState): readonly ClusterFinding[] {
-  const { unconfirmed } = cibNotes;
-  if (unconfirmed === null) return [];
-  const text = `${namesOf(unconfirmed)}: taken back at ${unconfirmed.until} unless confirmed`;
-  return [findingOf("unconfirmed-change", { text, fix: CONFIRM })];
-}
-
-function namesOf({ commands }: Unconfirmed): string {
-  return commands.map((one) => (one === "" ? "a change" : quote(one))).join(", ");
 }

@@ -2,11 +2,12 @@
 import type { Instant } from "../../../../base/index.ts";
 import { isUnheard } from "../../messaging/index.ts";
 import type { ApiReply, ApiRequest } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { dropEvent, withoutEffects } from "../effects.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answer } from "../updates/answer.ts";
+import { dropEvent, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /**
  * Longest time that the DC may take for a request before its client is told that no answer has

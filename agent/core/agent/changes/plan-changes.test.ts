@@ -10,9 +10,9 @@ import type {
 } from "../../model/index.ts";
 import { emptyCib, emptyHistory } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { acceptRequest } from "../dispatch/requests.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { dateInput, planChanges } from "./plan-changes.ts";
-import { acceptRequest } from "./requests.ts";
 
 const DUMMY: Cib["resources"][number] = {
   kind: "primitive",

@@ -11,8 +11,8 @@ import type {
   Transition,
 } from "../../model/index.ts";
 import { listCloned, scheduleTransition } from "../../scheduler/index.ts";
-import { schedulerInput } from "../plan/ask-scheduler.ts";
-import type { AgentState } from "../state.ts";
+import { schedulerInput } from "../queries/ask-scheduler.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { estimateDowntime, listArrivals, listTrials } from "./foretell.ts";
 
 /**

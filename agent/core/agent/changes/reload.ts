@@ -24,16 +24,17 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { inTurn, takeId, withoutEffects } from "../effects.ts";
-import { isActive, isPromoted, listActive } from "../operations/active.ts";
-import { expandResource } from "../operations/clone-instances.ts";
-import { viewOf } from "../operations/effective-values.ts";
-import { runTask } from "../operations/run-task.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import type { OpenReload, ReloadStep } from "./changes-part.ts";
+import { beginOperation } from "../operations/local-operations.ts";
+import { isActive, isPromoted, listActive } from "../queries/active.ts";
+import { expandResource } from "../queries/clone-instances.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import type { OpenReload, ReloadStep } from "../state/changes-part.ts";
+import { answer } from "../updates/answer.ts";
+import { inTurn, takeId, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** The operation by which a resource agent checks its configuration without touching what runs. */
 const CHECK = "validate-all";
@@ -97,8 +98,9 @@ function beginStep(
   const { transitionId, begun } = reload;
   const task = { kind: "operation", order: step.order } as const;
   const action = { id: begun, node: step.node, task, after: [] };
+  const purpose = { kind: "action", transitionId, actionId: begun, from: "here" } as const;
   return step.node === state.identity.local.name
-    ? runTask(state, action, { transitionId, from: "here", now })
+    ? beginOperation(state, step.order, { purpose, now })
     : send(state, { kind: "action", transitionId, action }, now);
 }
 

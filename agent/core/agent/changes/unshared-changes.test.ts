@@ -6,14 +6,9 @@ import { applyChanges } from "../../configuration/index.ts";
 import type { Change, Cib, UnsharedChange } from "../../model/index.ts";
 import { renderFinding } from "../../model/index.ts";
 import { notePeerSynced } from "../ring/meet.ts";
-import { type AgentState, initialAgent } from "../state.ts";
-import {
-  explainSetAside,
-  giveWay,
-  settleLosses,
-  UNSHARED_MAX,
-  withUnshared,
-} from "./unshared-changes.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { explainSetAside } from "../status/describe-set-aside.ts";
+import { giveWay, settleLosses, UNSHARED_MAX, withUnshared } from "./unshared-changes.ts";
 
 const BY = "root via lbctl on ip1";
 const AT = "2026-11-20 10:41";

@@ -3,7 +3,8 @@
  * that the losing side had acknowledged are then made again, in time order with those of the
  * winner. A change for which that is not possible is reported until somebody resolves it.
  */
-import { canonicalJson, HIDDEN, type Instant } from "../../../../base/index.ts";
+
+import { canonicalJson, type Instant } from "../../../../base/index.ts";
 import {
   descendsFrom,
   isForGood,
@@ -16,19 +17,16 @@ import {
   type AgentEffect,
   type Change,
   type Cib,
-  type ClusterFinding,
-  findingOf,
-  type LostChange,
   type NodeName,
   renderCibVersion,
   type SetAsideCopy,
   type UnsharedChange,
 } from "../../model/index.ts";
-import { log, perform, withoutEffects } from "../effects.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { type Commit, type Losses, NONE_LOST } from "./changes-part.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { type Commit, type Losses, NONE_LOST } from "../state/changes-part.ts";
+import { log, perform, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Most changes of one split that are remembered; the newest are kept. */
 export const UNSHARED_MAX = 16;
@@ -138,16 +136,6 @@ export function listSetAside(state: AgentState, copies: readonly SetAsideCopy[])
   return isSame ? state : { ...state, setAside: copies };
 }
 
-/** The peer has the whole configuration, so no change exists on this node only. */
-export function forgetUnshared(state: AgentState): AgentState {
-  return { ...state, unshared: [] };
-}
-
-/** The peer says which changes are lost there. */
-export function notePeerLosses(state: AgentState, there: Losses["there"]): AgentState {
-  return { ...state, losses: { ...state.losses, there } };
-}
-
 /**
  * Finds the lost changes that are still missing, and informs the peer when that list changes. A
  * copy with no missing change is deleted, or a later change would look like a loss.
@@ -195,33 +183,6 @@ function findLosses(state: AgentState): {
   const here = [...named.values()].slice(-SHOWN_MAX);
   const present = { cib, setAside: copies, here, open, text: canonicalJson(here) };
   return { losses: { ...losses, ...present }, settled };
-}
-
-/** Findings for the lost changes of both nodes, and for the copies that need a decision. */
-export function explainSetAside(state: AgentState): readonly ClusterFinding[] {
-  const { losses, identity } = state;
-  return [
-    ...losses.here.map((one) => explainLost(one, "")),
-    ...losses.there.map((one) => explainLost(one, `on ${identity.peer.name}: `)),
-    ...losses.open.map((name) =>
-      findingOf("set-aside", {
-        text: `configuration ${name} was changed while the nodes were apart, and set aside`,
-        lookAt: "lbctl config conflicts",
-      }),
-    ),
-  ];
-}
-
-function explainLost({ command, by, at }: LostChange, where: string): ClusterFinding {
-  const what = command === "" ? "a change of the configuration" : `"${command}"`;
-  const who = `${by === "" ? "" : `, by ${by}`}${at === "" ? "" : ` at ${at}`}`;
-  // A command that was cut, or held a secret, cannot be typed again as it stands.
-  const isWhole = command !== "" && !command.endsWith("…") && !command.includes(HIDDEN);
-  return findingOf("lost-change", {
-    summary: `lost in a split: ${what}`,
-    text: `${what}${who}, was set aside after a split and is not in force`,
-    fix: isWhole ? `${where}${command}` : "",
-  });
 }
 
 function nodesOf({ identity }: AgentState): readonly NodeName[] {

@@ -4,8 +4,8 @@ import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import type { AgentEffect, AgentEvent } from "../../model/index.ts";
 import { settleForwarded } from "../changes/forwarded-requests.ts";
-import { acceptRequest, serve } from "../changes/requests.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { acceptRequest, serve } from "../dispatch/requests.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { agentDeadline, stepAgent } from "../step-agent.ts";
 
 const NOW = 5_000_000;

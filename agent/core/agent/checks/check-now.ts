@@ -3,10 +3,11 @@
  * The client is answered when that inspection has ended, or when the wait is too long.
  */
 import type { Instant } from "../../../../base/index.ts";
-import { type Asker, answer, answerEach } from "../asker.ts";
-import { perform, takeId, withoutEffects } from "../effects.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import type { OpenCheck } from "./inspections.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import type { OpenCheck } from "../state/checks-part.ts";
+import { answer, answerEach } from "../updates/answer.ts";
+import { perform, takeId, withoutEffects } from "../updates/effects.ts";
 
 /** Most requests that may wait for the same inspection. */
 const CHECKS_MAX = 16;

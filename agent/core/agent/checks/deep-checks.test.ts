@@ -12,7 +12,7 @@ import {
 } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { beginOperation } from "../operations/local-operations.ts";
-import { type AgentState, type AgentStep, initialAgent } from "../state.ts";
+import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
 import { explainWarnings } from "../status/describe-warnings.ts";
 import {
   acceptDeepAnswer,

@@ -29,19 +29,17 @@ import {
   type OperationRequest,
 } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { isServing } from "../fencing/fencing-due.ts";
-import { cloneOf, findPrimitive } from "../operations/clone-instances.ts";
-import { migrationThreshold, viewOf } from "../operations/effective-values.ts";
-import { acceptReport, isExpected } from "../operations/local-operations.ts";
-import { nodeAttributes } from "../operations/node-attributes.ts";
-import type { OpenOrder } from "../operations/operations-part.ts";
-import { finishOperation } from "../operations/run-task.ts";
-import { placementsOf } from "../plan/ask-scheduler.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import type { DeepQuestions, HeldReport } from "./deep-questions.ts";
+import { acceptReport, finishOperation, isExpected } from "../operations/local-operations.ts";
+import { isServing } from "../queries/active.ts";
+import { placementsOf } from "../queries/ask-scheduler.ts";
+import { cloneOf, findPrimitive } from "../queries/clone-instances.ts";
+import { migrationThreshold, nodeAttributes, viewOf } from "../queries/effective-values.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { DeepQuestions, HeldReport } from "../state/checks-part.ts";
+import type { OpenOrder } from "../state/operations-part.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** The longest wait for the peer's answer; half of the monitor's own timeout where that is less. */
 const ANSWER_MAX_MS = 10_000;

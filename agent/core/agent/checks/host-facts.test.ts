@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { HostFacts } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
-import { acceptPeerInspection } from "./inspect.ts";
-import { inspectionsAfterRing } from "./inspections.ts";
+import { acceptPeerInspection, inspectionsAfterRing } from "./inspect.ts";
 
 const GIB = 1024 ** 3;
 const FACTS: HostFacts = {

@@ -12,16 +12,12 @@ import {
   type Inspection,
   type ReadinessFinding,
 } from "../../model/index.ts";
-import { acceptRequest, serve } from "../changes/requests.ts";
-import { type AgentState, type AgentStep, initialAgent } from "../state.ts";
+import { acceptRequest, serve } from "../dispatch/requests.ts";
+import { inspectedResources, warnOfUnusedEntries } from "../queries/inspected.ts";
+import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
-import {
-  acceptPeerInspection,
-  closeQuestion,
-  inspectedResources,
-  warnOfUnusedEntries,
-} from "./inspect.ts";
+import { acceptPeerInspection, closeQuestion } from "./inspect.ts";
 
 const CIB: Cib = {
   ...emptyCib(["ip1", "ip2"]),

@@ -4,86 +4,32 @@
  */
 
 import { canonicalJson, type Instant } from "../../../../base/index.ts";
-import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
 import {
   type AgentEvent,
   type ApiReply,
-  type Cib,
-  type Difference,
   DOCTOR_FILE,
   type Inspection,
-  listPrimitives,
-  type OperationRequest,
   parseEventsFile,
   parseReportPart,
   type ReadinessFinding,
-  type ResourceId,
   type ResourceInspection,
-  withoutNumber,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
-import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
-import { isWalkBusy } from "../../transition/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { writeAgain } from "../changes/adopt-cib.ts";
-import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { isActive } from "../operations/active.ts";
-import { viewAt } from "../operations/effective-values.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { type Inspections, inspectionsAfterClockSet } from "./inspections.ts";
+import { compareNodes, differenceKey } from "../queries/inspected.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { type Asker, withoutPeer } from "../state/asker.ts";
+import type { ChecksPart, Inspections, KnownInspection } from "../state/checks-part.ts";
+import { answer } from "../updates/answer.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Most requests for files that may wait for the disk. */
 const QUESTIONS_MAX = 16;
 /** Longest time that a message takes to arrive, unless it was lost and had to be sent again. */
 const WAY_MAX_MS = 2000;
-/** Most differing files that are watched. Whoever fixes more than these will touch one of them. */
-const FILES_WATCHED = 16;
 /** Most names in one line of the log. */
 const NAMES_LOGGED = 5;
-
-/** True while operations, a transition or the survey are under way. */
-export function isWorkUnderWay(state: AgentState): boolean {
-  const isRunning = [...state.orders.values()].some(({ order }) => order.intervalMs === 0);
-  const isWalking = state.walk !== null && isWalkBusy(state.walk);
-  return isRunning || isWalking || state.survey !== "done";
-}
-
-/** The resources to inspect now; null: this node is too busy. */
-export function inspectedResources(
-  state: AgentState,
-  wallMs: number,
-): readonly OperationRequest[] | null {
-  return isWorkUnderWay(state) ? null : listProbes(viewAt(state, wallMs));
-}
-
-/**
- * The resources without an operation under way on this node; null: the survey has not ended yet.
- */
-export function restingResources(
-  state: AgentState,
-  wallMs: number,
-): readonly OperationRequest[] | null {
-  if (state.survey !== "done") return null;
-  const running = [...state.orders.values()].filter(({ order }) => order.intervalMs === 0);
-  const busy = new Set(running.map(({ order }) => withoutNumber(order.resource)));
-  return listProbes(viewAt(state, wallMs)).filter(({ resource }) => !busy.has(resource));
-}
-
-function listProbes(view: Viewpoint): readonly OperationRequest[] {
-  return listPrimitives(view.cib).flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
-}
-
-/**
- * True when the cluster knows of no active copy on this node. A copy that runs here anyway was
- * started by somebody else.
- */
-export function isStoppedHere({ localHistory }: AgentState, id: ResourceId): boolean {
-  return !localHistory.resources.some(
-    (entry) => withoutNumber(entry.resource) === id && isActive(entry),
-  );
-}
 
 /** Takes in the result of this node's own inspection. */
 export function acceptInspection(
@@ -102,7 +48,6 @@ export function acceptInspection(
       isSame ? withoutEffects(next) : logReadiness(next, here?.inspection ?? null, inspection),
     (next) => (isSame && isShared ? tellPeer(next, null, now) : shareInspection(next, now)),
     (next) => noteDifferences(next, wallMs),
-    writeAgain,
   ]);
 }
 
@@ -150,43 +95,6 @@ function judgeClock(
 /** This node's clock was set forward by `byMs`, or back. */
 export function noteClockSet(state: AgentState, byMs: number): AgentState {
   return withInspections(state, inspectionsAfterClockSet(state.inspections, byMs));
-}
-
-/** Compares the two nodes; null: one of them is not known yet. */
-export function compareNodes(state: AgentState): Comparison | null {
-  const { here, there } = state.inspections;
-  if (here === null || there === null) return null;
-  const ignored = state.cib.properties["drift-ignore"] ?? "";
-  return compareInspections(here.inspection, there.inspection, ignored);
-}
-
-/**
- * A warning about entries of `drift-ignore` that are new and match nothing that is compared now.
- */
-export function warnOfUnusedEntries(state: AgentState, next: Cib): readonly string[] {
-  const declared = next.properties["drift-ignore"] ?? "";
-  const { here, there } = state.inspections;
-  const known = [here, there].flatMap((one) => (one === null ? [] : [one.inspection]));
-  if (known.length === 0 || declared === (state.cib.properties["drift-ignore"] ?? "")) return [];
-  const unused = listUnusedEntries(known, declared);
-  if (unused.length === 0) return [];
-  const names = unused.map((entry) => `"${entry}"`).join(", ");
-  const verb = unused.length === 1 ? "matches" : "match";
-  return [`Warning: drift-ignore: ${names} ${verb} nothing that is compared now`];
-}
-
-/** The key of a difference in `differsSince`. */
-export function differenceKey({ kind, name }: Pick<Difference, "kind" | "name">): string {
-  return `${kind} ${name}`;
-}
-
-/**
- * The first files that differ between the nodes. They are watched, because somebody may be fixing
- * them.
- */
-export function listDifferingFiles({ inspections }: AgentState): readonly string[] {
-  const names = [...inspections.differsSince.keys()].map((key) => key.replace(/^\S+ /, ""));
-  return names.filter((name) => name.startsWith("/")).slice(0, FILES_WATCHED);
 }
 
 /**
@@ -307,4 +215,48 @@ function listProblems(
       .filter(({ severity }) => severity === wanted)
       .map(({ problem }) => `${resource}: ${problem}`),
   );
+}
+
+/** The ring has ended: the peer's results are dropped, and it sends them again in the next one. */
+export function checksAfterRing({
+  inspections,
+  slowServers,
+}: ChecksPart): Pick<ChecksPart, "inspections" | "slowServers"> {
+  return {
+    inspections: inspectionsAfterRing(inspections),
+    // A peer that was restarted never says that connections no longer wait.
+    slowServers: slowServers.filter(({ isHere }) => isHere),
+  };
+}
+
+/** The ring has ended: only what the peer reports in the next one counts. */
+export function inspectionsAfterRing(inspections: Inspections): Inspections {
+  const questions = [...inspections.questions].map(
+    ([id, asker]) => [id, withoutPeer(asker)] as const,
+  );
+  return {
+    ...inspections,
+    there: null,
+    hostThere: null,
+    peerAheadMs: null,
+    toldAheadMs: null,
+    isShared: false,
+    questions: new Map(questions),
+    checks: inspections.checks.map((open) => ({ ...open, asker: withoutPeer(open.asker) })),
+  };
+}
+
+/** This node's clock was set: the times move with it, so that the ages stay the same. */
+function inspectionsAfterClockSet(inspections: Inspections, byMs: number): Inspections {
+  const { here, there, peerAheadMs, toldAheadMs, differsSince } = inspections;
+  const moved = (known: KnownInspection | null): KnownInspection | null =>
+    known && { ...known, atWallMs: known.atWallMs + byMs };
+  return {
+    ...inspections,
+    here: moved(here),
+    there: moved(there),
+    peerAheadMs: peerAheadMs === null ? null : peerAheadMs - byMs,
+    toldAheadMs: toldAheadMs === null ? null : toldAheadMs - byMs,
+    differsSince: new Map([...differsSince].map(([key, sinceMs]) => [key, sinceMs + byMs])),
+  };
 }

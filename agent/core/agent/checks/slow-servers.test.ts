@@ -3,9 +3,10 @@ import { suite, test } from "mocha";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type AgentEffect, type Cib, emptyCib, type NameValues } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { explainSlow } from "../status/describe-slow.ts";
 import { stepAgent } from "../step-agent.ts";
-import { acceptPeerWaiting, acceptWaiting, explainSlow } from "./slow-servers.ts";
+import { acceptPeerWaiting, acceptWaiting } from "./slow-servers.ts";
 
 const NOW = 5_000_000;
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "apache" } as const;

@@ -8,39 +8,19 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { readDurationMs } from "../../configuration/index.ts";
-import {
-  type ClusterFinding,
-  findingOf,
-  type NodeHistory,
-  type NodeName,
-  type ResourceId,
-} from "../../model/index.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { findPrimitive } from "../operations/clone-instances.ts";
-import { metaOf } from "../operations/effective-values.ts";
-import { isFailingThere } from "../operations/hanging-copies.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import type { ResourceId } from "../../model/index.ts";
+import { historyOf } from "../queries/active.ts";
+import { findPrimitive } from "../queries/clone-instances.ts";
+import { metaOf } from "../queries/effective-values.ts";
+import { isFailingThere } from "../queries/hanging-copies.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { SlowServer } from "../state/checks-part.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 const ANSWER_WITHIN_DEFAULT_MS = 1000;
 /** Pause between two extra calls of the monitor, because a busy server has enough to do. */
 const CALL_EVERY_MS = 5000;
-/** The monitor of a server that hangs has failed by then. */
-const JUDGED_AFTER_MS = 15_000;
-/** Nodes report it every second, so a report that is not repeated for this long has expired. */
-const TOLD_FOR_MS = 5000;
-
-/** A server that leaves connections waiting. */
-export interface SlowServer {
-  readonly resource: ResourceId;
-  readonly isHere: boolean;
-  readonly forMs: number;
-  readonly toldAt: Instant;
-  /** Time of the last call of its monitor; for a server of the peer, of the peer's last report. */
-  readonly calledAt: Instant;
-  /** No client waits any more, because the server has failed and is being stopped. */
-  readonly isBeingStopped: boolean;
-}
 
 /** Connections to a server of this node wait, or no longer wait (0). */
 export function acceptWaiting(
@@ -95,36 +75,6 @@ export function settleSlow(state: AgentState): AgentStep {
   return withoutEffects({ ...state, slowServers: left });
 }
 
-/** Slow servers of both nodes as of now, with the names of their nodes. */
-export function listSlow(
-  { slowServers, identity }: AgentState,
-  now: Instant,
-): readonly { readonly resource: ResourceId; readonly node: NodeName; readonly forMs: number }[] {
-  return slowServers
-    .filter(({ toldAt, isBeingStopped }) => !isBeingStopped && now - toldAt < TOLD_FOR_MS)
-    .map(({ resource, isHere, forMs, toldAt }) => {
-      const { name: node } = isHere ? identity.local : identity.peer;
-      return { resource, node, forMs: forMs + (now - toldAt) };
-    });
-}
-
-/** One finding for each slow server. */
-export function explainSlow(state: AgentState, now: Instant): readonly ClusterFinding[] {
-  return listSlow(state, now).map(({ resource, node, forMs }) => {
-    const history = historyOf(state, node === state.identity.local.name);
-    const isBusy = forMs >= JUDGED_AFTER_MS && !isFailingThere(history, resource);
-    const waited = `connections have waited for ${Math.round(forMs / 1000)} s`;
-    const what = isBusy
-      ? `has more clients than it can serve: ${waited}, and its monitor still passes`
-      : `is busy or hangs: ${waited}; its monitor finds out which`;
-    return findingOf("slow-server", {
-      summary: `slow to answer: ${resource} on ${node}`,
-      text: `resource ${resource} on ${node} ${what}`,
-      ...(isBusy ? { lookAt: `on ${node}: its limit of connections, and its load` } : {}),
-    });
-  });
-}
-
 /** Longest time that connections may wait, by the resource's own options; 0: forever. */
 function answerWithinMs(state: AgentState, resource: ResourceId, now: Instant): number {
   if (findPrimitive(state.cib, resource) === null) return 0;
@@ -148,10 +98,6 @@ function withEnd(state: AgentState, resource: ResourceId, isHere: boolean): Agen
   const rest = without(state, resource, isHere);
   if (known === undefined || !isFailingThere(historyOf(state, isHere), resource)) return rest;
   return withSlow(rest, { ...known, isBeingStopped: true });
-}
-
-function historyOf({ localHistory, peerHistory }: AgentState, isHere: boolean): NodeHistory {
-  return isHere ? localHistory : peerHistory;
 }
 
 function without(state: AgentState, resource: ResourceId, isHere: boolean): AgentState {

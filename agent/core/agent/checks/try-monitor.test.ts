@@ -12,8 +12,8 @@ import {
 } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { planChanges } from "../changes/plan-changes.ts";
-import { acceptRequest } from "../changes/requests.ts";
-import { type AgentState, type AgentStep, initialAgent } from "../state.ts";
+import { acceptRequest } from "../dispatch/requests.ts";
+import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
 import { stepAgent } from "../step-agent.ts";
 
 const CIB: Cib = {

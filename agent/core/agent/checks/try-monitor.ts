@@ -2,9 +2,10 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import type { OperationRequest } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { perform } from "../effects.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answer } from "../updates/answer.ts";
+import { perform } from "../updates/effects.ts";
 import { closeQuestion, openQuestion } from "./inspect.ts";
 
 /** Most questions of all kinds that may wait for this node. */

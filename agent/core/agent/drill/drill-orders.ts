@@ -1,4 +1,4 @@
-/** Orders of `lbctl drill`: see `drill-part.ts`. */
+/** Orders of `lbctl drill`: see `state/drill-part.ts`. */
 import type { Instant } from "../../../../base/index.ts";
 import {
   DRILL_LEASE_MS,
@@ -6,11 +6,12 @@ import {
   type DrillProgress,
   type DrillScenario,
 } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { inTurn, log, perform } from "../effects.ts";
-import { isActive, listActive } from "../operations/active.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { isActive, listActive } from "../queries/active.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answer } from "../updates/answer.ts";
+import { inTurn, log, perform } from "../updates/effects.ts";
 import { AWAY_MAX_MS, endStruck, goInto, RETURN_MAX_MS, whyNotThere } from "./settle-drill.ts";
 
 /** Time for a killed server to be back. */

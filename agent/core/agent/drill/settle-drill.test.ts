@@ -7,9 +7,9 @@ import {
   type NodeHistory,
   parseDrillOrder,
 } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import type { StruckDrill, WatchedDrill } from "../state/drill-part.ts";
 import { acceptDrillOrder } from "./drill-orders.ts";
-import type { StruckDrill, WatchedDrill } from "./drill-part.ts";
 import { settleDrill } from "./settle-drill.ts";
 
 const NOW = 5_000_000;

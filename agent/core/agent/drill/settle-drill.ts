@@ -4,15 +4,15 @@
  */
 import type { Instant } from "../../../../base/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
-import { isWorkUnderWay } from "../checks/inspect.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { hasSucceeded, isActive, listActive, newestRecordOf } from "../operations/active.ts";
 import { forget } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasSucceeded, isActive, listActive, newestRecordOf } from "../queries/active.ts";
+import { isWorkUnderWay } from "../queries/inspected.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { StruckDrill, WatchedDrill } from "../state/drill-part.ts";
 import { describeStatus } from "../status/describe-status.ts";
-import type { StruckDrill, WatchedDrill } from "./drill-part.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 
 /** Longest wait for a node that can have its resources back: a host that crashed has to boot. */
 export const RETURN_MAX_MS = 600_000;

@@ -5,10 +5,10 @@
 import type { Instant } from "../../../../base/index.ts";
 import { mergeRecords } from "../../fencing/index.ts";
 import type { FencingRecord } from "../../model/index.ts";
-import { withoutEffects } from "../effects.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Sends the records to the peer when it joins, and whenever they change. */
 export function shareFencings(state: AgentState, now: Instant): AgentStep {

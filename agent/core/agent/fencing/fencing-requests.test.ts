@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { initialAgent } from "../state.ts";
+import { initialAgent } from "../state/agent-state.ts";
 import { acceptFencingRequest } from "./fencing-requests.ts";
 
 test("a node that is alone does not confirm that it is off itself", () => {

@@ -1,11 +1,12 @@
 /** Requests of operators about fencing; they are served by the node that is not the target. */
 import type { Instant } from "../../../../base/index.ts";
 import type { ApiRequest } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { inTurn } from "../effects.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answer } from "../updates/answer.ts";
+import { inTurn } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 import { confirmByPerson, fenceForPerson } from "./fence-peer.ts";
 
 /** Fences the peer, confirms that it is off, or clears the history of fencings. */

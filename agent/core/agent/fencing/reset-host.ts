@@ -1,16 +1,17 @@
 /** Decides what this node does with its watchdog, and tells the heartbeat process and the peer. */
+
 import type { Instant } from "../../../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import type { WatchdogFeeding } from "../../model/index.ts";
+import type { WatchdogFacts, WatchdogFeeding } from "../../model/index.ts";
 import { mayKeep } from "../../witness/index.ts";
-import { inTurn, perform, withoutEffects } from "../effects.ts";
-import { listActiveExclusive } from "../operations/too-many.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { listLeftHere } from "../takeover/left-at-loss.ts";
-import { witnessInForce } from "../takeover/witness-in-force.ts";
-import { noticeMs, resetThisHost, resetWaitMs, usesWatchdog } from "./self-fencing.ts";
+import { listActiveExclusive } from "../queries/active.ts";
+import { witnessInForce } from "../queries/fencing-due.ts";
+import { listLeftHere } from "../queries/left-at-loss.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { noticeMs, resetWaitMs, usesWatchdog } from "../queries/self-fencing.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Tells the heartbeat process and the peer what has changed. */
 export function settleSelfFencing(state: AgentState, now: Instant): AgentStep {
@@ -93,4 +94,32 @@ function tellPeer(state: AgentState, now: Instant): AgentStep {
   const telling = { ring, facts: here, isResetting };
   const noted = { ...state, selfFencing: { ...selfFencing, told: telling } };
   return send(noted, { kind: "watchdog", facts: here, isResetting }, now);
+}
+
+/** Takes in the heartbeat process's report of the watchdog. */
+export function acceptWatchdog(state: AgentState, facts: WatchdogFacts): AgentStep {
+  const noted = { ...state, selfFencing: { ...state.selfFencing, here: facts } };
+  const { timeoutMs, problem } = facts;
+  const line = log(problem === "" ? "info" : "warning", "watchdogChanged", { timeoutMs, problem });
+  return perform(noted, line);
+}
+
+/**
+ * Stops feeding the watchdog, because a resource cannot be stopped or an operator wants the reset.
+ */
+export function resetThisHost(state: AgentState, client: string): AgentStep {
+  if (!usesWatchdog(state) || state.selfFencing.isResetting) return withoutEffects(state);
+  const resetting = { ...state, selfFencing: { ...state.selfFencing, isResetting: true } };
+  const timeoutMs = state.selfFencing.here?.timeoutMs ?? 0;
+  return perform(resetting, log("error", "hostResets", { client, timeoutMs }));
+}
+
+/** Takes in the peer's report of its watchdog, and whether it is being reset. */
+export function acceptPeerWatchdog(
+  state: AgentState,
+  { facts, isResetting }: { readonly facts: WatchdogFacts; readonly isResetting: boolean },
+  now: Instant,
+): AgentState {
+  const peerResetsSince = isResetting ? now : null;
+  return { ...state, selfFencing: { ...state.selfFencing, there: facts, peerResetsSince } };
 }

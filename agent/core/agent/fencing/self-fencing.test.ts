@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type Cib, type WatchdogFacts, WITHOUT_END_MS } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/self-fencing.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
-import { leastWaitMs, resetWaitMs, usesWatchdog } from "./self-fencing.ts";
 
 const WATCHDOG = { device: "/run/mock-watchdog/feed", timeoutMs: null };
 const WORKS: WatchdogFacts = { timeoutMs: 15_000, problem: "" };

@@ -3,14 +3,14 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { OperationRequest, ResourceId } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { inTurn, log, withoutEffects } from "../effects.ts";
-import { withPlanDue } from "../plan/plan-again.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { findPrimitive, isForEveryNode } from "./clone-instances.ts";
-import { viewOf } from "./effective-values.ts";
+import { findPrimitive, isForEveryNode } from "../queries/clone-instances.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { OpenOrder } from "../state/operations-part.ts";
+import { inTurn, log, withoutEffects } from "../updates/effects.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 import { beginOperation } from "./local-operations.ts";
-import type { OpenOrder } from "./operations-part.ts";
 
 /**
  * Gives up resources on this node, all in parallel: addresses must not wait for servers. Used when

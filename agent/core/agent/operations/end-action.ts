@@ -1,11 +1,11 @@
 /** The end of an action: the walk goes on, or the DC on the other node hears of it. */
 import type { Instant } from "../../../../base/index.ts";
-import { noteTurnEnd } from "../changes/changes-part.ts";
-import { withoutEffects } from "../effects.ts";
-import { noteInWalk, planAgain } from "../plan/plan-again.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import type { Purpose } from "./operations-part.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Purpose } from "../state/operations-part.ts";
+import { noteTurnEnd } from "../updates/changes-updates.ts";
+import { withoutEffects } from "../updates/effects.ts";
+import { noteInWalk, planAgain } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** An action ended: the walk goes on when the DC is here, otherwise the DC hears of it. */
 export function endAction(

@@ -7,13 +7,14 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../../model/index.ts";
-import { type Asker, answer } from "../asker.ts";
-import { inTurn, withoutEffects } from "../effects.ts";
-import { planAgain } from "../plan/plan-again.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { expandResource } from "./clone-instances.ts";
+import { expandResource } from "../queries/clone-instances.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answer } from "../updates/answer.ts";
+import { inTurn, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 import { changeHistory, forgetHere } from "./local-operations.ts";
 import { withPeerHistory } from "./peer-history.ts";
 

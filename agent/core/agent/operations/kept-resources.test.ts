@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { Cib, NameValues, Primitive, RingReason } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { settleKept } from "./kept-resources.ts";
 
 const NOW = 5_000_000;

@@ -4,12 +4,12 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { perform, withoutEffects } from "../effects.ts";
-import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { listAddresses } from "../takeover/addresses-elsewhere.ts";
-import { viewOf } from "./effective-values.ts";
+import { listAddresses } from "../queries/addresses-elsewhere.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { perform, withoutEffects } from "../updates/effects.ts";
 
 /** Tells the heartbeat process which addresses to keep without an agent, when that changes. */
 export function settleKept(state: AgentState, now: Instant): AgentStep {

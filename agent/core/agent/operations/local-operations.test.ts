@@ -8,11 +8,10 @@ import {
   type OperationRecord,
   type OperationRequest,
 } from "../../model/index.ts";
-import { acceptHeartbeat } from "../ring/heartbeat-events.ts";
-import { leaveRing } from "../ring/leave-ring.ts";
-import { type AgentState, initialAgent } from "../state.ts";
-import { acceptReport, beginOperation } from "./local-operations.ts";
-import { operationsAfterRing } from "./operations-part.ts";
+import { acceptHeartbeat } from "../dispatch/heartbeat-events.ts";
+import { leaveRing } from "../dispatch/new-ring.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { acceptReport, beginOperation, operationsAfterRing } from "./local-operations.ts";
 
 const NOW = 5_000_000;
 const ORDER: OperationRequest = {

@@ -2,7 +2,13 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
-import { forgetOperation, forgetResource, isFailure, recordResult } from "../../history/index.ts";
+import {
+  forgetOperation,
+  forgetResource,
+  isFailure,
+  isFoundActive,
+  recordResult,
+} from "../../history/index.ts";
 import {
   type AgentEffect,
   endsRecurring,
@@ -15,16 +21,18 @@ import {
 } from "../../model/index.ts";
 import { packFailcounts, packResource } from "../../replication/index.ts";
 import { digestOrder, digestRestart } from "../../scheduler/index.ts";
-import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { noteHeldAgain, wasLetGo } from "../ring/let-go.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasSucceeded, newestRecord } from "./active.ts";
-import { propertiesOf } from "./effective-values.ts";
+import { hasSucceeded, newestRecord } from "../queries/active.ts";
+import { propertiesOf } from "../queries/effective-values.ts";
+import { hangsHere } from "../queries/hanging-copies.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutPeer } from "../state/asker.ts";
+import type { OpenOrder, OperationsPart, Purpose } from "../state/operations-part.ts";
+import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 import { endAction } from "./end-action.ts";
-import { hangsHere } from "./hanging-copies.ts";
-import type { OpenOrder, Purpose } from "./operations-part.ts";
+import { noteHeldAgain, wasLetGo } from "./let-go.ts";
 
 /**
  * A start within this time after the resource's stop is the second half of a move or of a restart.
@@ -324,4 +332,43 @@ function isReplacedBy(open: OperationRequest, order: OperationRequest): boolean 
   if (open.resource !== order.resource || open.intervalMs === 0) return false;
   const isLike = open.operation === order.operation && open.intervalMs === order.intervalMs;
   return endsRecurring(order.operation) || isLike;
+}
+
+/** The ring has ended: its actions run on, but their end is no longer awaited. */
+export function operationsAfterRing({
+  orders,
+  stopping,
+}: OperationsPart): Pick<OperationsPart, "orders" | "stopping"> {
+  const left = [...orders].map(([id, open]): readonly [number, OpenOrder] => {
+    const isAction = open.purpose.kind === "action";
+    return [id, isAction ? { ...open, purpose: { kind: "former" } } : open];
+  });
+  return {
+    orders: new Map(left),
+    stopping: stopping && { ...stopping, askers: stopping.askers.map(withoutPeer) },
+  };
+}
+
+/** One report of the executor: into the history, and to the action that waits for it. */
+export function finishOperation(
+  state: AgentState,
+  report: OperationReport,
+  clock: { readonly now: Instant; readonly wallMs: number },
+): AgentStep {
+  const open = state.orders.get(report.orderId);
+  const accepted = (next: AgentState) => acceptReport(next, report, clock);
+  if (open === undefined) return accepted(state);
+  const isOk = isExpected(open.order, report);
+  if (open.hasReported) return inTurn(state, [accepted, planAgain]);
+  // A probe that finds a running resource is news that the plan did not count on.
+  const isNews = open.order.expectedStatus === null && open.order.operation === "monitor";
+  const { outcome } = report;
+  const hasFound = isNews && outcome.kind === "exited" && isFoundActive(outcome.status);
+  return inTurn(state, [
+    accepted,
+    (next) => {
+      const { reason } = report;
+      return endAction(next, open.purpose, { isOk: isOk && !hasFound, reason, now: clock.now });
+    },
+  ]);
 }

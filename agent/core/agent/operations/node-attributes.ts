@@ -1,16 +1,7 @@
 import type { Instant } from "../../../../base/index.ts";
-import type { NameValues, NodeName } from "../../model/index.ts";
-import { withPlanDue } from "../plan/plan-again.ts";
-import { send } from "../ring/send-message.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-
-/** The attributes of a node: transient ones take precedence over configured ones. */
-export function nodeAttributes(state: AgentState, name: NodeName): NameValues {
-  const { localHistory, peerHistory, identity, cib } = state;
-  const history = name === identity.local.name ? localHistory : peerHistory;
-  const configured = cib.nodes.find((node) => node.name === name)?.attributes ?? {};
-  return { ...configured, ...history.attributes };
-}
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Sets attributes of this node that last until its agent restarts; "" removes one. */
 export function setAttributes(

@@ -1,6 +1,7 @@
 /** The peer's history: as the peer reports it, and what remains of it once the peer is gone. */
+
 import type { Instant } from "../../../../base/index.ts";
-import { addLocks, keepFormerLocks, keepLocks, releaseLocks } from "../../history/index.ts";
+import { addLocks, releaseLocks } from "../../history/index.ts";
 import type {
   ActionTask,
   NameValues,
@@ -16,10 +17,11 @@ import {
   unpackHistory,
   unpackResource,
 } from "../../replication/index.ts";
-import { withoutEffects } from "../effects.ts";
-import { planAgain } from "../plan/plan-again.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { isActive } from "./active.ts";
+import { isActive } from "../queries/active.ts";
+import { historyOfGone } from "../queries/ask-scheduler.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
 
 /** Takes in the peer's history of one resource. */
 export function acceptHistory(
@@ -80,13 +82,4 @@ export function endLockOf(
 function taskResource(task: ActionTask): string | null {
   if (task.kind === "operation") return task.order.resource;
   return "resource" in task ? task.resource : null;
-}
-
-/**
- * The history that is left of a peer that holds nothing any more: after a goodbye the resources
- * that are kept for it, after a crash only those that were kept for it before.
- */
-export function historyOfGone(state: AgentState): NodeHistory {
-  const hasSaidGoodbye = state.arbitration.reason === "goodbye";
-  return hasSaidGoodbye ? keepLocks(state.peerHistory) : keepFormerLocks(state.peerHistory);
 }

@@ -19,14 +19,15 @@ import type {
 } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
-import { type Asker, answerEach } from "../asker.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { schedulerInput } from "../plan/ask-scheduler.ts";
-import { planAgain } from "../plan/plan-again.ts";
-import { isStartDoubtful } from "../plan/settle-plan.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { listActiveIds } from "./active.ts";
+import { listActiveIds, sortLeft } from "../queries/active.ts";
+import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { isStartDoubtful } from "../queries/fencing-due.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { answerEach } from "../updates/answer.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
 import { dropResources } from "./drop-resources.ts";
 import { changeHistory } from "./local-operations.ts";
 import { setAttributes, shareAttributes } from "./node-attributes.ts";
@@ -111,7 +112,7 @@ function isPeerDeaf({ channel }: AgentState): boolean {
   return channel !== null && isUnheard(channel);
 }
 
-function leave(state: AgentState, now: Instant): AgentStep {
+export function leave(state: AgentState, now: Instant): AgentStep {
   const { stayed } = sortLeft(state);
   const notes = stayed === "" ? [] : [`Left running, because it is not managed: ${stayed}`];
   return inTurn(state, [
@@ -133,39 +134,6 @@ function sayGoodbye(state: AgentState, now: Instant): AgentStep {
     ...(stayed === "" ? {} : { stayed }),
   });
   return perform(left, line, { kind: "leave" }, { kind: "exit" });
-}
-
-/** One line about a leave, for the supervisor: how it goes, or how it went. */
-export function describeLeave(state: AgentState): string {
-  const { stopping } = state;
-  const peer = state.identity.peer.name;
-  if (stopping === null) return "";
-  if (!stopping.hasLeft)
-    return `stopping: ${nameSome(stopping.had, "what runs here")} has to leave first`;
-  const { moved, stopped, stayed } = sortLeft(state);
-  const parts = [
-    moved === "" ? "" : `${moved} moved to ${peer}`,
-    stopped === "" ? "" : `${stopped} stopped here`,
-    stayed === "" ? "" : `${stayed} left running, not managed`,
-  ].filter((part) => part !== "");
-  const what = parts.length === 0 ? "nothing ran here" : parts.join("; ");
-  return `left the cluster cleanly after ${stopping.tookMs} ms: ${what}`;
-}
-
-/** The names of the resources that were active when the leave began, by what became of them. */
-function sortLeft(state: AgentState) {
-  const had = state.stopping?.had ?? [];
-  const [here, there] = [listActiveIds(state.localHistory), listActiveIds(state.peerHistory)];
-  const names = (ids: readonly ResourceId[]): string => ids.join(" ");
-  return {
-    moved: names(had.filter((id) => !here.includes(id) && there.includes(id))),
-    stopped: names(had.filter((id) => !here.includes(id) && !there.includes(id))),
-    stayed: names(had.filter((id) => here.includes(id))),
-  };
-}
-
-function nameSome(ids: readonly ResourceId[], none: string): string {
-  return ids.length === 0 ? none : ids.join(" ");
 }
 
 /**

@@ -3,13 +3,13 @@
 import type { Instant } from "../../../../base/index.ts";
 import { listPrimitives, type OperationRequest } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
-import { inTurn, withoutEffects } from "../effects.ts";
-import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { planAgain } from "../plan/plan-again.ts";
-import type { AgentState, AgentStep, Part } from "../state.ts";
-import { noteOwnFound } from "../takeover/witness-events.ts";
-import { instanceIds } from "./clone-instances.ts";
-import { viewOf } from "./effective-values.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { instanceIds } from "../queries/clone-instances.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
+import { inTurn, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { noteOwnFound } from "../updates/takeover-updates.ts";
 import { beginOperation } from "./local-operations.ts";
 
 /** Longest wait for these probes. */

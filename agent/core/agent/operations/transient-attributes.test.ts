@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { acceptRequest } from "../changes/requests.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { acceptRequest } from "../dispatch/requests.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 
 function set(state: AgentState, values: Readonly<Record<string, string>>) {
   const command = { kind: "setTransientAttributes", node: "ip1", values } as const;

@@ -1,8 +1,7 @@
 /** The DC plans and walks transitions. */
 
 import { earliest, type Instant } from "../../../../base/index.ts";
-import { decidePresence, isAboutToDecide } from "../../arbitration/index.ts";
-import { CLUSTER } from "../../journal/index.ts";
+import { isAboutToDecide } from "../../arbitration/index.ts";
 import type { Action } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import {
@@ -12,22 +11,19 @@ import {
   markBegun,
   readyActions,
 } from "../../transition/index.ts";
-import { mayKeep } from "../../witness/index.ts";
-import { inTurn, log, perform, takeId, withoutEffects } from "../effects.ts";
-import { isServing } from "../fencing/fencing-due.ts";
-import { resetThisHost } from "../fencing/self-fencing.ts";
-import { noteActionEnd } from "../operations/end-action.ts";
-import { endLockOf } from "../operations/peer-history.ts";
-import { isCarriedOutHere, runTask } from "../operations/run-task.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "../ring/ring-part.ts";
-import { send } from "../ring/send-message.ts";
-import { avoidedUntil, settleSteadiness } from "../ring/unsteady-peer.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { endProspect } from "../takeover/claim.ts";
-import { witnessInForce } from "../takeover/witness-in-force.ts";
+import { isServing } from "../queries/active.ts";
+import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { isStartDoubtful } from "../queries/fencing-due.ts";
+import { isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
+import { avoidedUntil, ENDS } from "../queries/unsteady-peer.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { PlanPart } from "../state/plan-part.ts";
+import type { RingChange } from "../state/ring-part.ts";
+import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
+import { endProspect } from "../updates/takeover-updates.ts";
 import { addressesAtOnce } from "./addresses-at-once.ts";
-import { schedulerInput } from "./ask-scheduler.ts";
 import { promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
 import { startsBehind, startsForPeer } from "./starts-together.ts";
@@ -39,14 +35,17 @@ const PLANS_IN_SPAN_MAX = 32;
 /** Length of that period, and of the pause, in milliseconds. */
 const PLAN_REST_MS = 1000;
 
+/** Begins an action. Actions concern several parts, so the step supplies this function. */
+type BeginAction = (state: AgentState, action: Action, now: Instant) => AgentStep;
+
 /** Goes on with the walk, and plans when that is due and nothing is under way. */
-export function settlePlan(given: AgentState, now: Instant): AgentStep {
+export function settlePlan(given: AgentState, now: Instant, begin: BeginAction): AgentStep {
   if (!isDcHere(given)) return withoutEffects({ ...given, walk: null, isPlanDue: false });
   const state = settleSteadiness(given, now);
-  if (state.walk !== null) return advanceWalk(passSlowStarts(state, now), now);
+  if (state.walk !== null) return advanceWalk(passSlowStarts(state, now), now, begin);
   const isTimeDue = (state.plan?.recheckAt ?? now + 1) <= now;
   if (!mayPlan(state, now) || !(state.isPlanDue || isTimeDue)) return withoutEffects(state);
-  return beginTransition(state, now);
+  return beginTransition(state, now, begin);
 }
 
 /** Time at which the plan changes without an event; null: never, or not here. */
@@ -71,24 +70,7 @@ function mayPlan(state: AgentState, now: Instant): boolean {
   return isReady && state.ring !== null && !isStartDoubtful(state, now);
 }
 
-/**
- * True while a node without its peer must not act. It has just started or was evicted, and an
- * address may be held by a host that it cannot hear. Or it still waits for the peer, or lacks the
- * witness's consent.
- */
-export function isStartDoubtful(state: AgentState, now: Instant): boolean {
-  if (hasPeer(state)) return false;
-  const { reason } = state.arbitration;
-  const isUnsure = reason === "started" || reason === "evicted";
-  const isHeld = decidePresence(state.arbitration) === "held";
-  // A peer that is fenced first has nothing any more.
-  const mayBeElsewhere = isUnsure && isHeld && !state.isFencingDue;
-  const witness = witnessInForce(state);
-  const lacksWitness = witness !== null && !mayKeep(witness, now);
-  return mayBeElsewhere || lacksWitness || countVotes(state, now).isWaiting;
-}
-
-function beginTransition(state: AgentState, now: Instant): AgentStep {
+function beginTransition(state: AgentState, now: Instant, begin: BeginAction): AgentStep {
   const scheduled = scheduleTransition(schedulerInput(state, now));
   const plan = { ...scheduled, actions: addressesAtOnce(promoteAfterProbes(scheduled.actions)) };
   const { id: transitionId, taken } = takeId(endProspect(state));
@@ -101,7 +83,7 @@ function beginTransition(state: AgentState, now: Instant): AgentStep {
   const fields = { transitionId, actions: plan.actions.length, decisions };
   return inTurn({ ...planned, walk }, [
     (next) => perform(next, log("info", "transitionStarted", fields)),
-    (next) => advanceWalk(next, now),
+    (next) => advanceWalk(next, now, begin),
   ]);
 }
 
@@ -113,11 +95,11 @@ function countPlan(state: AgentState, now: Instant): AgentState["planRate"] {
   return { at: isNewSpan ? now : at, count: plans, restsUntilAt };
 }
 
-function advanceWalk(state: AgentState, now: Instant): AgentStep {
+function advanceWalk(state: AgentState, now: Instant, begin: BeginAction): AgentStep {
   const current = state.walk;
   if (current === null) return withoutEffects(state);
   const walk = state.isPlanDue ? abortWalk(current) : current;
-  if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now);
+  if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now, begin);
   const ready = readyActions(walk);
   if (ready.length === 0) return withoutEffects({ ...state, walk });
   const there = startsForPeer(state, walk, ready);
@@ -129,36 +111,34 @@ function advanceWalk(state: AgentState, now: Instant): AgentStep {
   const message = { kind: "actions", transitionId: walk.transitionId, actions: there } as const;
   return inTurn(begun, [
     (next) => (there.length === 0 ? withoutEffects(next) : send(next, message, now)),
-    ...others.map((action) => (next: AgentState) => dispatch(next, action, now)),
-    (next) => advanceWalk(next, now),
+    ...others.map((action) => (next: AgentState) => begin(next, action, now)),
+    (next) => advanceWalk(next, now, begin),
   ]);
 }
 
-function dispatch(state: AgentState, action: Action, now: Instant): AgentStep {
-  const transitionId = state.walk?.transitionId ?? 0;
-  if (action.task.kind === "deleteHistory" && action.task.isByDc === true) {
-    const ended = endLockOf(state, { node: action.node, resource: action.task.resource });
-    return noteActionEnd(ended, { transitionId, actionId: action.id, isOk: true });
-  }
-  if (isCarriedOutHere(state, action)) {
-    return runTask(state, action, { transitionId, from: "here", now });
-  }
-  // Without the peer nothing can fence this node, so the action waits. If the peer may take over
-  // meanwhile, this host resets itself by its watchdog.
-  if (!hasPeer(state)) {
-    const isOwn = action.node === state.identity.local.name;
-    const isHeld = decidePresence(state.arbitration) === "held";
-    return isOwn && isHeld ? resetThisHost(state, CLUSTER) : withoutEffects(state);
-  }
-  return send(state, { kind: "action", transitionId, action }, now);
-}
-
-function finishWalk(state: AgentState, now: Instant): AgentStep {
+function finishWalk(state: AgentState, now: Instant, begin: BeginAction): AgentStep {
   const transitionId = state.walk?.transitionId ?? 0;
   const isAborted = state.walk?.isAborting === true;
   const event = isAborted ? "transitionAborted" : "transitionFinished";
   return inTurn({ ...state, walk: null, isPlanDue: true }, [
     (next) => perform(next, log("info", event, { transitionId })),
-    (next) => settlePlan(next, now),
+    (next) => settlePlan(next, now, begin),
   ]);
+}
+
+/** The ring has ended, and with it the transition: another one is planned in the next ring. */
+export function planAfterRing(
+  state: AgentState,
+  change: RingChange,
+  now: Instant,
+): Partial<PlanPart> {
+  const hasAgentEnded = !isRingOfTwo(change) && change.reason === "peerUnwell";
+  const peerEnds = hasAgentEnded ? [...state.peerEnds, now].slice(-ENDS) : state.peerEnds;
+  return { walk: null, isPlanDue: true, slowStarts: [], peerEnds };
+}
+
+/** The peer counts as steady again once its agent has kept running. */
+function settleSteadiness(state: AgentState, now: Instant): AgentState {
+  const until = avoidedUntil(state);
+  return until === null || now < until ? state : withPlanDue({ ...state, peerEnds: [] });
 }

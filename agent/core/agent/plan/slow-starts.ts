@@ -4,18 +4,11 @@
  */
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
-import {
-  type Action,
-  INFINITY_SCORE,
-  type NodeHistory,
-  type OperationRecord,
-  type ResourceId,
-  withContents,
-} from "../../model/index.ts";
+import { type Action, INFINITY_SCORE, type ResourceId, withContents } from "../../model/index.ts";
 import { actionsUnderWay, markEnded, type Walk } from "../../transition/index.ts";
-import { cloneOf, findPrimitive, isForEveryNode } from "../operations/clone-instances.ts";
-import { isWell } from "../operations/hanging-copies.ts";
-import type { AgentState } from "../state.ts";
+import { cloneOf, findPrimitive, isForEveryNode } from "../queries/clone-instances.ts";
+import { isWell } from "../queries/hanging-copies.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { waitsFor } from "./promote-after-probes.ts";
 
 /** Most servers start within a second, and a move of the address takes a fraction of one. */
@@ -34,28 +27,6 @@ export function slowStartDeadline(state: AgentState, now: Instant): Instant | nu
   if (state.walk === null) return null;
   const deadlines = listStarts(state, state.walk).map(({ beganAt }) => beganAt + PATIENCE_MS);
   return earliest(deadlines.filter((at) => at > now));
-}
-
-/**
- * The history without the starts that are no longer awaited. The next plan has to see the copy as
- * stopped, or everything that depends on it would wait for its stop.
- */
-export function withoutSlowStarts(
-  { slowStarts, identity }: Pick<AgentState, "slowStarts" | "identity">,
-  history: NodeHistory,
-): NodeHistory {
-  const isOwn = history.node === identity.local.name;
-  const slow = slowStarts.filter(({ isHere }) => isHere === isOwn).map(({ resource }) => resource);
-  if (slow.length === 0) return history;
-  const resources = history.resources.map((entry) => {
-    if (!slow.includes(entry.resource)) return entry;
-    return { ...entry, records: entry.records.filter((record) => !isStarting(record)) };
-  });
-  return { ...history, resources };
-}
-
-function isStarting({ operation, outcome }: OperationRecord): boolean {
-  return operation === "start" && outcome.kind === "pending";
 }
 
 interface Start {

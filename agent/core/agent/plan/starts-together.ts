@@ -5,8 +5,8 @@
 import { TEXT_BYTES_MAX } from "../../messaging/index.ts";
 import { type Action, isBuiltInAddressAgent, type NodeName } from "../../model/index.ts";
 import { type ActionBehind, actionsBehind, type Walk } from "../../transition/index.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** Longest JSON of the starts in one message: each character may take three bytes. */
 const STARTS_CHARACTERS_MAX = TEXT_BYTES_MAX / 4;

@@ -1,16 +1,9 @@
 /** Network interfaces of this host without a carrier, and which of them matter. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { listPrimitives, type Primitive, type ResourceId } from "../../model/index.ts";
-import { listPrimitivesFor } from "../../scheduler/index.ts";
-import { viewOf } from "../operations/effective-values.ts";
-import type { AgentState } from "../state.ts";
-
-/** An interface that is down, and the latest time at which it can have gone down. */
-export interface DownNic {
-  readonly nic: string;
-  readonly downAt: Instant;
-}
+import { listPrimitives, type ResourceId } from "../../model/index.ts";
+import { listConfigured } from "../queries/dead-nics.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** Most interfaces that are remembered: those of containers come and go under new names. */
 export const DOWN_NICS_MAX = 64;
@@ -36,22 +29,6 @@ export function noteNic(
   return { ...state, downNics: more.toSpliced(Math.max(0, oldest), 1) };
 }
 
-/** The interfaces without a carrier on which an address is configured. */
-export function listDeadNics(state: AgentState, now: Instant): readonly DownNic[] {
-  if (state.downNics.length === 0) return [];
-  const configured = listConfigured(state, now);
-  return state.downNics.filter(({ nic }) => configured.has(nic));
-}
-
-/** The interface of an address: the configured one, or the one that its agent has found. */
-export function findNic(
-  { addressNics }: AgentState,
-  { id, parameters }: Primitive,
-): string | undefined {
-  const { nic = "" } = parameters;
-  return nic === "" ? addressNics.get(id) : nic;
-}
-
 /**
  * Notes the interface on which an address was found. The note stays, because the address would
  * return to the same one.
@@ -65,8 +42,4 @@ export function noteAddress(
   const known = new Set(listPrimitives(cib).map(({ id }) => id));
   const kept = [...addressNics].filter(([id]) => known.has(id));
   return { ...state, addressNics: new Map([...kept, [resource, nic]]) };
-}
-
-function listConfigured(state: AgentState, now: Instant): ReadonlySet<string> {
-  return new Set(listPrimitivesFor(viewOf(state, now)).flatMap((one) => findNic(state, one) ?? []));
 }

@@ -4,8 +4,10 @@
  *   ring of two ──own survey and drop done──▶ hello sent ──peer's hello──▶ DC known
  *   DC known ──DC: peer stored the CIB, peer dropped what is kept here──▶ over: the DC may plan
  */
+
 import type { Instant } from "../../../../base/index.ts";
 import { listAncestors, stampOf } from "../../configuration/index.ts";
+import { openChannel } from "../../messaging/index.ts";
 import { type AgentEffect, type ChangeApart, renderCibVersion } from "../../model/index.ts";
 import {
   decideOwnership,
@@ -14,19 +16,17 @@ import {
   packHistory,
   type Side,
 } from "../../replication/index.ts";
-import { cibForPeer, digestNewer } from "../changes/older-peer.ts";
-import { forgetUnshared, notePeerLosses } from "../changes/unshared-changes.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { listActive, listActiveIds } from "../operations/active.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/peer-history.ts";
-import { planAgain, withPlanDue } from "../plan/plan-again.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "./ring-part.ts";
-import { send } from "./send-message.ts";
-
-/** Commit id of the CIB that a DC sends at the beginning of a ring. */
-export const SYNC_COMMIT_ID = 0;
+import { listActive, listActiveIds } from "../queries/active.ts";
+import { cibForPeer, digestNewer } from "../queries/older-peer.ts";
+import { hasPeer, isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { newMeeting, type RingChange, type RingPart, SYNC_COMMIT_ID } from "../state/ring-part.ts";
+import { forgetUnshared, notePeerLosses } from "../updates/changes-updates.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { planAgain, withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** A meeting that takes longer, and longer than three token timeouts, is worth a warning. */
 const MEETING_MIN_MS = 5000;
@@ -164,4 +164,25 @@ function shareCib(state: AgentState, now: Instant): AgentStep {
     (next) => send(next, { kind: "madeApart", made }, now),
     (next) => send(next, { kind: "cib", commitId: SYNC_COMMIT_ID, cib, notes }, now),
   ]);
+}
+
+/** A ring of two starts without a DC; a node that is alone is its own. */
+export function ringAfterRing(
+  state: AgentState,
+  change: RingChange,
+  now: Instant,
+): Partial<RingPart> {
+  const { ring, reason, peerIncarnation } = change;
+  const hasPeer = isRingOfTwo(change);
+  const entered = { ring: { ring, hasPeer, reason, peerIncarnation }, meeting: newMeeting(now) };
+  if (!hasPeer) return { ...entered, channel: null, dc: state.identity.local.name };
+  const { incarnation: ownIncarnation } = state.heartbeat;
+  const isKnown = ownIncarnation !== null && peerIncarnation !== null;
+  return {
+    ...entered,
+    channel: isKnown ? openChannel({ ring, ownIncarnation, peerIncarnation }) : null,
+    dc: null,
+    heartbeat: { ...state.heartbeat, refused: [] },
+    wereBothSeen: true,
+  };
 }

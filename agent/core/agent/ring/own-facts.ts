@@ -1,9 +1,10 @@
 /** Facts that the nodes state about themselves in their tokens. */
+
 import type { Instant } from "../../../../base/index.ts";
 import { compareCibVersion, type TokenFacts } from "../../model/index.ts";
-import { perform, withoutEffects } from "../effects.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { decideClaim } from "../takeover/claim.ts";
+import { decideClaim } from "../queries/claim.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { perform, withoutEffects } from "../updates/effects.ts";
 
 /** Tells the peer, through the tokens, what this node is and holds. */
 export function settleFacts(state: AgentState, now: Instant): AgentStep {
@@ -24,9 +25,4 @@ export function settleFacts(state: AgentState, now: Instant): AgentStep {
 function isAdvertised(a: TokenFacts, b: TokenFacts | null): boolean {
   if (b === null) return false;
   return a.state === b.state && compareCibVersion(a.cibVersion, b.cibVersion) === 0;
-}
-
-/** The peer is gone, so the facts from its tokens no longer hold. */
-export function forgetPeerFacts(state: AgentState): AgentState {
-  return { ...state, peerFacts: null };
 }

@@ -1,15 +1,13 @@
 /**
  * Pauses of a node. Both nodes show them for a while, because nothing else explains what followed.
  */
-import type { Instant } from "../../../../base/index.ts";
-import { type ClusterFinding, findingOf, type NodeName, type Pause } from "../../model/index.ts";
-import { log, perform, withoutEffects } from "../effects.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasPeer, isMeetingOver } from "./ring-part.ts";
-import { send } from "./send-message.ts";
 
-/** An hour is long enough to be noticed, and short enough that a time of day needs no date. */
-const SHOWN_FOR_MS = 3_600_000;
+import type { Instant } from "../../../../base/index.ts";
+import type { Pause } from "../../model/index.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { log, perform, withoutEffects } from "../updates/effects.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** This node, or only its agent, was paused. */
 export function notePause(state: AgentState, pause: Pause, now: Instant): AgentStep {
@@ -39,23 +37,4 @@ export function acceptPeerPause(
     ...state,
     pauses: { ...state.pauses, there: { pause, at: now - agoMs } },
   });
-}
-
-/** The last pause of each node, for as long as it is shown. */
-export function explainPauses(state: AgentState, now: Instant): readonly ClusterFinding[] {
-  const { pauses, identity } = state;
-  const both = [
-    { node: identity.local.name, last: pauses.here },
-    { node: identity.peer.name, last: pauses.there },
-  ];
-  return both.flatMap(({ node, last }) =>
-    last === null || now - last.at >= SHOWN_FOR_MS ? [] : [explainPause(node, last.pause)],
-  );
-}
-
-function explainPause(node: NodeName, { gapMs, beganAt, isAgentAlone }: Pause): ClusterFinding {
-  const seconds = `${Math.floor(gapMs / 1000)}.${Math.floor((gapMs % 1000) / 100)}`;
-  const who = isAgentAlone ? `the agent of ${node}` : node;
-  const text = `${who} was paused for ${seconds} s at ${beganAt}`;
-  return findingOf("node-paused", { text });
 }

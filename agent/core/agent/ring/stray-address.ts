@@ -2,12 +2,12 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { hasSucceeded, newestRecordOf } from "../operations/active.ts";
 import { dropResources } from "../operations/drop-resources.ts";
-import { schedulerInput } from "../plan/ask-scheduler.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasPeer, isMeetingOver } from "./ring-part.ts";
+import { hasSucceeded, newestRecordOf } from "../queries/active.ts";
+import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 
 /** Parts of the state that decide whether an address is a stray one. */
 const GROUNDS = [

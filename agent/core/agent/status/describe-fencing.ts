@@ -1,9 +1,9 @@
 /** Findings about nodes that could not be fenced, shown before one of them is lost. */
 import type { Instant } from "../../../../base/index.ts";
 import { type ClusterFinding, findingOf, type NodeName } from "../../model/index.ts";
-import { isStonithEnabled } from "../fencing/self-fencing.ts";
-import { listUnfenceable, type Unfenceable } from "../fencing/unfenceable.ts";
-import type { AgentState } from "../state.ts";
+import { isStonithEnabled } from "../queries/self-fencing.ts";
+import { listUnfenceable, type Unfenceable } from "../queries/unfenceable.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { lacksFenceDevice } from "./why-nothing-starts.ts";
 
 /** The reason why a node could not take over from the other one, in a few words; null: none. */

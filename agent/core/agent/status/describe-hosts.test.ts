@@ -12,7 +12,7 @@ import {
   type Inspection,
   type OperationRecord,
 } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 
 const HOSTS = {

@@ -10,10 +10,10 @@ import {
   type NodeHistory,
   withoutNumber,
 } from "../../model/index.ts";
-import type { KnownInspection } from "../checks/inspections.ts";
-import { isActive } from "../operations/active.ts";
-import { hasOtherFiles } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
+import { isActive } from "../queries/active.ts";
+import { hasOtherFiles } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import type { KnownInspection } from "../state/checks-part.ts";
 
 /** Two clocks that a time server sets are much closer; a message may be late by a second or two. */
 const CLOCKS_APART_MAX_MS = 10_000;

@@ -1,5 +1,5 @@
 import type { FencingRecord } from "../../model/index.ts";
-import type { AgentState } from "../state.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { isPeerRefused } from "./describe-refused.ts";
 
 /** Words for a peer that is not a member, by the reason for that. */

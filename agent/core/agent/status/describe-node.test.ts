@@ -4,8 +4,8 @@ import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
 import { emptyCib, type RingReason } from "../../model/index.ts";
-import type { Stopping } from "../operations/operations-part.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import type { Stopping } from "../state/operations-part.ts";
 import { stepAgent } from "../step-agent.ts";
 import { describeNode, isSettled } from "./describe-node.ts";
 

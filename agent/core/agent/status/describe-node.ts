@@ -2,12 +2,11 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
-import { listActiveIds } from "../operations/active.ts";
-import { nodeAttributes } from "../operations/node-attributes.ts";
-import { describeLeave } from "../operations/stopping.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
+import type { ResourceId } from "../../model/index.ts";
+import { listActiveIds, sortLeft } from "../queries/active.ts";
+import { nodeAttributes } from "../queries/effective-values.ts";
+import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { explainLoss } from "./describe-loss.ts";
 
 /** A start that takes longer counts as over, so that whoever waits for it sees what holds it up. */
@@ -55,4 +54,25 @@ function describeOwn(state: AgentState): string {
   const attributes = nodeAttributes(state, state.identity.local.name);
   if (active.length > 0) return `runs ${active.join(" ")}`;
   return readBoolean(attributes, "standby", false) ? "in standby" : "runs nothing";
+}
+
+/** One line about a leave, for the supervisor: how it goes, or how it went. */
+function describeLeave(state: AgentState): string {
+  const { stopping } = state;
+  const peer = state.identity.peer.name;
+  if (stopping === null) return "";
+  if (!stopping.hasLeft)
+    return `stopping: ${nameSome(stopping.had, "what runs here")} has to leave first`;
+  const { moved, stopped, stayed } = sortLeft(state);
+  const parts = [
+    moved === "" ? "" : `${moved} moved to ${peer}`,
+    stopped === "" ? "" : `${stopped} stopped here`,
+    stayed === "" ? "" : `${stayed} left running, not managed`,
+  ].filter((part) => part !== "");
+  const what = parts.length === 0 ? "nothing ran here" : parts.join("; ");
+  return `left the cluster cleanly after ${stopping.tookMs} ms: ${what}`;
+}
+
+function nameSome(ids: readonly ResourceId[], none: string): string {
+  return ids.length === 0 ? none : ids.join(" ");
 }

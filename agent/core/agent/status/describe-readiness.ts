@@ -11,13 +11,13 @@ import {
   type Transition,
   withoutNumber,
 } from "../../model/index.ts";
-import { compareNodes, differenceKey } from "../checks/inspect.ts";
-import type { KnownInspection } from "../checks/inspections.ts";
-import { listSlow } from "../checks/slow-servers.ts";
-import { listDeadNics } from "../ring/down-nics.ts";
-import type { AgentState } from "../state.ts";
+import { listDeadNics } from "../queries/dead-nics.ts";
+import { compareNodes, differenceKey } from "../queries/inspected.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import type { KnownInspection } from "../state/checks-part.ts";
 import { whyNotFenced } from "./describe-fencing.ts";
 import { findWatchdogTrouble } from "./describe-self-fencing.ts";
+import { listSlow } from "./describe-slow.ts";
 import { findWitnessTrouble } from "./describe-witness.ts";
 import { findForbidden } from "./find-forbidden.ts";
 import { whyNothingStarts } from "./why-nothing-starts.ts";

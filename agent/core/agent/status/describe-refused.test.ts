@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { AUTHKEY_CHANGED, type RefusedPackets } from "../../model/index.ts";
-import { initialAgent } from "../state.ts";
+import { initialAgent } from "../state/agent-state.ts";
 import { explainRefused } from "./describe-refused.ts";
 
 const [PEER, STRANGER] = ["192.0.2.2", "192.0.2.66"];

@@ -6,7 +6,7 @@ import {
   findingOf,
   type RefusedPackets,
 } from "../../model/index.ts";
-import type { AgentState } from "../state.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { describeVersions, findPeerVersions, renderVersions } from "./describe-versions.ts";
 
 /**

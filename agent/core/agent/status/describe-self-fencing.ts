@@ -17,8 +17,8 @@ import {
   resetWaitMs,
   usesWatchdog,
   WAIT_PROPERTY,
-} from "../fencing/self-fencing.ts";
-import type { AgentState } from "../state.ts";
+} from "../queries/self-fencing.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 const REMEDY = "lbctl stonith watchdog";
 

@@ -10,7 +10,7 @@ import {
   type ResourceHistory,
   type RingReason,
 } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { stepAgent } from "../step-agent.ts";
 import { describeStatus } from "./describe-status.ts";
 

@@ -1,5 +1,5 @@
 import type { ProtocolVersions, RefusedPackets } from "../../model/index.ts";
-import type { Identity } from "../state.ts";
+import type { Identity } from "../state/identity.ts";
 
 /**
  * A peer of another release sends several tokens a second. A single header may be forged or

@@ -4,7 +4,7 @@ import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import type { OperationRecord } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { explainWarnings } from "./describe-warnings.ts";
 
 const MONITOR: OperationRecord = {

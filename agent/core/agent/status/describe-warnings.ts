@@ -12,22 +12,21 @@ import {
   renderFinding,
   renderRing,
 } from "../../model/index.ts";
-import { explainUnconfirmed } from "../changes/confirmation.ts";
-import { explainSetAside } from "../changes/unshared-changes.ts";
-import { explainClosedPorts } from "../checks/closed-ports.ts";
-import { isPeerUnseen, mustFencePeer } from "../fencing/fencing-due.ts";
-import { usesWatchdog, wantsWatchdog } from "../fencing/self-fencing.ts";
-import { propertiesOf } from "../operations/effective-values.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import { listDeadNics } from "../ring/down-nics.ts";
-import { explainPauses } from "../ring/pauses.ts";
-import { hasOtherFiles, hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import { explainUnsteadyPeer } from "../ring/unsteady-peer.ts";
-import type { AgentState } from "../state.ts";
+import { explainClosedPorts } from "../queries/closed-ports.ts";
+import { listDeadNics } from "../queries/dead-nics.ts";
+import { propertiesOf } from "../queries/effective-values.ts";
+import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
+import { countVotes, hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { usesWatchdog, wantsWatchdog } from "../queries/self-fencing.ts";
+import { explainUnconfirmed } from "../queries/unconfirmed.ts";
+import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
+import type { AgentState } from "../state/agent-state.ts";
 import { explainFailedFencing, explainUnfenceable } from "./describe-fencing.ts";
 import { explainLoss, findPeerFencing } from "./describe-loss.ts";
+import { explainPauses } from "./describe-pauses.ts";
 import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
+import { explainSetAside } from "./describe-set-aside.ts";
 import { explainWitness, explainWitnessHold } from "./describe-witness.ts";
 import { lacksFenceDevice } from "./why-nothing-starts.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { initialWitness, witnessTimes } from "../../witness/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { findWitnessTrouble } from "./describe-witness.ts";
 
 const NOW = 100_000;

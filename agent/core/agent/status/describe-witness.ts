@@ -15,9 +15,9 @@ import {
   takeoverMaxMs,
   type Witness,
 } from "../../witness/index.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
-import { witnessInForce } from "../takeover/witness-in-force.ts";
+import { witnessInForce } from "../queries/fencing-due.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** The facts that `lbctl quorum device status` shows; null: there is no witness. */
 export function describeWitness(state: AgentState): WitnessStatus | null {

@@ -14,10 +14,10 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
-import { cloneOf } from "../operations/clone-instances.ts";
-import { schedulerInput, withWatchdog } from "../plan/ask-scheduler.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import type { AgentState } from "../state.ts";
+import { schedulerInput, withWatchdog } from "../queries/ask-scheduler.ts";
+import { cloneOf } from "../queries/clone-instances.ts";
+import { countVotes } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 type Findings = ReadinessStatus["findings"];
 

@@ -4,7 +4,7 @@ import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { Cib, ClusterStatus, Constraint, NameValues, Primitive } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "./describe-status.ts";
 
 const NOW = 100_000;

@@ -1,4 +1,4 @@
-import type { AgentState } from "../state.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** Parts that the status does not show: messages and clocks change them all the time. */
 const UNSHOWN: ReadonlySet<string> = new Set<keyof AgentState>([

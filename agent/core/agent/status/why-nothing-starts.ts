@@ -1,9 +1,9 @@
 import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { KEPT_BY, listPrimitives } from "../../model/index.ts";
-import { lacksDevice } from "../fencing/fencing-due.ts";
-import { propertiesOf } from "../operations/effective-values.ts";
-import type { AgentState } from "../state.ts";
+import { propertiesOf } from "../queries/effective-values.ts";
+import { lacksDevice } from "../queries/fencing-due.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** A property that keeps the whole cluster from starting anything, in a few words; null: none. */
 export function whyNothingStarts(state: AgentState, now: Instant): string | null {

@@ -4,7 +4,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./announce-again.ts";
 
 /** A node that runs `ip`, in a ring that came about for this reason. */

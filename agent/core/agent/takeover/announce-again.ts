@@ -5,23 +5,18 @@
  *
  *   together ──the peer is lost──▶ apart, announcing now and then ──meeting over──▶ together
  */
+
 import type { Instant } from "../../../../base/index.ts";
-import { perform, withoutEffects } from "../effects.ts";
-import { listActive } from "../operations/active.ts";
-import { hasPeer, isMeetingOver } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { listActive } from "../queries/active.ts";
+import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { perform, withoutEffects } from "../updates/effects.ts";
 
 /** Bounds of the time between two announcements while apart, in milliseconds. */
 const GAP_MIN_MS = 3000;
 const GAP_MAX_MS = 60_000;
 /** The gap to the next one is the time apart, divided by this. */
 const GAP_SHARE = 3;
-
-/** Time at which the peer was lost, and time of the next announcement. */
-export interface Announcing {
-  readonly apartSinceAt: Instant;
-  readonly nextAt: Instant;
-}
 
 /** Announces this node's addresses when another host may have announced them since. */
 export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {

@@ -2,14 +2,15 @@ import type { Instant } from "../../../../base/index.ts";
 import { type Loss, noteLoss, notePeerJoined } from "../../arbitration/index.ts";
 import { HELD_FOR_AGENT_MAX_MS, type RingReason } from "../../model/index.ts";
 import { noteApart, noteTogether } from "../../witness/index.ts";
-import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
-import { usesWatchdog } from "../fencing/self-fencing.ts";
-import { hasSucceeded, isActive, newestRecord } from "../operations/active.ts";
-import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { hasPeer, isRingOfTwo, type RingChange } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
+import { hasSucceeded, isActive, newestRecord } from "../queries/active.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
+import { hasPeer, isRingOfTwo } from "../queries/ring-members.ts";
+import { usesWatchdog } from "../queries/self-fencing.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import type { RingChange } from "../state/ring-part.ts";
+import type { Release, TakeoverPart } from "../state/takeover-part.ts";
 import { listOwn, NOTHING_OWN } from "./own-at-loss.ts";
-import type { Release, TakeoverPart } from "./takeover-part.ts";
 
 /** The way in which the peer stopped being a member. */
 interface Parting {

@@ -1,22 +1,13 @@
 /** An address that this node loses while the peer is lost too. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { decidePresence } from "../../arbitration/index.ts";
-import {
-  type Cib,
-  INFINITY_SCORE,
-  isAddressAgent,
-  type LocationConstraint,
-  type OperationRequest,
-  ownConstraintId,
-  type ResourceId,
-} from "../../model/index.ts";
-import { withoutEffects } from "../effects.ts";
+import { isAddressAgent, type OperationRequest } from "../../model/index.ts";
 import { cancelRecurring } from "../operations/local-operations.ts";
-import type { OpenOrder } from "../operations/operations-part.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasFailed, listAddressIds } from "./addresses-elsewhere.ts";
+import { hasFailedHere } from "../queries/addresses-elsewhere.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { OpenOrder } from "../state/operations-part.ts";
+import { withoutEffects } from "../updates/effects.ts";
 import { askAgain } from "./own-at-loss.ts";
 
 /**
@@ -43,21 +34,4 @@ export function reprobeAfterFailure(
 
 function isTelling({ operation, intervalMs }: OperationRequest): boolean {
   return operation === "start" || (operation === "monitor" && intervalMs > 0);
-}
-
-/** The configuration with a ban of each such address on this node, until it was probed. */
-export function withoutDoubted(state: AgentState, cib: Cib): Cib {
-  if (hasPeer(state) || decidePresence(state.arbitration) !== "held") return cib;
-  const node = state.identity.local.name;
-  const away = listAddressIds(cib)
-    .filter((id) => hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id))
-    .map((id): LocationConstraint => {
-      const name = ownConstraintId(id, "unasked", node);
-      return { kind: "location", id: name, resource: id, node, score: -INFINITY_SCORE };
-    });
-  return away.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...away] };
-}
-
-function hasFailedHere({ localHistory }: AgentState, resource: ResourceId): boolean {
-  return localHistory.resources.some((one) => one.resource === resource && hasFailed(one));
 }

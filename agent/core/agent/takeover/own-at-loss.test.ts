@@ -8,7 +8,7 @@ import {
   type OperationRecord,
 } from "../../model/index.ts";
 import { beginWalk } from "../../transition/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { listOwn } from "./own-at-loss.ts";
 
 const OUTCOMES: Readonly<Record<string, OperationOutcome>> = {

@@ -7,10 +7,10 @@ import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import { noteElsewhere } from "../../arbitration/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import type { LeftToOthers, ResourceHistory, ResourceId } from "../../model/index.ts";
-import { listEvidence } from "../fencing/fencing-due.ts";
-import { hasSucceeded, isPromoted, newestRecord } from "../operations/active.ts";
-import { isDcHere } from "../ring/ring-part.ts";
-import type { AgentState } from "../state.ts";
+import { hasSucceeded, isPromoted, newestRecord } from "../queries/active.ts";
+import { listEvidence } from "../queries/fencing-due.ts";
+import { isDcHere } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
 
 /** Nothing that the peer surely leaves to this node. */
 export const NOTHING_OWN: LeftToOthers = { started: [], promoted: [] };

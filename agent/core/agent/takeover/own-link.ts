@@ -6,13 +6,13 @@
 import { earliest, type Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
-import { withoutEffects } from "../effects.ts";
-import { listActiveIds } from "../operations/active.ts";
-import { viewOf } from "../operations/effective-values.ts";
-import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import { findNic, listDeadNics } from "../ring/down-nics.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { listActiveIds } from "../queries/active.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { findNic, listDeadNics } from "../queries/dead-nics.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutEffects } from "../updates/effects.ts";
 import { listYielded, yieldToPeer } from "./yield-to-peer.ts";
 
 /**

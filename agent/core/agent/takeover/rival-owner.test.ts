@@ -4,7 +4,7 @@ import { EXAMPLE_ADDRESS } from "../../../../test/agent/example-address.ts";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { NodeName, Primitive } from "../../model/index.ts";
-import { type AgentState, initialAgent } from "../state.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { acceptRival } from "./rival-owner.ts";
 
 const NOW = 5_000_000;

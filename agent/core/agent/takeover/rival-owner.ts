@@ -5,9 +5,9 @@
  */
 import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
-import { inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { listYielded, yieldToPeer } from "./yield-to-peer.ts";
 
 /** Another host answers for an address that this one holds. */

@@ -6,7 +6,6 @@ import {
   isClaiming,
   isForbidden,
   isSilentEarly,
-  noteFenced,
   noteHeard,
   noteProbed,
   noteSuspicion,
@@ -17,19 +16,18 @@ import {
 } from "../../arbitration/index.ts";
 import type { AgentEffect, PeerVoice, ProbeAnswer } from "../../model/index.ts";
 import { mayTakeOver, notePeerWord } from "../../witness/index.ts";
-import { dropEvent, log, perform, withoutEffects } from "../effects.ts";
-import { listEvidence, mustFencePeer } from "../fencing/fencing-due.ts";
-import { notePeerSign } from "../fencing/known-watchdogs.ts";
-import { mayPeerStillRun } from "../fencing/self-fencing.ts";
 import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
-import { withPlanDue } from "../plan/plan-again.ts";
-import { hasOtherFiles, hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { hasPeerAddress } from "./addresses-elsewhere.ts";
-import { findWhetherTakesOver } from "./claim.ts";
-import { markLeftThere } from "./left-at-loss.ts";
+import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
+import { findWhetherTakesOver } from "../queries/claim.ts";
+import { listEvidence, mustFencePeer, witnessInForce } from "../queries/fencing-due.ts";
+import { markLeftThere } from "../queries/left-at-loss.ts";
+import { hasOtherFiles, hasPeer } from "../queries/ring-members.ts";
+import { mayPeerStillRun } from "../queries/self-fencing.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
+import { notePeerSign } from "../updates/fencing-updates.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
 import { listOwn } from "./own-at-loss.ts";
-import { witnessInForce } from "./witness-in-force.ts";
 
 /** Half of the token timeout has passed in silence: the peer's addresses are probed. */
 export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
@@ -110,9 +108,4 @@ function findVeto(state: AgentState, now: Instant): Veto {
     lacksWitness: witness !== null && !mayTakeOver(witness, now),
     mayStillRun: mayPeerStillRun(state, now),
   };
-}
-
-/** The peer was fenced, and holds nothing. */
-export function notePeerFenced(state: AgentState): AgentState {
-  return { ...state, arbitration: noteFenced(state.arbitration) };
 }

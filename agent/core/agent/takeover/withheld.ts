@@ -5,17 +5,10 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, STILL_ASKING } from "../../arbitration/index.ts";
-import { log, perform, withoutEffects } from "../effects.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
-
-/** A takeover that is withheld. */
-export interface Withheld {
-  readonly sinceAt: Instant;
-  /** The reason that was logged last, and when; null: none yet. */
-  readonly said: { readonly reason: string; readonly at: Instant } | null;
-}
+import { log, perform, withoutEffects } from "../updates/effects.ts";
 
 /** Gathering evidence takes time, so a takeover within this time does not count as withheld. */
 const SAID_AFTER_MS = 1000;

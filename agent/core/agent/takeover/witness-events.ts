@@ -7,7 +7,6 @@ import {
   acceptAnswer,
   keepsUntil,
   mayKeep,
-  noteFound,
   noteLetGo,
   overrule,
   stepWitness,
@@ -15,18 +14,17 @@ import {
   type WitnessFacts,
   witnessDeadline,
 } from "../../witness/index.ts";
-import { dropEvent, inTurn, log, perform, withoutEffects } from "../effects.ts";
-import { notePeerSign } from "../fencing/known-watchdogs.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { listActiveExclusive } from "../operations/too-many.ts";
-import { withPlanDue } from "../plan/plan-again.ts";
-import { countVotes } from "../ring/count-votes.ts";
-import { hasPeer } from "../ring/ring-part.ts";
-import type { AgentState, AgentStep } from "../state.ts";
-import { addressesElsewhere } from "./addresses-elsewhere.ts";
-import { findWhetherTakesOver } from "./claim.ts";
-import { listLeftHere } from "./left-at-loss.ts";
-import { witnessInForce } from "./witness-in-force.ts";
+import { listActiveExclusive } from "../queries/active.ts";
+import { addressesElsewhere } from "../queries/addresses-elsewhere.ts";
+import { findWhetherTakesOver } from "../queries/claim.ts";
+import { witnessInForce } from "../queries/fencing-due.ts";
+import { listLeftHere } from "../queries/left-at-loss.ts";
+import { countVotes, hasPeer } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { notePeerSign } from "../updates/fencing-updates.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
 
 /** Time before the next attempt to let go of everything, in milliseconds. */
 const LET_GO_AGAIN_MS = 2000;
@@ -61,11 +59,6 @@ function describeChange(before: Witness, after: Witness): string | null {
   const isWell = after.trouble === null;
   if (isWell === (before.trouble === null) && before.records !== null) return null;
   return isWell ? "answers" : before.trouble === null ? "silent" : null;
-}
-
-/** The survey has ended, so the witness can be told what this node holds. */
-export function noteOwnFound(state: AgentState, now: Instant): AgentState {
-  return { ...state, witness: state.witness && noteFound(state.witness, now) };
 }
 
 /** An operator confirms that the other node is off, so the witness's consent is not needed. */

@@ -2,9 +2,9 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { listActiveExclusive } from "../operations/too-many.ts";
-import { listUnmanaged } from "../plan/ask-scheduler.ts";
-import type { AgentState, AgentStep } from "../state.ts";
+import { listActiveExclusive } from "../queries/active.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { doubtPeer } from "./loss-of-peer.ts";
 import { NOTHING_OWN } from "./own-at-loss.ts";
 

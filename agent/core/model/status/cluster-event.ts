@@ -1,5 +1,56 @@
-import { LOG_EVENT_NAMES } from "../event.ts";
 import type { NodeName } from "../names.ts";
+
+/** The closed list of events that the core logs. */
+const LOG_EVENT_NAMES = [
+  "ringChanged",
+  "dcChanged",
+  "peerHeld",
+  "takeoverAllowed",
+  "takeoverWithheld",
+  "quorumChanged",
+  "commandGiven",
+  "commandRefused",
+  "attributeChanged",
+  "cibCommitted",
+  "cibAdopted",
+  "cibSetAside",
+  "changeMadeAgain",
+  "changeSetAside",
+  "cibWriteFailed",
+  "transitionStarted",
+  "transitionFinished",
+  "transitionAborted",
+  "operationFinished",
+  "operationRepaired",
+  "deepCheckJudged",
+  "serverSlow",
+  "serverTakesConnections",
+  "resourcesDropped",
+  "resourcesLeftActive",
+  "leaseLost",
+  "paused",
+  "heartbeatWarning",
+  "meetingStalled",
+  "versionRefused",
+  "messageRefused",
+  "channelBroken",
+  "readinessChanged",
+  "readinessWarned",
+  "driftChanged",
+  "stopping",
+  "strayAddress",
+  "fencingBegun",
+  "fencingEnded",
+  "witnessChanged",
+  "watchdogChanged",
+  "hostResets",
+  "restarting",
+  "drillBegun",
+  "drillEnded",
+] as const;
+
+/** Name of an event that the core logs. */
+export type LogEventName = (typeof LOG_EVENT_NAMES)[number];
 
 /** Names of the shell's own events that are kept beside those of the core. */
 const HOST_EVENT_NAMES = [

@@ -1,0 +1,102 @@
+/** Runs the commands of operators on the node that is responsible for them. */
+
+import type { Instant } from "../../../../base/index.ts";
+import type { AgentEffect, ApiRequest, Command, NameValues } from "../../model/index.ts";
+import { beginReload } from "../changes/reload.ts";
+import { forgetOn } from "../operations/forget-history.ts";
+import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
+import { beginStopping } from "../operations/stopping.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { unblockQuorum } from "../takeover/settle-quorum.ts";
+import { answer } from "../updates/answer.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
+
+/** Carries out a command, and answers whoever gave it. */
+export function runCommand(
+  state: AgentState,
+  asked: { readonly asker: Asker; readonly command: Command },
+  now: Instant,
+): AgentStep {
+  const { asker } = asked;
+  const done =
+    (notes: readonly string[]) =>
+    (next: AgentState): AgentStep =>
+      answer(next, { to: asker, now }, { kind: "done", notes });
+  const wanted = asked.command;
+  switch (wanted.kind) {
+    case "cleanup":
+    case "refresh":
+      return forgetOn(state, { asker, what: wanted.kind, ...wanted }, now);
+    case "failcountReset":
+      return forgetOn(state, { ...wanted, asker, what: "failures" }, now);
+    case "restartResource":
+      return forgetOn(state, { node: null, ...wanted, asker, what: "restart" }, now);
+    case "reloadResource":
+      return beginReload(state, { asker, resource: wanted.resource }, now);
+    case "setTransientAttributes":
+      return setTransient(state, { asker, ...wanted }, now);
+    case "unblockQuorum":
+      return inTurn(unblockQuorum(state), [planAgain, done([])]);
+    case "stopNode":
+      return inTurn(state, [
+        (next) =>
+          wanted.isWholeCluster ? send(next, { kind: "stopNode" }, now) : withoutEffects(next),
+        (next) => beginStopping(next, asker, now),
+      ]);
+  }
+}
+
+/**
+ * Logs a command. Resource agents set attributes all the time, so only an operator's are logged.
+ */
+export function logCommand(
+  state: AgentState,
+  request: ApiRequest & { readonly kind: "command" | "fencing" },
+): AgentStep {
+  const { by, asked } = request;
+  const what = request.kind === "fencing" ? `fence ${request.what}` : request.command.kind;
+  const { command = "", terminal = "" } = asked ?? {};
+  if (what === "setTransientAttributes" && terminal === "") return withoutEffects(state);
+  return perform(state, log("info", "commandGiven", { what, by, command, terminal }));
+}
+
+function setTransient(
+  state: AgentState,
+  request: { readonly asker: Asker; readonly node: string; readonly values: NameValues },
+  now: Instant,
+): AgentStep {
+  const { local } = state.identity;
+  if (request.node !== local.name) {
+    const text = `attributes of ${request.node}: set them on that node; this is ${local.name}`;
+    return answer(state, { to: request.asker, now }, { kind: "failed", text });
+  }
+  const done = (next: AgentState): AgentStep =>
+    answer(next, { to: request.asker, now }, { kind: "done", notes: [] });
+  // Resource agents repeat the same values: only a change needs a new plan.
+  const { attributes } = state.localHistory;
+  const isKnown = Object.entries(request.values).every(
+    ([name, value]) => (attributes[name] ?? "") === value,
+  );
+  if (isKnown) return done(state);
+  return inTurn(setAttributes(state, request.values), [
+    (next) => perform(next, ...tellAttributes(state, request.values)),
+    (next) => shareAttributes(next, now),
+    done,
+  ]);
+}
+
+/**
+ * Events of attributes of this node that are about to change. Resource agents set them all the
+ * time: only those that an alert asks for are kept.
+ */
+function tellAttributes(state: AgentState, values: NameValues): readonly AgentEffect[] {
+  const asking = (state.cib.alerts ?? []).filter(({ select }) => select?.includes("attributes"));
+  const { attributes } = state.localHistory;
+  return Object.entries(values)
+    .filter(([name, value]) => (attributes[name] ?? "") !== value)
+    .filter(([name]) => asking.some((alert) => alert.attributes?.includes(name) ?? true))
+    .map(([name, value]) => log("info", "attributeChanged", { name, value }));
+}

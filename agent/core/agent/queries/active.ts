@@ -1,0 +1,160 @@
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
+import type {
+  Cib,
+  NodeHistory,
+  OperationRecord,
+  ResourceHistory,
+  ResourceId,
+} from "../../model/index.ts";
+import type { ActiveResource } from "../../replication/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { cloneOf, findPrimitive, isAnonymousInstance, isForEveryNode } from "./clone-instances.ts";
+
+/** Statuses of a monitor that has found the resource promoted, in whatever condition. */
+const PROMOTED: ReadonlySet<number> = new Set([
+  OCF_STATUS.promoted,
+  OCF_STATUS.failedPromoted,
+  OCF_STATUS.degradedPromoted,
+]);
+
+/**
+ * True when the last thing known of the resource on this node is that it runs, may run, or is being
+ * started or stopped: anything but a sure stop. Used to drop and to wait, where doubt means active.
+ */
+export function isActive(history: ResourceHistory): boolean {
+  const newest = newestRecord(history);
+  if (newest === null) return false;
+  const { outcome, operation } = newest;
+  if (outcome.kind === "exited") {
+    if (operation === "stop") return outcome.status !== OCF_STATUS.ok;
+    if (operation === "monitor") return isRunningStatus(outcome.status);
+    return outcome.status !== OCF_STATUS.notRunning;
+  }
+  return outcome.kind !== "notSpawned" || operation === "stop";
+}
+
+/** The last operation on the resource on this node; null: nothing is known of it. */
+export function newestRecord({ records }: ResourceHistory): OperationRecord | null {
+  return records.reduce<OperationRecord | null>(
+    (best, record) => (best === null || record.callId > best.callId ? record : best),
+    null,
+  );
+}
+
+/** The last operation on a resource in the history of a node; null: there is none. */
+export function newestRecordOf({ resources }: NodeHistory, id: ResourceId): OperationRecord | null {
+  const own = resources.find(({ resource }) => resource === id);
+  return own === undefined ? null : newestRecord(own);
+}
+
+/** The ids of all resources that are, or may be, active on a node. */
+export function listActiveIds({ resources }: NodeHistory): readonly ResourceId[] {
+  return resources.filter(isActive).map(({ resource }) => resource);
+}
+
+/** True when the operation has ended with status 0. */
+export function hasSucceeded({ outcome }: Pick<OperationRecord, "outcome">): boolean {
+  return outcome.kind === "exited" && outcome.status === OCF_STATUS.ok;
+}
+
+/**
+ * True when the last thing known is that the resource is promoted here, may be, or is on its way to
+ * or from it. Doubt means promoted.
+ */
+export function isPromoted({ records }: ResourceHistory): boolean {
+  const telling = records.filter(({ outcome }) => outcome.kind !== "notSpawned");
+  const ordered = telling.toSorted((a, b) => a.callId - b.callId);
+  return ordered.reduce((wasPromoted, record) => tellPromoted(record) ?? wasPromoted, false);
+}
+
+/**
+ * Lists the active resources and promoted roles that must be on one node only, each with the time
+ * since its start or promotion. In the order of the history.
+ */
+export function listActive(
+  history: NodeHistory,
+  context: { readonly cib: Cib; readonly now: Instant },
+): readonly ActiveResource[] {
+  const { cib, now } = context;
+  return history.resources
+    .filter((entry) => isActive(entry) && isExclusive(cib, entry))
+    .map((entry) => {
+      const began = isAnonymousInstance(cib, entry.resource) ? "promote" : "start";
+      const record = entry.records.find(({ operation }) => operation === began);
+      const forMs = record === undefined ? null : now - record.changedAt;
+      return { resource: entry.resource, forMs };
+    });
+}
+
+/** True for a fence device: clients do not need it. */
+export function isFenceDevice(cib: Cib, { resource, lastCall }: ResourceHistory): boolean {
+  return (findPrimitive(cib, resource)?.agent ?? lastCall?.agent)?.standard === "stonith";
+}
+
+/** True when a second copy on the other node is forbidden, as far as this history shows. */
+function isExclusive(cib: Cib, entry: ResourceHistory): boolean {
+  const clone = cloneOf(cib, entry.resource);
+  if (clone === null || clone.isUnique) return true;
+  return clone.isPromotable && clone.promotedMax < cib.nodes.length && isPromoted(entry);
+}
+
+/** Whether the resource is promoted after this operation; null: the record does not show it. */
+function tellPromoted(record: OperationRecord): boolean | null {
+  const { operation, outcome } = record;
+  switch (operation) {
+    case "promote":
+      return true;
+    case "demote":
+    case "stop":
+    case "start":
+      return hasSucceeded(record) ? false : null;
+    case "monitor":
+      return outcome.kind === "exited" ? PROMOTED.has(outcome.status) : null;
+    default:
+      return null;
+  }
+}
+
+/** A monitor's "not running", "not installed" and "not configured" say that nothing runs. */
+function isRunningStatus(status: number): boolean {
+  return (
+    status !== OCF_STATUS.notRunning &&
+    status !== OCF_STATUS.notInstalled &&
+    status !== OCF_STATUS.notConfigured
+  );
+}
+
+/** Lists what is active here and must not be active on the other node as well. */
+export function listActiveExclusive({ cib, localHistory }: AgentState): readonly ResourceId[] {
+  return localHistory.resources
+    .filter((entry) => isActive(entry) && mayBeTooMany(cib, entry))
+    .map(({ resource }) => resource);
+}
+
+/** True when a second active copy would do harm. */
+function mayBeTooMany(cib: Cib, entry: ResourceHistory): boolean {
+  return isExclusive(cib, entry) || !isForEveryNode(cib, entry.resource);
+}
+
+/** True for a node that runs anything that the other one must not run as well. */
+export function isServing({ cib }: AgentState, history: NodeHistory): boolean {
+  return history.resources.some(
+    (entry) => !isFenceDevice(cib, entry) && isActive(entry) && isExclusive(cib, entry),
+  );
+}
+
+/** The names of the resources that were active when the leave began, by what became of them. */
+export function sortLeft(state: AgentState) {
+  const had = state.stopping?.had ?? [];
+  const [here, there] = [listActiveIds(state.localHistory), listActiveIds(state.peerHistory)];
+  const names = (ids: readonly ResourceId[]): string => ids.join(" ");
+  return {
+    moved: names(had.filter((id) => !here.includes(id) && there.includes(id))),
+    stopped: names(had.filter((id) => !here.includes(id) && !there.includes(id))),
+    stayed: names(had.filter((id) => here.includes(id))),
+  };
+}
+
+export function historyOf({ localHistory, peerHistory }: AgentState, isHere: boolean): NodeHistory {
+  return isHere ? localHistory : peerHistory;
+}

@@ -1,0 +1,118 @@
+import type { Instant } from "../../../../base/index.ts";
+import { decidePresence } from "../../arbitration/index.ts";
+import { isFoundActive } from "../../history/index.ts";
+import {
+  type Cib,
+  INFINITY_SCORE,
+  isAddressAgent,
+  type LocationConstraint,
+  listPrimitives,
+  ownConstraintId,
+  type Primitive,
+  type ProbeTarget,
+  type ResourceHistory,
+  type ResourceId,
+} from "../../model/index.ts";
+import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
+import { cloneOf } from "./clone-instances.ts";
+import { metaOf, viewOf } from "./effective-values.ts";
+import { hasPeer } from "./ring-members.ts";
+
+/** The resources that are an address, with the parameters that they have on one node. */
+export function listAddresses(view: Viewpoint): readonly Primitive[] {
+  return listPrimitivesFor(view).filter(({ agent }) => isAddressAgent(agent));
+}
+
+/** The ids of the resources that are an address. */
+function listAddressIds(cib: Cib): readonly ResourceId[] {
+  return listPrimitives(cib).flatMap(({ id, agent }) => (isAddressAgent(agent) ? [id] : []));
+}
+
+/**
+ * Addresses that another host may hold: all configured ones that are not known to be active here.
+ * The peer's history is not enough, because its last messages may be lost. A disabled resource
+ * counts only while that history shows it active, because its address may belong to somebody else.
+ */
+export function addressesElsewhere(state: AgentState, now: Instant): readonly ProbeTarget[] {
+  const known = state.localHistory.resources.filter(
+    (entry) => !hasFailed(entry) && !isBeingProbed(entry),
+  );
+  const mine = new Set(listActiveIds({ ...state.localHistory, resources: known }));
+  const theirs = new Set(listActiveIds(state.peerHistory));
+  const there = listAddresses(viewOf(state, now, state.identity.peer.name));
+  const ipThere = new Map(there.map(({ id, parameters }) => [id, parameters["ip"]]));
+  return (
+    listAddresses(viewOf(state, now))
+      .filter(({ id }) => !mine.has(id))
+      // For an address that every node has, an answer proves nothing.
+      .filter(({ id }) => cloneOf(state.cib, id) === null)
+      .filter(({ id }) => theirs.has(id) || metaOf(state, id, now)["target-role"] !== "Stopped")
+      .flatMap(({ id, parameters: { ip: ipHere, nic = "" } }) => {
+        // A rule may give the resource another address on each node.
+        const ips = [...new Set([ipHere, ipThere.get(id)])];
+        return ips.flatMap((ip) => (ip === undefined ? [] : [{ ip, nic }]));
+      })
+  );
+}
+
+/**
+ * True when the peer last reported that it holds an address. Only then does silence mean that the
+ * peer is gone: an address that no host has is always silent.
+ */
+export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
+  const ids = new Set(listAddressIds(cib));
+  return peerHistory.resources.some((entry) => {
+    const isSure = newestRecord(entry)?.outcome.kind === "exited" && !hasFailed(entry);
+    return isSure && ids.has(entry.resource) && isActive(entry);
+  });
+}
+
+/**
+ * True when its last monitor or its start has failed: then it may be here or not. The stop that
+ * follows says nothing before it has ended.
+ */
+function hasFailed(history: ResourceHistory): boolean {
+  const ended = history.records.filter(({ operation, outcome }) => {
+    return operation !== "stop" || outcome.kind !== "pending";
+  });
+  const newest = newestRecord({ ...history, records: ended });
+  if (newest === null || newest.outcome.kind === "pending") return false;
+  const { operation, outcome } = newest;
+  if (operation === "start") return !hasSucceeded(newest);
+  return operation === "monitor" && !(outcome.kind === "exited" && isFoundActive(outcome.status));
+}
+
+/** True while a probe is under way: after a cleanup nothing else is known of the resource. */
+function isBeingProbed(history: ResourceHistory): boolean {
+  const newest = newestRecord(history);
+  return newest?.operation === "monitor" && newest.outcome.kind === "pending";
+}
+
+/** The configuration with a ban of each such address on this node, until it was probed. */
+export function withoutDoubted(state: AgentState, cib: Cib): Cib {
+  if (hasPeer(state) || decidePresence(state.arbitration) !== "held") return cib;
+  const node = state.identity.local.name;
+  const away = listAddressIds(cib)
+    .filter((id) => hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id))
+    .map((id): LocationConstraint => {
+      const name = ownConstraintId(id, "unasked", node);
+      return { kind: "location", id: name, resource: id, node, score: -INFINITY_SCORE };
+    });
+  return away.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...away] };
+}
+
+export function hasFailedHere({ localHistory }: AgentState, resource: ResourceId): boolean {
+  return localHistory.resources.some((one) => one.resource === resource && hasFailed(one));
+}
+
+/**
+ * True when an address that has gone may be put back in place. A lost peer may have taken it over.
+ * That needs as many probes as a takeover, and a repair sends only one.
+ */
+export function mayRepairHere(state: AgentState): boolean {
+  const { arbitration } = state;
+  const hasLeft = arbitration.reason === "goodbye" && decidePresence(arbitration) === "offline";
+  return hasPeer(state) || hasLeft;
+}

@@ -1,0 +1,55 @@
+/**
+ * A node that does not hear its peer claims the takeover in its tokens. If the peer hears them, it
+ * releases its resources first (docs/decisions/0021).
+ */
+
+import type { Instant } from "../../../../base/index.ts";
+import { isClaiming } from "../../arbitration/index.ts";
+import { listPrimitives, type Transition, withoutNumber } from "../../model/index.ts";
+import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { schedulerInput } from "./ask-scheduler.ts";
+import { type CloneFacts, cloneOf } from "./clone-instances.ts";
+import { countVotes, hasOtherFiles } from "./ring-members.ts";
+
+/** The ring as it would be without the peer. */
+function asIfAlone(state: AgentState): AgentState {
+  return { ...state, ring: state.ring && { ...state.ring, hasPeer: false } };
+}
+
+/** True when this node's tokens have to carry the claim now. */
+export function decideClaim(state: AgentState, now: Instant): boolean {
+  if (!isClaiming(state.arbitration) || hasOtherFiles(state)) return false;
+  if (countVotes(state, now).isWaiting) return false;
+  const isGone = state.arbitration.peer === "gone";
+  return state.wouldTakeOver || (isGone && hasPlaceHere(state, state.plan?.placements ?? {}));
+}
+
+/**
+ * True when anything that runs once would run here without the peer. A node in standby must not
+ * claim: its peer would let go, and neither node would serve.
+ */
+export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
+  const arbitration = { ...state.arbitration, peer: "gone" as const };
+  const input = schedulerInput({ ...asIfAlone(state), arbitration }, now);
+  // Clients are waiting, so the whole plan is made only if the place of a clone's instance matters.
+  const hasCountingClone = listPrimitives(state.cib).some(({ id }) => {
+    const clone = cloneOf(state.cib, id);
+    return clone !== null && runsOnce(clone);
+  });
+  return hasPlaceHere(state, (hasCountingClone ? schedulePlacements : assignPlacements)(input));
+}
+
+function hasPlaceHere(state: AgentState, placements: Transition["placements"]): boolean {
+  const { cib, identity } = state;
+  return Object.entries(placements).some(([resource, node]) => {
+    if (node !== identity.local.name) return false;
+    const clone = cloneOf(cib, withoutNumber(resource));
+    return clone === null || runsOnce(clone);
+  });
+}
+
+/** True when an instance, or its role, must not be on both nodes. */
+function runsOnce({ isUnique, isPromotable }: CloneFacts): boolean {
+  return isUnique || isPromotable;
+}

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { type Cib, emptyCib, type NodeHistory } from "../../model/index.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import type { SlowServer } from "../state/checks-part.ts";
+import { withoutTroubledPlaces } from "./hanging-copies.ts";
+
+const NOW = 5_000_000;
+const WEB = {
+  kind: "primitive",
+  id: "web",
+  agent: { standard: "ocf", provider: "heartbeat", type: "Dummy" },
+  parameters: {},
+  meta: {},
+  operations: [],
+} as const;
+const CLONE = { kind: "clone", id: "web-clone", child: WEB, meta: {} } as const;
+const ADDRESS = { ...WEB, id: "vip", meta: { "allow-migrate": "true" } };
+
+/** The last thing known of the copy on a node: its operation and exit status. */
+type Last = readonly [operation: string, status: number];
+
+interface Situation {
+  readonly here: Last;
+  readonly there: Last;
+  readonly slow: readonly boolean[];
+  readonly isClone: boolean;
+}
+const HANGS: Situation = {
+  here: ["monitor", 1],
+  there: ["monitor", 0],
+  slow: [true],
+  isClone: true,
+};
+
+function stateOf({ here, there, slow, isClone }: Situation): AgentState {
+  const state = initialAgent(EXAMPLE_START, NOW, 1);
+  const resources = [isClone ? CLONE : WEB, ADDRESS];
+  const cib: Cib = { ...emptyCib(["ip1", "ip2"]), resources };
+  const slowServers = slow.map((isHere): SlowServer => {
+    const told = { forMs: 2000, toldAt: NOW, calledAt: NOW, isBeingStopped: false };
+    return { resource: "web", isHere, ...told };
+  });
+  const { localHistory, peerHistory } = state;
+  return {
+    ...state,
+    cib,
+    slowServers,
+    localHistory: withLast(localHistory, here),
+    peerHistory: withLast(peerHistory, there),
+  };
+}
+
+function withLast(history: NodeHistory, [operation, status]: Last): NodeHistory {
+  const intervalMs = operation === "monitor" ? 10_000 : 0;
+  const outcome = { kind: "exited", status } as const;
+  const record = { ...EXAMPLE_RECORD, operation, intervalMs, outcome };
+  return { ...history, resources: [{ resource: "web", records: [record], repairs: 0 }] };
+}
+
+suite("a server that runs on both nodes and hangs on one", () => {
+  test("is kept away from that node, and the address is not handed over", () => {
+    const state = stateOf(HANGS);
+    const { constraints, resources } = withoutTroubledPlaces(state);
+    const kept = { kind: "location", resource: "web-clone", node: "ip1", score: -1_000_000 };
+    assert.deepEqual(constraints, [{ ...kept, id: "web-hangs-on-ip1" }]);
+    const address = resources.find(({ id }) => id === "vip");
+    assert.deepEqual(address?.meta, { "allow-migrate": "false" });
+  });
+
+  const rows: readonly (readonly [string, Partial<Situation>, number])[] = [
+    ["its stop has failed", { here: ["stop", 1] }, 1],
+    ["its stop has ended", { here: ["stop", 0] }, 0],
+    ["it has ended by itself", { here: ["monitor", 7] }, 0],
+    ["it is slow and works", { here: ["monitor", 0] }, 0],
+    ["nobody waits for it", { slow: [] }, 0],
+    ["the other copy is slow as well", { slow: [true, false] }, 0],
+    ["the other copy fails", { there: ["monitor", 1] }, 0],
+    ["the other copy is stopped", { there: ["stop", 0] }, 0],
+    ["there is no other copy", { isClone: false }, 0],
+  ];
+  for (const [name, difference, count] of rows) {
+    test(`${name}: ${count === 0 ? "stays what it is" : "is kept away"}`, () => {
+      const state = stateOf({ ...HANGS, ...difference });
+      const cib = withoutTroubledPlaces(state);
+      assert.equal(cib.constraints.length, count);
+      if (count === 0) assert.equal(cib, state.cib);
+    });
+  }
+});

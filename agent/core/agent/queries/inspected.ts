@@ -1,0 +1,98 @@
+/** What is to be inspected, and what the inspections of both nodes show. */
+
+import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
+import {
+  type Cib,
+  type Difference,
+  listPrimitives,
+  type OperationRequest,
+  type ResourceId,
+  withoutNumber,
+} from "../../model/index.ts";
+import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
+import { isWalkBusy } from "../../transition/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { isActive } from "./active.ts";
+import { viewAt } from "./effective-values.ts";
+
+/** Most differing files that are watched. Whoever fixes more than these will touch one of them. */
+const FILES_WATCHED = 16;
+
+/** True while operations, a transition or the survey are under way. */
+export function isWorkUnderWay(state: AgentState): boolean {
+  const isRunning = [...state.orders.values()].some(({ order }) => order.intervalMs === 0);
+  const isWalking = state.walk !== null && isWalkBusy(state.walk);
+  return isRunning || isWalking || state.survey !== "done";
+}
+
+/** The resources to inspect now; null: this node is too busy. */
+export function inspectedResources(
+  state: AgentState,
+  wallMs: number,
+): readonly OperationRequest[] | null {
+  return isWorkUnderWay(state) ? null : listProbes(viewAt(state, wallMs));
+}
+
+/**
+ * The resources without an operation under way on this node; null: the survey has not ended yet.
+ */
+export function restingResources(
+  state: AgentState,
+  wallMs: number,
+): readonly OperationRequest[] | null {
+  if (state.survey !== "done") return null;
+  const running = [...state.orders.values()].filter(({ order }) => order.intervalMs === 0);
+  const busy = new Set(running.map(({ order }) => withoutNumber(order.resource)));
+  return listProbes(viewAt(state, wallMs)).filter(({ resource }) => !busy.has(resource));
+}
+
+function listProbes(view: Viewpoint): readonly OperationRequest[] {
+  return listPrimitives(view.cib).flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
+}
+
+/**
+ * True when the cluster knows of no active copy on this node. A copy that runs here anyway was
+ * started by somebody else.
+ */
+export function isStoppedHere({ localHistory }: AgentState, id: ResourceId): boolean {
+  return !localHistory.resources.some(
+    (entry) => withoutNumber(entry.resource) === id && isActive(entry),
+  );
+}
+
+/** Compares the two nodes; null: one of them is not known yet. */
+export function compareNodes(state: AgentState): Comparison | null {
+  const { here, there } = state.inspections;
+  if (here === null || there === null) return null;
+  const ignored = state.cib.properties["drift-ignore"] ?? "";
+  return compareInspections(here.inspection, there.inspection, ignored);
+}
+
+/**
+ * A warning about entries of `drift-ignore` that are new and match nothing that is compared now.
+ */
+export function warnOfUnusedEntries(state: AgentState, next: Cib): readonly string[] {
+  const declared = next.properties["drift-ignore"] ?? "";
+  const { here, there } = state.inspections;
+  const known = [here, there].flatMap((one) => (one === null ? [] : [one.inspection]));
+  if (known.length === 0 || declared === (state.cib.properties["drift-ignore"] ?? "")) return [];
+  const unused = listUnusedEntries(known, declared);
+  if (unused.length === 0) return [];
+  const names = unused.map((entry) => `"${entry}"`).join(", ");
+  const verb = unused.length === 1 ? "matches" : "match";
+  return [`Warning: drift-ignore: ${names} ${verb} nothing that is compared now`];
+}
+
+/** The key of a difference in `differsSince`. */
+export function differenceKey({ kind, name }: Pick<Difference, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}
+
+/**
+ * The first files that differ between the nodes. They are watched, because somebody may be fixing
+ * them.
+ */
+export function listDifferingFiles({ inspections }: AgentState): readonly string[] {
+  const names = [...inspections.differsSince.keys()].map((key) => key.replace(/^\S+ /, ""));
+  return names.filter((name) => name.startsWith("/")).slice(0, FILES_WATCHED);
+}

@@ -1,0 +1,25 @@
+/**
+ * Resources that were unmanaged when the nodes lost each other. With a witness a node gives up
+ * everything else before the other one takes over. These stay, because nothing would start them
+ * again. Both nodes derive the list from the same configuration, and later changes do not alter it.
+ */
+
+import type { Instant } from "../../../../base/index.ts";
+import { markLeftActive } from "../../history/index.ts";
+import type { NodeHistory, ResourceId } from "../../model/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { isActive } from "./active.ts";
+import { listUnmanaged } from "./ask-scheduler.ts";
+
+/** Lists the resources that this node keeps even without the witness's consent. */
+export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
+  return state.unmanagedAtLoss ?? listUnmanaged(state, now);
+}
+
+/** The peer's history, in which such resources count as left active there. */
+export function markLeftThere({ witness, unmanagedAtLoss, peerHistory }: AgentState): NodeHistory {
+  if (witness === null || unmanagedAtLoss === null) return peerHistory;
+  return peerHistory.resources
+    .filter((entry) => isActive(entry) && unmanagedAtLoss.has(entry.resource))
+    .reduce((history, { resource }) => markLeftActive(history, resource), peerHistory);
+}

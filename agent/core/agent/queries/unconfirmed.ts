@@ -1,0 +1,19 @@
+/** Words for changes that wait for a confirmation. */
+
+import { quote } from "../../../../base/index.ts";
+import { type ClusterFinding, findingOf, type Unconfirmed } from "../../model/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+export const CONFIRM = "lbctl config confirm";
+
+export function namesOf({ commands }: Unconfirmed): string {
+  return commands.map((one) => (one === "" ? "a change" : quote(one))).join(", ");
+}
+
+/** A finding for the changes that wait for a confirmation. */
+export function explainUnconfirmed({ cibNotes }: AgentState): readonly ClusterFinding[] {
+  const { unconfirmed } = cibNotes;
+  if (unconfirmed === null) return [];
+  const text = `${namesOf(unconfirmed)}: taken back at ${unconfirmed.until} unless confirmed`;
+  return [findingOf("unconfirmed-change", { text, fix: CONFIRM })];
+}

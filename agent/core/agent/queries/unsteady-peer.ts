@@ -1,0 +1,55 @@
+/**
+ * A peer whose agent keeps crashing and restarting. Its resources keep running, but are never
+ * monitored for long enough to notice a failure. So they leave that node until its agent is stable.
+ */
+import type { Instant } from "../../../../base/index.ts";
+import {
+  type ClusterFinding,
+  findingOf,
+  INFINITY_SCORE,
+  type LocationConstraint,
+  ownConstraintId,
+} from "../../model/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { hasPeer } from "./ring-members.ts";
+
+/** This many ends within that time are not an accident. */
+export const ENDS = 5;
+const WITHIN_MS = 10_000;
+/** Time without another end after which the node counts as steady again. */
+const AVOIDED_FOR_MS = 60_000;
+
+/** Time until which resources avoid the peer; null: they do not. */
+export function avoidedUntil({ peerEnds }: Pick<AgentState, "peerEnds">): Instant | null {
+  const [first = 0] = peerEnds;
+  const last = peerEnds.at(-1);
+  if (last === undefined || peerEnds.length < ENDS || last - first > WITHIN_MS) return null;
+  return last + AVOIDED_FOR_MS;
+}
+
+/**
+ * Resources that run in one place only prefer this node. A score against the peer would also forbid
+ * them there, where they have to go when they cannot run here.
+ */
+export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
+  if (avoidedUntil(state) === null) return [];
+  const { local, peer } = state.identity;
+  return state.cib.resources
+    .filter(({ kind }) => kind !== "clone")
+    .map(({ id: resource }) => {
+      const id = ownConstraintId(resource, "unsteady", peer.name);
+      return { kind: "location", id, resource, node: local.name, score: INFINITY_SCORE - 1 };
+    });
+}
+
+/** A finding that explains why resources avoid the peer. */
+export function explainUnsteadyPeer(state: AgentState): readonly ClusterFinding[] {
+  if (avoidedUntil(state) === null || !hasPeer(state)) return [];
+  const { name } = state.identity.peer;
+  const summary = `the agent of ${name} keeps ending`;
+  const seconds = AVOIDED_FOR_MS / 1000;
+  const text = `${summary}: resources avoid ${name} until it has run for ${seconds} s`;
+  return [
+    findingOf("agent-unsteady", { summary, text, lookAt: `on ${name}: journalctl -u lb-agent` }),
+  ];
+}

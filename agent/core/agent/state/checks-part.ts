@@ -1,0 +1,123 @@
+/** The part of the agent's state about needs of resources, deep checks and slow servers. */
+
+import type { Instant } from "../../../../base/index.ts";
+import type {
+  DeepFinding,
+  HostFacts,
+  Inspection,
+  OperationReport,
+  ResourceId,
+} from "../../model/index.ts";
+import type { Asker } from "./asker.ts";
+import type { RingState } from "./ring-part.ts";
+
+/** An inspection, and when it was made; wall-clock milliseconds of this node. */
+export interface KnownInspection {
+  readonly inspection: Inspection;
+  readonly atWallMs: number;
+}
+
+/** A client that waits for an inspection that begins after its request. */
+export interface OpenCheck {
+  readonly askId: number;
+  readonly asker: Asker;
+  readonly endsAt: Instant;
+}
+
+/** The inspections of both nodes, and the requests that wait for them. */
+export interface Inspections {
+  readonly here: KnownInspection | null;
+  /** The peer's inspection in this ring; null: none has arrived yet. */
+  readonly there: KnownInspection | null;
+  /** Load and free space of the hosts; null: not known. */
+  readonly hostHere: HostFacts | null;
+  readonly hostThere: HostFacts | null;
+  /** The hardware addresses that the peer reported last, in this ring or an earlier one. */
+  readonly peerMacs: readonly string[];
+  /** Lead of the peer's wall clock over this node's; null: not known. */
+  readonly peerAheadMs: number | null;
+  /** The same according to its last message alone, which may have been delayed. */
+  readonly toldAheadMs: number | null;
+  /** True once `here` was sent to the peer in this ring. */
+  readonly isShared: boolean;
+  /** Time at which each difference was first seen, by kind and name. */
+  readonly differsSince: ReadonlyMap<string, number>;
+  /**
+   * Clients that wait for texts of files, or for the trial of a monitor, by the id of the question.
+   */
+  readonly questions: ReadonlyMap<number, Asker>;
+  /** Requests that wait for an inspection, the oldest first. */
+  readonly checks: readonly OpenCheck[];
+}
+
+/** Nothing has been inspected yet. */
+const NOT_INSPECTED: Inspections = {
+  here: null,
+  there: null,
+  hostHere: null,
+  hostThere: null,
+  peerMacs: [],
+  peerAheadMs: null,
+  toldAheadMs: null,
+  isShared: false,
+  differsSince: new Map(),
+  questions: new Map(),
+  checks: [],
+};
+
+/** A report of a deep check that failed here, until it is judged. */
+export interface HeldReport {
+  readonly report: OperationReport;
+  readonly deep: DeepFinding;
+  readonly wallMs: number;
+}
+
+/**
+ * Reports that wait for the peer's answer, and the question that this node answers for the peer.
+ */
+export interface DeepQuestions {
+  /** One for each order, oldest first; the peer is asked about the first. */
+  readonly held: readonly HeldReport[];
+  readonly asked: {
+    readonly askId: number;
+    /** The ring of the question; no answer comes in a later one. */
+    readonly ring: RingState | null;
+    readonly endsAt: Instant;
+  } | null;
+  /** The check that runs here for the peer; `askId` is the peer's id, `lookId` this node's. */
+  readonly looking: {
+    readonly lookId: number;
+    readonly askId: number;
+    readonly ring: RingState | null;
+  } | null;
+}
+
+/** No deep check has failed. */
+const NO_DEEP_QUESTIONS: DeepQuestions = { held: [], asked: null, looking: null };
+
+/** A server that leaves connections waiting. */
+export interface SlowServer {
+  readonly resource: ResourceId;
+  readonly isHere: boolean;
+  readonly forMs: number;
+  readonly toldAt: Instant;
+  /** Time of the last call of its monitor; for a server of the peer, of the peer's last report. */
+  readonly calledAt: Instant;
+  /** No client waits any more, because the server has failed and is being stopped. */
+  readonly isBeingStopped: boolean;
+}
+
+/** Everything that is checked besides the monitors. */
+export interface ChecksPart {
+  readonly inspections: Inspections;
+  readonly deepQuestions: DeepQuestions;
+  /** Servers that leave connections waiting, on both nodes. */
+  readonly slowServers: readonly SlowServer[];
+}
+
+/** Nothing has been checked yet. */
+export const NOTHING_CHECKED: ChecksPart = {
+  inspections: NOT_INSPECTED,
+  deepQuestions: NO_DEEP_QUESTIONS,
+  slowServers: [],
+};

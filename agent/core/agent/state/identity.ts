@@ -1,0 +1,43 @@
+/** What the agent is told at its start. */
+
+import type { Instant } from "../../../../base/index.ts";
+import type {
+  Cib,
+  CibNotes,
+  ClusterConfig,
+  ClusterNode,
+  NodeName,
+  SetAsideCopy,
+  UnsharedChange,
+} from "../../model/index.ts";
+
+/** The agent's identity, as it was told at its start; never changes. */
+export interface Identity {
+  readonly config: ClusterConfig;
+  readonly local: ClusterNode;
+  readonly peer: ClusterNode;
+  readonly release: string;
+  readonly configHash: string;
+  readonly startedAt: Instant;
+  /** True when the agent is started again if it dies. */
+  readonly isSupervised: boolean;
+}
+
+/** Facts that main.ts knows when it starts the agent. */
+export interface AgentStart {
+  readonly config: ClusterConfig;
+  readonly localNode: NodeName;
+  readonly release: string;
+  readonly configHash: string;
+  readonly cib: Cib;
+  /** Left out: nothing more is known of it. */
+  readonly cibNotes?: CibNotes;
+  /** Configurations that were set aside and are not resolved yet. */
+  readonly setAside: readonly SetAsideCopy[];
+  /** Changes that only this disk had; left out: none. */
+  readonly unshared?: readonly UnsharedChange[];
+  /** Problem of the configuration on disk; null: none. */
+  readonly diskProblem: string | null;
+  /** True under a supervisor that starts the agent again; absent: there is none. */
+  readonly isSupervised?: boolean;
+}

@@ -1,0 +1,91 @@
+/** The part of the agent's state about what runs: operations here, and the histories of both. */
+
+import type { Instant } from "../../../../base/index.ts";
+import {
+  type Cib,
+  emptyHistory,
+  type NodeHistory,
+  type OperationRequest,
+  type ResourceId,
+} from "../../model/index.ts";
+import type { Asker } from "./asker.ts";
+import type { Identity } from "./identity.ts";
+
+/** Reason why an operation runs here; it also says who must hear of the end. */
+export type Purpose =
+  | {
+      readonly kind: "action";
+      readonly transitionId: number;
+      readonly actionId: number;
+      readonly from: "here" | "peer";
+    }
+  | { readonly kind: "survey" }
+  /** For an action of a former ring: its end is not awaited, but it changes what is known. */
+  | { readonly kind: "former" }
+  | { readonly kind: "drop" };
+
+/** An operation that this node's executor has. Recurring ones stay until they are cancelled. */
+export interface OpenOrder {
+  readonly orderId: number;
+  readonly order: OperationRequest;
+  readonly callId: number;
+  readonly purpose: Purpose;
+  /** False until the first report has come. */
+  readonly hasReported: boolean;
+}
+
+/** A planned leave. */
+export interface Stopping {
+  readonly askers: readonly Asker[];
+  readonly beganAt: Instant;
+  /** Resources that were active here when it began. */
+  readonly had: readonly ResourceId[];
+  /** True once the goodbye was sent; `tookMs` is the time from the request until then. */
+  readonly hasLeft: boolean;
+  readonly tookMs: number;
+}
+
+/**
+ * Resources that stay on this node whatever becomes of its agent, and the facts behind that list.
+ */
+export interface KeptResources {
+  readonly cib: Cib | null;
+  readonly wasAgreed: boolean;
+  readonly ids: readonly ResourceId[];
+}
+
+/** At the start of the agent: everything is managed. */
+const NOTHING_KEPT: KeptResources = { cib: null, wasAgreed: false, ids: [] };
+
+/** The resources that run on the nodes, and the operations under way here. */
+export interface OperationsPart {
+  readonly localHistory: NodeHistory;
+  readonly peerHistory: NodeHistory;
+  readonly orders: ReadonlyMap<number, OpenOrder>;
+  /** `due` until the node begins to probe which resources are already active on it. */
+  readonly survey: "due" | "running" | "done";
+  /** Deadline of the survey; a resource whose probe still hangs then counts as active. */
+  readonly surveyEndsAt: Instant | null;
+  /** True while this node drops resources that it must not have. */
+  readonly isDropping: boolean;
+  readonly kept: KeptResources;
+  /** Addresses that this node has released by itself, and has not held since. */
+  readonly letGo: readonly string[];
+  /** Set while this node stops. */
+  readonly stopping: Stopping | null;
+}
+
+/** Nothing is known of either node. */
+export function initialOperations({ local, peer }: Identity): OperationsPart {
+  return {
+    localHistory: emptyHistory(local.name),
+    peerHistory: emptyHistory(peer.name),
+    orders: new Map(),
+    survey: "due",
+    surveyEndsAt: null,
+    isDropping: false,
+    kept: NOTHING_KEPT,
+    letGo: [],
+    stopping: null,
+  };
+}

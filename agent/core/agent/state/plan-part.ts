@@ -1,0 +1,37 @@
+/** The part of the agent's state about the transition that this node plans and walks as the DC. */
+
+import type { Instant } from "../../../../base/index.ts";
+import type { ResourceId, Transition } from "../../model/index.ts";
+import type { Walk } from "../../transition/index.ts";
+
+/** A start that takes so long that the rest of the plan does not wait for it. */
+export interface SlowStart {
+  readonly transitionId: number;
+  readonly actionId: number;
+  readonly resource: ResourceId;
+  /** On this node; false: on the other one. */
+  readonly isHere: boolean;
+}
+
+/** The plan, and how far it is carried out. */
+export interface PlanPart {
+  readonly walk: Walk | null;
+  readonly plan: Transition | null;
+  readonly isPlanDue: boolean;
+  /** Starts that are no longer awaited. */
+  readonly slowStarts: readonly SlowStart[];
+  /** Times of the last few unannounced ends of the peer's agent. */
+  readonly peerEnds: readonly Instant[];
+  /** The number of recent plans, and the end of the pause that follows too many. */
+  readonly planRate: {
+    readonly at: Instant;
+    readonly count: number;
+    readonly restsUntilAt: Instant;
+  };
+}
+
+/** Nothing has been planned. */
+export function initialPlan(now: Instant): PlanPart {
+  const planRate = { at: now, count: 0, restsUntilAt: now };
+  return { walk: null, plan: null, isPlanDue: false, slowStarts: [], peerEnds: [], planRate };
+}

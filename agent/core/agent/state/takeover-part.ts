@@ -1,0 +1,81 @@
+/** The part of the agent's state about a lost peer: what it may hold, and who may take it over. */
+
+import type { Instant } from "../../../../base/index.ts";
+import { type Arbitration, initialArbitration } from "../../arbitration/index.ts";
+import type { LeftToOthers, ResourceId } from "../../model/index.ts";
+import { initialWitness, type Witness, witnessTimes } from "../../witness/index.ts";
+import type { Identity } from "./identity.ts";
+
+/** The evidence, and what follows from it for both nodes. */
+export interface TakeoverPart {
+  readonly arbitration: Arbitration;
+  /** Null: none is configured. */
+  readonly witness: Witness | null;
+  /** The end of all leases that the heartbeat process was given; null: they have no end. */
+  readonly leasesEndAt: Instant | null;
+  /**
+   * True when something would run here without the peer; computed when its addresses fell silent.
+   */
+  readonly wouldTakeOver: boolean;
+  /**
+   * Resources that were here when the last ring of two ended: the peer starts none of them while it
+   * is held.
+   */
+  readonly ownAtLoss: LeftToOthers;
+  /** With a witness: the resources that were unmanaged then. Null: no ring of two has ended yet. */
+  readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
+  /** The last time that the peer left and said that it holds nothing. Null: it never did. */
+  readonly lastRelease: Release | null;
+  /** Null: no takeover is withheld. */
+  readonly withheld: Withheld | null;
+  /** Null: no other host can have announced the addresses of this node. */
+  readonly announcing: Announcing | null;
+  /** True once an operator has confirmed that the peer is off. */
+  readonly wasUnblocked: boolean;
+  readonly wasQuorate: boolean;
+}
+
+/** A peer has let go of all its addresses at once, without a stop of each. */
+export interface Release {
+  readonly at: Instant;
+  /** The resources that ran there until then, each with the digest of its parameters. */
+  readonly resources: readonly { readonly resource: ResourceId; readonly digest: string }[];
+}
+
+/** Time at which the peer was lost, and time of the next announcement. */
+interface Announcing {
+  readonly apartSinceAt: Instant;
+  readonly nextAt: Instant;
+}
+
+/** A takeover that is withheld. */
+interface Withheld {
+  readonly sinceAt: Instant;
+  /** The reason that was logged last, and when; null: none yet. */
+  readonly said: { readonly reason: string; readonly at: Instant } | null;
+}
+
+/** Nothing is known of the peer. */
+export function initialTakeover(identity: Identity, now: Instant): TakeoverPart {
+  return {
+    arbitration: initialArbitration(identity.config.tokenTimeoutMs, now),
+    witness: witnessOf(identity, now),
+    leasesEndAt: null,
+    wouldTakeOver: false,
+    ownAtLoss: { started: [], promoted: [] },
+    unmanagedAtLoss: null,
+    lastRelease: null,
+    withheld: null,
+    announcing: null,
+    wasUnblocked: false,
+    wasQuorate: false,
+  };
+}
+
+function witnessOf({ config, local, peer }: Identity, now: Instant): Witness | null {
+  const { witness, tokenTimeoutMs } = config;
+  if (witness === undefined) return null;
+  const keepsRecords = witness.model !== "gateway";
+  const kind = { node: local.name, peer: peer.name, keepsRecords };
+  return initialWitness(kind, witnessTimes(tokenTimeoutMs), now);
+}

@@ -1,0 +1,45 @@
+import type { Instant } from "../../../../base/index.ts";
+import {
+  type ClusterFinding,
+  findingOf,
+  type NodeName,
+  type ResourceId,
+} from "../../model/index.ts";
+import { historyOf } from "../queries/active.ts";
+import { isFailingThere } from "../queries/hanging-copies.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+/** The monitor of a server that hangs has failed by then. */
+const JUDGED_AFTER_MS = 15_000;
+/** Nodes report it every second, so a report that is not repeated for this long has expired. */
+const TOLD_FOR_MS = 5000;
+
+/** Slow servers of both nodes as of now, with the names of their nodes. */
+export function listSlow(
+  { slowServers, identity }: AgentState,
+  now: Instant,
+): readonly { readonly resource: ResourceId; readonly node: NodeName; readonly forMs: number }[] {
+  return slowServers
+    .filter(({ toldAt, isBeingStopped }) => !isBeingStopped && now - toldAt < TOLD_FOR_MS)
+    .map(({ resource, isHere, forMs, toldAt }) => {
+      const { name: node } = isHere ? identity.local : identity.peer;
+      return { resource, node, forMs: forMs + (now - toldAt) };
+    });
+}
+
+/** One finding for each slow server. */
+export function explainSlow(state: AgentState, now: Instant): readonly ClusterFinding[] {
+  return listSlow(state, now).map(({ resource, node, forMs }) => {
+    const history = historyOf(state, node === state.identity.local.name);
+    const isBusy = forMs >= JUDGED_AFTER_MS && !isFailingThere(history, resource);
+    const waited = `connections have waited for ${Math.round(forMs / 1000)} s`;
+    const what = isBusy
+      ? `has more clients than it can serve: ${waited}, and its monitor still passes`
+      : `is busy or hangs: ${waited}; its monitor finds out which`;
+    return findingOf("slow-server", {
+      summary: `slow to answer: ${resource} on ${node}`,
+      text: `resource ${resource} on ${node} ${what}`,
+      ...(isBusy ? { lookAt: `on ${node}: its limit of connections, and its load` } : {}),
+    });
+  });
+}

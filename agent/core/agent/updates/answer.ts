@@ -1,0 +1,30 @@
+import type { Instant } from "../../../../base/index.ts";
+import type { ApiReply } from "../../model/index.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
+import { inTurn, perform, withoutEffects } from "./effects.ts";
+import { send } from "./ring-updates.ts";
+
+/** Answers the asker: a client of this node, or the peer's client through the peer. */
+export function answer(
+  state: AgentState,
+  context: { readonly to: Asker; readonly now: Instant },
+  reply: ApiReply,
+): AgentStep {
+  const { from, requestId } = context.to;
+  if (from === "gone") return withoutEffects(state);
+  if (from === "here") return perform(state, { kind: "reply", requestId, reply });
+  return send(state, { kind: "forwardReply", requestId, reply }, context.now);
+}
+
+/** Gives each of the askers the same answer. */
+export function answerEach(
+  state: AgentState,
+  { to, now }: { readonly to: readonly Asker[]; readonly now: Instant },
+  reply: ApiReply,
+): AgentStep {
+  return inTurn(
+    state,
+    to.map((asker) => (next: AgentState) => answer(next, { to: asker, now }, reply)),
+  );
+}

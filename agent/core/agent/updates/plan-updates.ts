@@ -1,0 +1,37 @@
+/** Changes of `PlanPart` that other parts make. */
+
+import { markEnded } from "../../transition/index.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { withoutEffects } from "./effects.ts";
+
+/** The state in which another plan is due: something changed that the last one did not count on. */
+export function withPlanDue(state: AgentState): AgentState {
+  return state.isPlanDue ? state : { ...state, isPlanDue: true };
+}
+
+/** Requests a new plan, as a step. */
+export function planAgain(state: AgentState): AgentStep {
+  return withoutEffects(withPlanDue(state));
+}
+
+/** Notes the end of an action in the walk; one of a former transition makes the DC plan again. */
+export function noteInWalk(
+  before: AgentState,
+  end: { readonly transitionId: number; readonly actionId: number; readonly isOk: boolean },
+): AgentState {
+  const state = withoutSlowStart(before, end);
+  const { walk } = state;
+  if (walk === null || walk.transitionId !== end.transitionId) return withPlanDue(state);
+  return { ...state, walk: markEnded(walk, end.actionId, end.isOk) };
+}
+
+/** A start that was no longer awaited has ended after all. */
+function withoutSlowStart(
+  state: AgentState,
+  end: { readonly transitionId: number; readonly actionId: number },
+): AgentState {
+  const slowStarts = state.slowStarts.filter(
+    (one) => one.transitionId !== end.transitionId || one.actionId !== end.actionId,
+  );
+  return slowStarts.length === state.slowStarts.length ? state : { ...state, slowStarts };
+}

@@ -1,0 +1,24 @@
+/** Changes of `TakeoverPart` that other parts make. */
+
+import type { Instant } from "../../../../base/index.ts";
+import { decidePresence, noteFenced } from "../../arbitration/index.ts";
+import { noteFound } from "../../witness/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+/** The peer was fenced, and holds nothing. */
+export function notePeerFenced(state: AgentState): AgentState {
+  return { ...state, arbitration: noteFenced(state.arbitration) };
+}
+
+/** The survey has ended, so the witness can be told what this node holds. */
+export function noteOwnFound(state: AgentState, now: Instant): AgentState {
+  return { ...state, witness: state.witness && noteFound(state.witness, now) };
+}
+
+/**
+ * Once the peer counts as gone, the plan itself says what runs here, and the prediction is dropped.
+ */
+export function endProspect(state: AgentState): AgentState {
+  const wouldTakeOver = state.wouldTakeOver && decidePresence(state.arbitration) !== "offline";
+  return { ...state, wouldTakeOver };
+}
