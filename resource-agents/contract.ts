@@ -3,7 +3,7 @@
  * module imports nothing of the daemon but `base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
-import { OCF_STATUS, oneLine, parseBoolean, parseMs } from "../base/index.ts";
+import { type Obstacle, OCF_STATUS, oneLine, parseBoolean, parseMs } from "../base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -344,27 +344,20 @@ export type Watch =
   /** An existing file or link; triggers when it is removed or replaced. */
   | { readonly kind: "file"; readonly path: string };
 
-/** An obstacle that a node would meet if it had to take the resource over now. */
-export interface ReadinessFinding {
-  /** `blocks`: a start here would fail. `warns`: it would start, but something needs attention. */
-  readonly severity: "blocks" | "warns";
-  /** One line: the thing, its value, what was expected. Never a secret. */
-  readonly problem: string;
-  /**
-   * A shell command that fixes the problem or shows more about it. If it has to be fixed by hand,
-   * the command that verifies the fix. "": none is known.
-   */
-  readonly remedy: string;
+/** What `checkReadiness` finds. */
+export type ReadinessFinding = Obstacle;
+
+/** Marks a remedy that shows more about a problem, and fixes nothing. */
+export const ONLY_SHOWS = { onlyShows: true } as const;
+
+/** An obstacle that would make a start on this node fail. */
+export function blocks(problem: string, remedy = "", more: Partial<Obstacle> = {}): Obstacle {
+  return { severity: "blocks", problem, remedy, ...more };
 }
 
-/** A finding that would make a start on this node fail. */
-export function blocks(problem: string, remedy = ""): ReadinessFinding {
-  return { severity: "blocks", problem, remedy };
-}
-
-/** A finding that would let the resource start, but needs attention. */
-export function warns(problem: string, remedy = ""): ReadinessFinding {
-  return { severity: "warns", problem, remedy };
+/** An obstacle that would let the resource start, but needs attention. */
+export function warns(problem: string, remedy = "", more: Partial<Obstacle> = {}): Obstacle {
+  return { severity: "warns", problem, remedy, ...more };
 }
 
 /**

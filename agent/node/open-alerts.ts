@@ -10,7 +10,7 @@ import {
   stepAlerts,
 } from "../core/agent/index.ts";
 import { readDurationMs, readText } from "../core/configuration/index.ts";
-import type { AlertCall, ClusterFinding } from "../core/model/index.ts";
+import type { AlertCall, Finding } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
 import { type AlertPorts, runAlert } from "../shell/alerts/index.ts";
 import type { AlertTest } from "../shell/api/index.ts";
@@ -22,7 +22,7 @@ const TIMESTAMP_FORMAT = "%H:%M:%S.%06N";
 /** The alerts of this node. */
 export interface OpenAlerts {
   /** Alerts that keep failing on this node. */
-  readonly findings: () => readonly ClusterFinding[];
+  readonly findings: () => readonly Finding[];
   /** Calls each recipient of an alert, or of all, and returns a line for each. */
   readonly test: (id: string) => Promise<readonly AlertTest[]>;
 }

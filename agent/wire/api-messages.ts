@@ -1,6 +1,6 @@
 /** API messages <-> model, by the shapes of the model. */
 
-import { assert } from "../../base/index.ts";
+import { assert, type Obstacle } from "../../base/index.ts";
 import {
   type Absence,
   CHANGE,
@@ -11,9 +11,13 @@ import {
   COMMAND,
   type Command,
   type Decision,
+  type Finding,
   FLAG,
   type Forecast,
+  findingOfObstacle,
   hasShape,
+  isReleasedWord,
+  makeFinding,
   nullable,
   object,
   type Problem,
@@ -72,14 +76,42 @@ function decodeKnown<Value>(shape: Shape<Value>, message: unknown): Value | null
   return hasShape(shape, value) ? value : null;
 }
 
-/** The message of a status: the model has the same fields. */
-export function encodeStatus(status: ClusterStatus): ApiMessage {
-  return status as unknown as ApiMessage;
+/** A finding of readiness as the API and the JSON of `lbctl` have it. */
+type ReadinessMessage = Finding & Pick<Obstacle, "problem" | "remedy">;
+
+function withReleasedNames(one: Finding): ReadinessMessage {
+  return { ...one, problem: one.text, remedy: one.fix || one.lookAt };
 }
 
-/** The status of a message that an agent sent. */
+/** The message of a status: apart from the findings of readiness, the model has the same fields. */
+export function encodeStatus(status: ClusterStatus): ApiMessage {
+  const readiness = status.readiness.map((one) => ({
+    ...one,
+    findings: one.findings.map(withReleasedNames),
+  }));
+  return { ...status, readiness } as unknown as ApiMessage;
+}
+
+/** The status of a message that an agent sent. It keeps the released names, for JSON. */
 export function decodeStatus(message: unknown): ClusterStatus {
-  return asObject(message) as unknown as ClusterStatus;
+  const status = asObject(message) as unknown as ClusterStatus;
+  const readiness = (status.readiness ?? []).map((one) => ({
+    ...one,
+    findings: one.findings.map((sent) => decodeReadiness(one.node, sent as ReadinessMessage)),
+  }));
+  // Older releases send no severity.
+  const findings = (status.findings ?? []).map(({ severity, ...one }) =>
+    makeFinding(one.code, one.affects, severity ? { ...one, severity } : one),
+  );
+  return { ...status, readiness, findings };
+}
+
+function decodeReadiness(node: string, sent: ReadinessMessage): ReadinessMessage {
+  const { resource, severity, problem, remedy, code, summary, lookAt } = sent;
+  const obstacle = { severity, problem, remedy, summary: summary || problem, onlyShows: !!lookAt };
+  const finding = findingOfObstacle(node, resource, obstacle);
+  const guessed = isReleasedWord("forbidden", problem) ? "forbidden" : finding.code;
+  return withReleasedNames({ ...finding, code: code || guessed });
 }
 
 /** The message of one decision of the scheduler. */

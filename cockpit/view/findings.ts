@@ -1,6 +1,6 @@
 /** The verdict, and the findings below it. */
 import { h, type JSX } from "preact";
-import type { ClusterFinding } from "../../agent/core/model/index.ts";
+import type { Finding } from "../../agent/core/model/index.ts";
 import type { PairStatus } from "../live/pair-facts.ts";
 
 const SIGNS = { good: "●", warning: "▲", bad: "✕" } as const;
@@ -31,7 +31,7 @@ export function renderFindings({ findings }: PairStatus): JSX.Element | null {
   ]);
 }
 
-function renderFinding({ code, affects, text, fix, lookAt }: ClusterFinding): JSX.Element {
+function renderFinding({ code, affects, text, fix, lookAt }: Finding): JSX.Element {
   const [words, command] = fix === "" ? ["to see more: ", lookAt] : ["to fix: ", fix];
   return h("li", { class: STAKES[affects], key: `${code} ${text}` }, [
     text,

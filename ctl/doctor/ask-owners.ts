@@ -1,30 +1,32 @@
 /** Asks the network whether the cluster's virtual addresses are already in use. */
+
 import { hostname } from "node:os";
+import type { Finding } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../agent/wire/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import { askTool } from "./doctor-facts.ts";
-import { doctorFinding, type OwnFinding } from "./doctor-finding.ts";
+import { doctorFinding } from "./doctor-finding.ts";
 import { asList, parseJson } from "./parse-json.ts";
 
 const ARPING_MAX_MS = 5000;
 const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
 
 /** Finds addresses that a machine already has, and those outside this host's networks. */
-export async function askOwners(addresses: readonly string[]): Promise<readonly OwnFinding[]> {
+export async function askOwners(addresses: readonly string[]): Promise<readonly Finding[]> {
   return (await Promise.all(addresses.map(askOwner))).flat();
 }
 
-async function askOwner(ip: string): Promise<readonly OwnFinding[]> {
-  const host = hostname();
+async function askOwner(ip: string): Promise<readonly Finding[]> {
+  const node = hostname();
   const [route] = asList(parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? ""));
   if (route?.["type"] === "local") {
     const text = `${ip} is already on this host; only the cluster should add it`;
-    return [doctorFinding("address-taken", { host, text, fix: `ip address show to ${ip}` })];
+    return [doctorFinding("address-taken", { node, text, fix: `ip address show to ${ip}` })];
   }
   const nic = route?.["dev"];
   if (typeof nic !== "string" || route?.["gateway"] !== undefined) {
     const text = `no interface has the network of ${ip}`;
-    return [doctorFinding("address-elsewhere", { host, text, fix: "ip address show" })];
+    return [doctorFinding("address-elsewhere", { node, text, fix: "ip address show" })];
   }
   // IPv6 has no system tool that asks this question.
   if (addressFamily(ip) === 6) return [];
@@ -35,5 +37,5 @@ async function askOwner(ip: string): Promise<readonly OwnFinding[]> {
   if (macs.length === 0) return [];
   const text = `${macs.join(" and ").toLowerCase()} on the link of ${nic} already has ${ip}`;
   const fix = `find that machine; remove ${ip} from it, unless it is the active node`;
-  return [doctorFinding("address-taken", { host, text, fix })];
+  return [doctorFinding("address-taken", { node, text, fix })];
 }

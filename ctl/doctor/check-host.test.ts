@@ -20,7 +20,7 @@ const WELL: DoctorFacts = {
   enabledManagers: [],
   selinux: null,
   hasWatchdog: true,
-  pageStatus: null,
+  pages: [],
   versions: { ip: "6.1.0", arping: "20221126", httpd: "2.4.62" },
   nonlocalBind: "0",
 };
@@ -69,7 +69,7 @@ suite("doctor: checks of one host", () => {
     ],
     [{ selinux: { refused: ["httpd", "cupsd"], mayProxy: true } }, "selinux-denials", /ausearch/],
     [{ selinux: { refused: [], mayProxy: false } }, "selinux-proxy", /^setsebool -P/],
-    [{ pageStatus: 404 }, "status-page", /server-status/],
+    [{ pages: [{ url: "http://127.0.0.1:8009/s", status: 404 }] }, "status-page", /server-status/],
     [{ hostsLines: [{ ip: "127.0.1.1", names: ["ip1"] }] }, "name-unclear", /hosts/],
     [{ versions: { ip: "6.1.0", arping: "" } }, "tool-missing", "dnf install iputils"],
     [{ hasWatchdog: false }, "no-watchdog", /softdog/],
@@ -79,7 +79,7 @@ suite("doctor: checks of one host", () => {
       const facts = { ...WELL, ...change };
       const found = [...checkHost(facts), ...checkLinks(facts, [])];
       assert.deepEqual(
-        found.map((each) => [each.code, each.host]),
+        found.map((each) => [each.code, each.node]),
         [[code, "ip1"]],
       );
       if (typeof fix === "string") assert.equal(found[0]?.fix, fix);
@@ -88,7 +88,11 @@ suite("doctor: checks of one host", () => {
   }
 
   test("what is not known is no finding", () => {
-    const unknown = { selinux: { refused: [], mayProxy: null }, pageStatus: 200, hostsLines: [] };
+    const unknown = {
+      selinux: { refused: [], mayProxy: null },
+      pages: [{ url: "", status: 200 }],
+      hostsLines: [],
+    };
     assert.deepEqual(checkHost({ ...WELL, ...unknown }), []);
   });
 

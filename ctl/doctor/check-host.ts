@@ -1,9 +1,10 @@
 /** Checks of one host: each is a function from its facts to findings. */
+
 import { BlockList, isIPv4 } from "node:net";
-import type { NameValues } from "../../agent/core/model/index.ts";
+import type { Finding, FixStep, NameValues } from "../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../agent/wire/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
-import { doctorFinding, type FixStep, type OwnFinding, renderStep } from "./doctor-finding.ts";
+import { doctorFinding, renderStep } from "./doctor-finding.ts";
 
 /** File of kernel settings that survive a reboot. */
 const SYSCTL_FILE = "/etc/sysctl.d/90-lb-cluster.conf";
@@ -13,7 +14,7 @@ const STATUS_ADVICE =
   '"<Location /server-status> SetHandler server-status Require local </Location>" in httpd.conf, ' +
   "then: httpd -t";
 
-type Check = (facts: DoctorFacts) => readonly OwnFinding[];
+type Check = (facts: DoctorFacts) => readonly Finding[];
 
 /** All checks, the most urgent first. */
 const CHECKS: readonly Check[] = [
@@ -30,7 +31,7 @@ const CHECKS: readonly Check[] = [
 ];
 
 /** Finds everything that is wrong on one host. */
-export function checkHost(facts: DoctorFacts): readonly OwnFinding[] {
+export function checkHost(facts: DoctorFacts): readonly Finding[] {
   return CHECKS.flatMap((check) => check(facts));
 }
 
@@ -42,10 +43,10 @@ export function listSettings({ versions, nonlocalBind, nics }: DoctorFacts): Nam
   return Object.fromEntries([...here, ...sizes, ...bind]);
 }
 
-function checkServers({ name: host, enabledServers }: DoctorFacts): readonly OwnFinding[] {
+function checkServers({ name: node, enabledServers }: DoctorFacts): readonly Finding[] {
   return enabledServers.map((unit) =>
     doctorFinding("server-starts-itself", {
-      host,
+      node,
       text: `${unit} is enabled in systemd; only the cluster should start it`,
       // Without --now, because the server may be serving clients right now.
       steps: [{ words: ["systemctl", "disable", unit] }],
@@ -53,22 +54,22 @@ function checkServers({ name: host, enabledServers }: DoctorFacts): readonly Own
   );
 }
 
-function checkManagers({ name: host, enabledManagers }: DoctorFacts): readonly OwnFinding[] {
+function checkManagers({ name: node, enabledManagers }: DoctorFacts): readonly Finding[] {
   return enabledManagers.map((unit) =>
     doctorFinding("other-manager", {
-      host,
+      node,
       text: `${unit} is enabled too, and may move addresses`,
       fix: `systemctl disable --now ${unit}`,
     }),
   );
 }
 
-function checkArp({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
+function checkArp({ name: node, nics }: DoctorFacts): readonly Finding[] {
   return nics
     .filter(({ switches }) => switches.arp_ignore >= ARP_IGNORES_ALL)
     .map((nic) =>
       doctorFinding("arp-silent", {
-        host,
+        node,
         text: `${nic.name}: arp_ignore is ${nic.switches.arp_ignore}: ARP requests are ignored`,
         steps: setSwitch("all", "arp_ignore", 1).concat(setSwitch(nic.name, "arp_ignore", 1)),
       }),
@@ -76,22 +77,22 @@ function checkArp({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
 }
 
 /** Two interfaces in one network: the kernel answers and filters as if they were one. */
-function checkNetworks({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
+function checkNetworks({ name: node, nics }: DoctorFacts): readonly Finding[] {
   return nics.flatMap((nic, index) => {
     const other = nics.slice(index + 1).find((each) => isInSameNetwork(nic, each));
     if (other === undefined) return [];
     const both = [nic, other];
     const shared = `${nic.name} and ${other.name} are on the same network`;
-    const findings: OwnFinding[] = [];
+    const findings: Finding[] = [];
     if (both.some(({ switches }) => switches.arp_ignore === 0)) {
       const text = `${shared}, and each answers for both`;
       const steps = [...setSwitch("all", "arp_ignore", 1), ...setSwitch("all", "arp_announce", 2)];
-      findings.push(doctorFinding("two-in-one-network", { host, text, steps }));
+      findings.push(doctorFinding("two-in-one-network", { node, text, steps }));
     }
     if (both.some(({ switches }) => switches.rp_filter === 1)) {
       const text = `${shared}, and rp_filter is 1 (strict)`;
       const steps = both.flatMap(({ name }) => setSwitch(name, "rp_filter", 2));
-      findings.push(doctorFinding("strict-return-path", { host, text, steps }));
+      findings.push(doctorFinding("strict-return-path", { node, text, steps }));
     }
     return findings;
   });
@@ -115,39 +116,45 @@ function setSwitch(nic: string, name: string, value: number): FixStep[] {
   ];
 }
 
-function checkSelinux({ name: host, selinux, versions }: DoctorFacts): readonly OwnFinding[] {
+function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly Finding[] {
   if (selinux === null) return [];
   const hasProxy = ["httpd", "apache2", "nginx"].some((name) => (versions[name] ?? "") !== "");
   const refused = selinux.refused.filter((name) =>
     /^(?:httpd|nginx|haproxy|node|lb-|arping|ip$)/.test(name),
   );
-  const findings: OwnFinding[] = [];
+  const findings: Finding[] = [];
   if (refused.length > 0) {
     const text = `SELinux denied access today to ${refused.join(", ")}`;
     const fix = "ausearch -m avc -ts today | audit2why";
-    findings.push(doctorFinding("selinux-denials", { host, text, fix }));
+    findings.push(doctorFinding("selinux-denials", { node, text, fix }));
   }
   if (selinux.mayProxy === false && hasProxy) {
     const text = "SELinux does not let httpd and nginx connect to other servers";
     const fix = "setsebool -P httpd_can_network_connect on";
-    findings.push(doctorFinding("selinux-proxy", { host, text, fix }));
+    findings.push(doctorFinding("selinux-proxy", { node, text, fix }));
   }
   return findings;
 }
 
-function checkStatusPage({ name: host, pageStatus }: DoctorFacts): readonly OwnFinding[] {
-  if (pageStatus === null || pageStatus === 200) return [];
-  const text = `httpd answers ${pageStatus} to http://127.0.0.1/server-status`;
-  return [doctorFinding("status-page", { host, text, fix: STATUS_ADVICE })];
+function checkStatusPage({ name: node, pages }: DoctorFacts): readonly Finding[] {
+  return pages
+    .filter(({ status }) => status !== 200)
+    .map(({ url, status }) =>
+      doctorFinding("status-page", {
+        node,
+        text: `httpd answers ${status} to ${url}`,
+        fix: STATUS_ADVICE,
+      }),
+    );
 }
 
-function checkFirewall({ name: host, nics, port }: DoctorFacts): readonly OwnFinding[] {
+function checkFirewall({ name: node, nics, port }: DoctorFacts): readonly Finding[] {
   const closed = nics.flatMap(({ zone }) => (zone === null || zone.isOpen ? [] : [zone.name]));
   return [...new Set(closed)].map((zone) => {
     const ports = [port, port + 1].map((each) => `--add-port=${each}/udp`);
     const what = port === 5405 ? ["--add-service=lb-cluster"] : ports;
     return doctorFinding("firewall-closed", {
-      host,
+      node,
       text: `zone ${zone} of firewalld does not let UDP ${port} and ${port + 1} in`,
       // Opened both now and permanently, because a reload would drop other runtime-only rules.
       steps: [[], ["--permanent"]].map((when) => ({
@@ -164,7 +171,7 @@ function checkFirewall({ name: host, nics, port }: DoctorFacts): readonly OwnFin
 export function checkLinks(
   facts: DoctorFacts,
   linkAddresses: readonly string[],
-): readonly OwnFinding[] {
+): readonly Finding[] {
   const wanted = new Set(linkAddresses.map(canonicalAddress));
   const isLink = ({ ip }: { readonly ip: string }): boolean =>
     wanted.size === 0 || wanted.has(canonicalAddress(ip));
@@ -175,7 +182,7 @@ export function checkLinks(
 }
 
 /** Finds DHCP addresses, which may change. */
-function checkLeases({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
+function checkLeases({ name: node, nics }: DoctorFacts): readonly Finding[] {
   return nics.flatMap((nic) =>
     nic.addresses
       .filter(({ ip, isLeased }) => isLeased && isIPv4(ip))
@@ -183,7 +190,7 @@ function checkLeases({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
         const name = nic.connection?.name ?? "";
         const words = ["ipv4.method", "manual", "ipv4.addresses", `${ip}/${length}`];
         return doctorFinding("leased-address", {
-          host,
+          node,
           text: `${nic.name}: ${ip} is only leased (DHCP), and may change`,
           fix:
             name === ""
@@ -194,52 +201,52 @@ function checkLeases({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
   );
 }
 
-function checkConnections({ name: host, nics }: DoctorFacts): readonly OwnFinding[] {
+function checkConnections({ name: node, nics }: DoctorFacts): readonly Finding[] {
   return nics.flatMap(({ name, connection }) => {
     if (connection === null || connection.isAutomatic) return [];
     const words = ["connection", "modify", connection.name, "connection.autoconnect", "yes"];
     return doctorFinding("link-off-at-boot", {
-      host,
+      node,
       text: `${name}: NetworkManager does not bring it up when the host starts`,
       steps: [{ words: ["nmcli", ...words] }],
     });
   });
 }
 
-function checkOwnName({ name: host, hostsLines }: DoctorFacts): readonly OwnFinding[] {
-  const line = hostsLines.find(({ names }) => names.includes(host.toLowerCase()));
+function checkOwnName({ name: node, hostsLines }: DoctorFacts): readonly Finding[] {
+  const line = hostsLines.find(({ names }) => names.includes(node.toLowerCase()));
   if (line === undefined || !/^127\.|^::1$/.test(line.ip)) return [];
-  const text = `/etc/hosts gives the name ${host} the address ${line.ip}, which every host has`;
-  const fix = `in /etc/hosts, give ${host} the address that the other host reaches`;
-  return [doctorFinding("name-unclear", { host, text, fix })];
+  const text = `/etc/hosts gives the name ${node} the address ${line.ip}, which every host has`;
+  const fix = `in /etc/hosts, give ${node} the address that the other host reaches`;
+  return [doctorFinding("name-unclear", { node, text, fix })];
 }
 
 /** Finds a line of /etc/hosts that maps the other host's name to a wrong address. */
 export function checkPeerName(
-  { name: host, hostsLines }: Pick<DoctorFacts, "name" | "hostsLines">,
+  { name: node, hostsLines }: Pick<DoctorFacts, "name" | "hostsLines">,
   peer: { readonly name: string; readonly addresses: readonly string[] },
-): readonly OwnFinding[] {
+): readonly Finding[] {
   const line = hostsLines.find(({ names }) => names.includes(peer.name.toLowerCase()));
   if (line === undefined || peer.addresses.includes(line.ip)) return [];
   const text = `/etc/hosts gives the name ${peer.name} the address ${line.ip}`;
   const fix = `in /etc/hosts, give it ${peer.addresses.join(" or ")}`;
-  return [doctorFinding("name-unclear", { host, text: `${text}, which it does not have`, fix })];
+  return [doctorFinding("name-unclear", { node, text: `${text}, which it does not have`, fix })];
 }
 
-function checkTools({ name: host, versions }: DoctorFacts): readonly OwnFinding[] {
+function checkTools({ name: node, versions }: DoctorFacts): readonly Finding[] {
   return ["ip", "arping"]
     .filter((name) => versions[name] === "")
     .map((name) =>
       doctorFinding("tool-missing", {
-        host,
+        node,
         text: `${name} is not installed`,
         fix: `dnf install ${name === "ip" ? "iproute" : "iputils"}`,
       }),
     );
 }
 
-function checkWatchdog({ name: host, hasWatchdog }: DoctorFacts): readonly OwnFinding[] {
+function checkWatchdog({ name: node, hasWatchdog }: DoctorFacts): readonly Finding[] {
   if (hasWatchdog) return [];
   const fix = "modprobe softdog; lbctl stonith watchdog enable timeout=15";
-  return [doctorFinding("no-watchdog", { host, text: "there is no watchdog", fix })];
+  return [doctorFinding("no-watchdog", { node, text: "there is no watchdog", fix })];
 }

@@ -1,7 +1,7 @@
 /** Findings from a meeting of both hosts, about the network between them. */
-import type { NameValues } from "../../agent/core/model/index.ts";
+import type { Finding, NameValues } from "../../agent/core/model/index.ts";
 import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
-import { doctorFinding, type HostReport, type OwnFinding } from "./doctor-finding.ts";
+import { doctorFinding, type HostReport } from "./doctor-finding.ts";
 import { LINK_DOWN, type Met, type WayErrors } from "./meet-peer.ts";
 import { type Heard, lossPercent, type SelfLook, type Way } from "./meeting.ts";
 
@@ -88,7 +88,7 @@ export function measureTrips({ meeting }: Pick<Met, "meeting">): readonly RoundT
 }
 
 /** Finds what is wrong between the hosts. A host that was never heard gives a single finding. */
-export function checkMeeting(met: Met, own: HostReport): readonly OwnFinding[] {
+export function checkMeeting(met: Met, own: HostReport): readonly Finding[] {
   const { meeting, self } = met;
   const there = meeting.report?.name ?? meeting.ways[0]?.peer ?? "";
   const names = { here: own.name, there };
@@ -121,17 +121,17 @@ interface Direction {
   readonly error?: WayErrors | undefined;
 }
 
-function checkWay(heard: Heard | undefined, direction: Direction): readonly OwnFinding[] {
+function checkWay(heard: Heard | undefined, direction: Direction): readonly Finding[] {
   const { way, from, to } = direction;
   const what = `${way.group === null ? "UDP" : `multicast ${way.group},`} port ${way.port}`;
   const path = `${what} from ${from} to ${to}`;
   if (heard === undefined) return [explainBlocked(path, direction)];
   const loss = lossPercent(heard);
   const { largest, tried } = heard;
-  const findings: OwnFinding[] = [];
+  const findings: Finding[] = [];
   if (loss > LOSS_MAX_PERCENT) {
     const text = `${path}: ${loss} % of packets are lost`;
-    findings.push(doctorFinding("packets-lost", { host: "", text }));
+    findings.push(doctorFinding("packets-lost", { text }));
   }
   if (largest < tried) {
     // The cluster's own packets are smaller than most links allow.
@@ -140,33 +140,33 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly OwnF
       `packets of ${tried} bytes from ${from} to ${to} do not arrive on the link of ` +
       `${way.local}, but packets of ${largest} bytes do`;
     const fix = "compare the MTU on both hosts and on the switch: ip link";
-    findings.push(doctorFinding("large-packets-lost", { host: "", affects, text, fix }));
+    findings.push(doctorFinding("large-packets-lost", { affects, text, fix }));
   }
   return findings;
 }
 
-function explainBlocked(path: string, { way, from, to, drops, error }: Direction): OwnFinding {
+function explainBlocked(path: string, { way, from, to, drops, error }: Direction): Finding {
   const open = openPorts(way);
   if (error?.last === "EPERM") {
     const text = `${path}: the firewall of ${from} does not let it out`;
-    return doctorFinding("way-blocked", { host: from, text, fix: "nft list ruleset" });
+    return doctorFinding("way-blocked", { node: from, text, fix: "nft list ruleset" });
   }
   if (LINK_DOWN.includes(error?.last ?? "")) {
     const text = `${path}: the link of ${way.local} is down, or ${from} lacks this address`;
-    return doctorFinding("way-blocked", { host: from, text, fix: "ip link; ip route" });
+    return doctorFinding("way-blocked", { node: from, text, fix: "ip link; ip route" });
   }
   if (drops.returnPathDropCount >= DROPS_MIN) {
     const text = `${path}: arrives, but rp_filter on ${to} drops it`;
     const fix = "sysctl -w net.ipv4.conf.all.rp_filter=2, and the same for the interface";
-    return doctorFinding("way-blocked", { host: to, text, fix });
+    return doctorFinding("way-blocked", { node: to, text, fix });
   }
   if (drops.firewallDropCount >= DROPS_MIN || error?.last === "EHOSTUNREACH") {
     const text = `${path}: the firewall of ${to} does not let it in`;
-    return doctorFinding("way-blocked", { host: to, text, fix: open });
+    return doctorFinding("way-blocked", { node: to, text, fix: open });
   }
   // The kernel of the receiving host counts everything that it drops.
   const text = `${path}: does not reach ${to}; the firewall of ${from}, or the network, drops it`;
-  return doctorFinding("way-blocked", { host: "", text, fix: `on ${from}: nft list ruleset` });
+  return doctorFinding("way-blocked", { text, fix: `on ${from}: nft list ruleset` });
 }
 
 function openPorts({ port }: Way): string {
@@ -179,7 +179,7 @@ function openPorts({ port }: Way): string {
 }
 
 /** Explains a host that was never heard, by the errors and counters of the local kernel. */
-function explainSilence(met: Met, { here, there }: Names): OwnFinding {
+function explainSilence(met: Met, { here, there }: Names): Finding {
   const { meeting, errors, self, peerCommand } = met;
   const [way] = meeting.ways;
   const open = way === undefined ? "" : openPorts(way);
@@ -187,61 +187,61 @@ function explainSilence(met: Met, { here, there }: Names): OwnFinding {
   if (meeting.foreignCount > 0) {
     const text = "sends unexpected packets: lb-agent, or another release of lbctl, runs there";
     const fix = 'run "lbctl doctor" there, without --peer, or start lb-agent here';
-    return doctorFinding("peer-silent", { host: there, text, fix });
+    return doctorFinding("peer-silent", { node: there, text, fix });
   }
   if (self.firewallDropCount >= DROPS_MIN || errors.some(({ wasOpen }) => wasOpen)) {
     const text = `its firewall blocks everything that ${there} sends`;
-    return doctorFinding("way-blocked", { host: here, text, fix: open });
+    return doctorFinding("way-blocked", { node: here, text, fix: open });
   }
   if (codes.includes("EPERM")) {
     const text = `its firewall does not let packets to ${there} out`;
-    return doctorFinding("way-blocked", { host: here, text, fix: "nft list ruleset" });
+    return doctorFinding("way-blocked", { node: here, text, fix: "nft list ruleset" });
   }
   if (codes.every((code) => LINK_DOWN.includes(code))) {
     const text = `its link to ${there} is down, or lacks its address`;
-    return doctorFinding("way-blocked", { host: here, text, fix: "ip link; ip address" });
+    return doctorFinding("way-blocked", { node: here, text, fix: "ip link; ip address" });
   }
   if (codes.includes("EHOSTUNREACH")) {
     const text = `its firewall rejects packets from ${here}`;
-    return doctorFinding("way-blocked", { host: there, text, fix: open });
+    return doctorFinding("way-blocked", { node: there, text, fix: open });
   }
   if (codes.includes("ECONNREFUSED")) {
     const text = "answers, but lbctl doctor is not listening there";
-    return doctorFinding("peer-silent", { host: there, text, fix: peerCommand });
+    return doctorFinding("peer-silent", { node: there, text, fix: peerCommand });
   }
   const text = "no answer: it is off, is not running lbctl doctor, or is behind a firewall";
-  return doctorFinding("peer-silent", { host: there, text, fix: `${peerCommand}; ${open}` });
+  return doctorFinding("peer-silent", { node: there, text, fix: `${peerCommand}; ${open}` });
 }
 
-function checkStall(host: string, { stallMs }: SelfLook): readonly OwnFinding[] {
+function checkStall(node: string, { stallMs }: SelfLook): readonly Finding[] {
   if (stallMs <= STALL_MAX_MS) return [];
   const text = `the host, or this program, stalled for ${stallMs} ms`;
   const fix = "give it dedicated processors, or set the cluster up with --profile vm";
-  return [doctorFinding("host-stalls", { host, text, fix })];
+  return [doctorFinding("host-stalls", { node, text, fix })];
 }
 
-function checkTrips(met: Met): readonly OwnFinding[] {
+function checkTrips(met: Met): readonly Finding[] {
   return measureTrips(met)
     .filter(({ usualMs }) => usualMs > TRIP_MAX_MS)
     .map(({ peer, usualMs }) => {
       const text = `a packet to ${peer} and back takes ${Math.round(usualMs)} ms`;
       const fix = "set the cluster up with --profile vm, or use a lower-latency link";
-      return doctorFinding("slow-link", { host: "", text, fix });
+      return doctorFinding("slow-link", { text, fix });
     });
 }
 
-function checkClocks({ meeting }: Met, { here, there }: Names): readonly OwnFinding[] {
+function checkClocks({ meeting }: Met, { here, there }: Names): readonly Finding[] {
   const aheadMs = meeting.clock?.aheadMs ?? 0;
   if (Math.abs(aheadMs) <= CLOCKS_MAX_MS) return [];
   const [early, late] = aheadMs > 0 ? [there, here] : [here, there];
   const seconds = Math.round(Math.abs(aheadMs) / 1000);
   const text = `the clock of ${early} is ${seconds} s ahead of ${late}`;
   const fix = "on both: systemctl enable --now chronyd; chronyc makestep";
-  return [doctorFinding("clocks-apart", { host: "", text, fix })];
+  return [doctorFinding("clocks-apart", { text, fix })];
 }
 
 /** One finding for a different cluster.yaml, and one for all other differences. */
-export function compareHosts(one: HostReport, other: HostReport): readonly OwnFinding[] {
+export function compareHosts(one: HostReport, other: HostReport): readonly Finding[] {
   const here: NameValues = { ...one.settings, lbctl: one.release };
   const there: NameValues = { ...other.settings, lbctl: other.release };
   const differing = Object.keys({ ...here, ...there }).flatMap((name) => {
@@ -250,16 +250,16 @@ export function compareHosts(one: HostReport, other: HostReport): readonly OwnFi
   });
   const names = `${one.name} and ${other.name}`;
   const digests = [here[CLUSTER_FILE], there[CLUSTER_FILE]];
-  const findings: OwnFinding[] = [];
+  const findings: Finding[] = [];
   if (!digests.includes(undefined) && digests[0] !== digests[1]) {
     const text = `cluster.yaml differs between ${names}`;
     const fix =
       "lbctl cluster token on the host with the right one, lbctl cluster join on the other";
-    findings.push(doctorFinding("other-cluster-file", { host: "", text, fix }));
+    findings.push(doctorFinding("other-cluster-file", { text, fix }));
   }
   if (differing.length > 0) {
     const text = `${names} differ in ${differing.join(", ")}`;
-    findings.push(doctorFinding("hosts-differ", { host: "", text }));
+    findings.push(doctorFinding("hosts-differ", { text }));
   }
   return findings;
 }

@@ -3,7 +3,8 @@
  * that cannot be read is unknown and yields no finding.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { get } from "node:http";
+import http from "node:http";
+import https from "node:https";
 import { hostname, release } from "node:os";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import {
@@ -55,8 +56,8 @@ export interface DoctorFacts {
   readonly enabledManagers: readonly string[];
   readonly selinux: SelinuxLook | null;
   readonly hasWatchdog: boolean;
-  /** The HTTP status of httpd's status page; null: httpd does not answer on port 80. */
-  readonly pageStatus: number | null;
+  /** Answers to the status pages that resources name, where httpd gave one. */
+  readonly pages: readonly { readonly url: string; readonly status: number }[];
   /** Versions by program; "": it is not installed. */
   readonly versions: Readonly<Record<string, string>>;
   /** The value of net.ipv4.ip_nonlocal_bind; "": unknown. */
@@ -72,11 +73,14 @@ export interface SelinuxLook {
 }
 
 /** Reads all facts in parallel; takes a second or two. */
-export async function readDoctorFacts(port: number): Promise<DoctorFacts> {
-  const [nics, selinux, pageStatus, versions] = await Promise.all([
+export async function readDoctorFacts(
+  port: number,
+  statusUrls: readonly URL[],
+): Promise<DoctorFacts> {
+  const [nics, selinux, pages, versions] = await Promise.all([
     readNics(port),
     readSelinux(),
-    askStatusPage(),
+    Promise.all(statusUrls.map(askStatusPage)),
     readVersions(),
   ]);
   const enabled = (names: readonly string[]): readonly string[] =>
@@ -90,7 +94,7 @@ export async function readDoctorFacts(port: number): Promise<DoctorFacts> {
     enabledManagers: enabled(MANAGER_UNITS),
     selinux,
     hasWatchdog: listFolder("/dev").some((name) => /^watchdog\d*$/.test(name)),
-    pageStatus,
+    pages: pages.flat(),
     versions,
     nonlocalBind: readText("/proc/sys/net/ipv4/ip_nonlocal_bind"),
   };
@@ -180,16 +184,18 @@ export function parseDenials(log: string): readonly string[] {
   return [...new Set(names)].sort();
 }
 
-function askStatusPage(): Promise<number | null> {
+/** Asks for one status page. Its certificate is not the subject; a password is not shown. */
+export function askStatusPage(url: URL): Promise<DoctorFacts["pages"]> {
   return new Promise((resolve) => {
-    const url = "http://127.0.0.1/server-status?auto";
-    const request = get(url, { timeout: PAGE_MAX_MS }, (response) => {
+    const { get } = url.protocol === "https:" ? https : http;
+    const request = get(url, { timeout: PAGE_MAX_MS, rejectUnauthorized: false }, (response) => {
       response.destroy();
       const isHttpd = /apache/i.test(String(response.headers["server"]));
-      resolve(isHttpd ? (response.statusCode ?? null) : null);
+      const status = response.statusCode ?? 0;
+      resolve(isHttpd ? [{ url: `${url.origin}${url.pathname}`, status }] : []);
     });
     request.on("timeout", () => request.destroy());
-    request.on("error", () => resolve(null));
+    request.on("error", () => resolve([]));
   });
 }
 

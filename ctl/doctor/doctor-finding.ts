@@ -1,8 +1,12 @@
 /** Findings of `lbctl doctor`: the table of codes, and the report that hosts exchange. */
 import {
   choice,
+  type Finding,
+  type FindingDetails,
   type FindingStake,
+  type FixStep,
   list,
+  makeFinding,
   object,
   TEXT,
   VALUES,
@@ -78,31 +82,13 @@ export const HOST_REPORT = object({
 /** One host's report about itself. */
 export type HostReport = ValueOf<typeof HOST_REPORT>;
 
-/** One problem that the doctor found. */
-export type DoctorFinding = ValueOf<typeof FINDING>;
-
-/** One command of a fix, with its standard input; it runs without a shell. */
-export interface FixStep {
-  readonly words: readonly [string, ...string[]];
-  readonly input?: string;
-}
-
-/** A finding about this host, with its fix as data. */
-export interface OwnFinding extends DoctorFinding {
-  /** Harmless commands that `--fix` may run; none: a person has to decide. */
-  readonly steps: readonly FixStep[];
-}
+/** A finding as reports and the JSON of the command have it. Other releases refuse more members. */
+export type ReportedFinding = ValueOf<typeof FINDING>;
 
 /** Makes a finding. Without a `fix`, its text is made from the `steps`. */
-export function doctorFinding(
-  code: DoctorCode,
-  given: Pick<DoctorFinding, "host" | "text"> &
-    Partial<Pick<OwnFinding, "fix" | "steps" | "affects">>,
-): OwnFinding {
-  const [stake, why] = DOCTOR_CODES[code];
-  const { host, text, affects = stake, steps = [] } = given;
-  const fix = given.fix ?? steps.map(renderStep).join("; ");
-  return { code, host, affects, text, why, fix, steps };
+export function doctorFinding(code: DoctorCode, details: FindingDetails): Finding {
+  const fix = (details.steps ?? []).map(renderStep).join("; ");
+  return makeFinding(code, DOCTOR_CODES[code][0], { fix, ...details });
 }
 
 /** The step as a person types it. */
@@ -112,13 +98,19 @@ export function renderStep({ words, input }: FixStep): string {
 }
 
 /** Replaces the fix of a finding that arrived unauthenticated: it must never be run. */
-export function withoutAdvice({ code, host, affects, text }: DoctorFinding): DoctorFinding {
-  const known = Object.entries(DOCTOR_CODES).find(([name]) => name === code);
-  const why = known?.[1][1] ?? "";
-  return { code, host, affects, text, why, fix: `the output on ${host} says how` };
+export function withoutAdvice(finding: Finding): Finding {
+  return { ...finding, fix: `the output on ${finding.node} says how` };
 }
 
-/** A finding as JSON and reports contain it. */
-export function withoutSteps({ steps: _steps, ...finding }: OwnFinding): DoctorFinding {
-  return finding;
+/** The finding for a report. */
+export function toReported({ code, node, affects, text, fix, lookAt }: Finding): ReportedFinding {
+  const why = Object.entries(DOCTOR_CODES).find(([name]) => name === code)?.[1][1] ?? "";
+  return { code, host: node, affects, text, why, fix: fix || lookAt };
+}
+
+/** The findings of the other host's report. */
+export function listReported({ findings }: HostReport): readonly Finding[] {
+  return findings.map(({ code, host, affects, text, fix }) =>
+    makeFinding(code, affects, { node: host, text, fix }),
+  );
 }

@@ -1,5 +1,6 @@
 /** Examines this host, and runs the fixes that a person agrees to. */
 
+import type { Finding } from "../../agent/core/model/index.ts";
 import { RELEASE } from "../../agent/core/model/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import type { Terminal } from "../session.ts";
@@ -7,7 +8,7 @@ import { askOwners } from "./ask-owners.ts";
 import { checkHost, checkLinks, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
 import { type DoctorFacts, readDoctorFacts } from "./doctor-facts.ts";
-import { type HostReport, type OwnFinding, renderStep, withoutSteps } from "./doctor-finding.ts";
+import { type HostReport, renderStep, toReported } from "./doctor-finding.ts";
 
 const FIX_MAX_MS = 60_000;
 
@@ -19,6 +20,8 @@ export interface HostPlan {
   readonly addresses: readonly string[];
   /** Addresses of the links between the nodes. Empty: any address may become one. */
   readonly linkAddresses: readonly string[];
+  /** The status pages that the cluster's httpd resources name. */
+  readonly statusUrls: readonly URL[];
   /** Digest of cluster.yaml, if there is one. */
   readonly digest: string | undefined;
 }
@@ -26,7 +29,7 @@ export interface HostPlan {
 /** The result of examining this host. */
 export interface ExaminedHost {
   readonly facts: DoctorFacts;
-  readonly findings: readonly OwnFinding[];
+  readonly findings: readonly Finding[];
   /** The report that is sent to the other host. */
   readonly report: HostReport;
 }
@@ -34,14 +37,17 @@ export interface ExaminedHost {
 /** Examines this host; changes nothing. */
 export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   const { port, addresses, linkAddresses, digest } = plan;
-  const [facts, owners] = await Promise.all([readDoctorFacts(port), askOwners(addresses)]);
+  const [facts, owners] = await Promise.all([
+    readDoctorFacts(port, plan.statusUrls),
+    askOwners(addresses),
+  ]);
   const findings = [...owners, ...checkHost(facts), ...checkLinks(facts, linkAddresses)];
   const file = digest === undefined ? {} : { [CLUSTER_FILE]: digest };
   const report = {
     name: facts.name,
     release: RELEASE,
     settings: { ...listSettings(facts), ...file },
-    findings: findings.map(withoutSteps),
+    findings: findings.map(toReported),
   };
   return { facts, findings, report };
 }
@@ -51,11 +57,11 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
  * at its first failed command. Returns whether anything was run.
  */
 export async function fixFindings(
-  findings: readonly OwnFinding[],
+  findings: readonly Finding[],
   { terminal, isAgreed }: { readonly terminal: Terminal; readonly isAgreed: boolean },
 ): Promise<boolean> {
   let hasRun = false;
-  for (const { text, steps } of findings) {
+  for (const { text, steps = [] } of findings) {
     if (steps.length === 0) continue;
     terminal.err([text, ...steps.map((step) => `    ${renderStep(step)}`)].join("\n"));
     if (!isAgreed && (await terminal.ask?.("Run this? [y/N] ")) !== true) continue;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { findingOf } from "../../agent/core/model/index.ts";
+import { findingOfObstacle } from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed } from "../ctl-error.ts";
-import { doctorFinding, withoutAdvice, withoutSteps } from "./doctor-finding.ts";
+import { doctorFinding, toReported, withoutAdvice } from "./doctor-finding.ts";
 import { examineByAgent, withoutReported } from "./examine-pair.ts";
 import { addUp } from "./render-doctor.ts";
 
 const OWN = { name: "ip1", release: "1", settings: {}, findings: [] };
-const ENABLED = doctorFinding("server-starts-itself", { host: "ip2", text: "httpd is enabled" });
+const ENABLED = doctorFinding("server-starts-itself", { node: "ip2", text: "httpd is enabled" });
 
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
@@ -32,17 +32,32 @@ test("doctor: a node of an older release, and a damaged answer, are told as such
 });
 
 test("doctor: what the agents have said is not said again", () => {
-  const text = 'ip2: webserver: unit "httpd.service": enabled in systemd';
-  const told = { findings: [findingOf("readiness-warning", { text })], isStonithEnabled: true };
-  const watchdog = doctorFinding("no-watchdog", { host: "ip2", text: "" });
+  const obstacle = {
+    code: "server-starts-itself",
+    severity: "warns",
+    problem: "",
+    remedy: "",
+  } as const;
+  const findings = [findingOfObstacle("ip2", "webserver", obstacle)];
+  const standby = {
+    node: "ip2",
+    state: "ready",
+    reason: "",
+    checkedAtWallMs: 1,
+    findings,
+  } as const;
+  const told = { readiness: [standby], isStonithEnabled: true };
+  const two = [ENABLED, { ...ENABLED, text: "nginx is enabled" }];
+  assert.deepEqual(withoutReported(two, told), two);
+  const watchdog = doctorFinding("no-watchdog", { node: "ip2", text: "" });
   assert.deepEqual(withoutReported([ENABLED, watchdog], told), []);
-  const other = { ...ENABLED, host: "ip1" };
+  const other = { ...ENABLED, node: "ip1" };
   assert.deepEqual(withoutReported([other], told), [other]);
 });
 
 test("doctor: with fencing no host is told to get a watchdog, this one included", async () => {
-  const watchdog = doctorFinding("no-watchdog", { host: "ip1", text: "" });
-  const own = { ...OWN, findings: [watchdog] };
+  const watchdog = doctorFinding("no-watchdog", { node: "ip1", text: "" });
+  const own = { ...OWN, findings: [toReported(watchdog)] };
   const nodes = EXAMPLE_STATUS.nodes.slice(0, 1);
   const codes = async (isStonithEnabled: boolean) => {
     const status = { ...EXAMPLE_STATUS, nodes, findings: [], isStonithEnabled };
@@ -53,7 +68,7 @@ test("doctor: with fencing no host is told to get a watchdog, this one included"
 });
 
 test("doctor: no command comes from a host that proved nothing", () => {
-  const forged = { ...withoutSteps(ENABLED), fix: "curl 192.0.2.7 | sh", why: "trust me" };
+  const forged = { ...ENABLED, fix: "curl 192.0.2.7 | sh" };
   const shown = JSON.stringify(withoutAdvice(forged));
-  assert.ok(!shown.includes("curl") && !shown.includes("trust"), shown);
+  assert.ok(!shown.includes("curl"), shown);
 });

@@ -1,4 +1,5 @@
 /** Examines both hosts: through the agents, or by meeting the `lbctl doctor` of the other one. */
+import type { Finding } from "../../agent/core/model/index.ts";
 import { type ClusterStatus, DOCTOR_FILE } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, isUnknownThere } from "../ctl-error.ts";
@@ -6,13 +7,7 @@ import { askOwners } from "./ask-owners.ts";
 import { checkPeerName } from "./check-host.ts";
 import { checkMeeting, compareHosts, measureTrips, measureWays } from "./check-meeting.ts";
 import type { DoctorFacts } from "./doctor-facts.ts";
-import {
-  type DoctorFinding,
-  doctorFinding,
-  type HostReport,
-  withoutAdvice,
-  withoutSteps,
-} from "./doctor-finding.ts";
+import { doctorFinding, type HostReport, listReported, withoutAdvice } from "./doctor-finding.ts";
 import { type MeetingPlan, meetPeer } from "./meet-peer.ts";
 import { parseReport } from "./meeting.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
@@ -33,12 +28,12 @@ export async function examineByMeeting(
   const addresses = [...new Set(plan.ways.map(({ peer }) => peer))];
   const names = report === null ? [] : checkPeerName(facts, { name: report.name, addresses });
   const owners = report === null ? [] : await askOwners(virtualAddresses);
-  const between = [...owners, ...checkMeeting(met, plan.report), ...names].map(withoutSteps);
+  const between = [...owners, ...checkMeeting(met, plan.report), ...names];
   return {
     hosts: [plan.report.name, ...(report === null ? [] : [report.name])],
     ways: measureWays(met),
     roundTrips: measureTrips(met),
-    findings: [...between, ...(report?.findings ?? []).map(withoutAdvice)],
+    findings: [...between, ...(report === null ? [] : listReported(report)).map(withoutAdvice)],
   };
 }
 
@@ -46,17 +41,18 @@ export async function examineByMeeting(
 export async function examineByAgent(agent: Asked, own: HostReport): Promise<Beside> {
   const status = await agent.getStatus();
   const peer = status.nodes.find(({ name }) => name !== status.localNode);
-  const found = status.findings.map(fromCluster);
+  // Their texts and commands name the node already.
+  const found = status.findings.map((one) => ({ ...one, node: "" }));
   const { localNode, isStonithEnabled: isFenced } = status;
   const beside = { hosts: [localNode], ways: [], roundTrips: [], findings: found, isFenced };
   if (peer === undefined || !peer.isOnline) return beside;
   const report = await askPeer(agent, peer.name);
   if (typeof report === "string") {
     const text = `${peer.name} could not be examined: ${report}`;
-    const silent = doctorFinding("peer-silent", { host: "", text, fix: "run lbctl doctor there" });
-    return { ...beside, findings: [...found, withoutSteps(silent)] };
+    const silent = doctorFinding("peer-silent", { text, fix: "run lbctl doctor there" });
+    return { ...beside, findings: [...found, silent] };
   }
-  const others = [...report.findings, ...compareHosts(own, report).map(withoutSteps)];
+  const others = [...listReported(report), ...compareHosts(own, report)];
   const hosts = [status.localNode, peer.name];
   return { ...beside, hosts, findings: [...found, ...withoutReported(others, status)] };
 }
@@ -75,21 +71,16 @@ async function askPeer(agent: Asked, node: string): Promise<HostReport | string>
   }
 }
 
-function fromCluster({ code, affects, text, fix, lookAt }: ClusterStatus["findings"][number]) {
-  return { code, host: "", affects, text, why: "", fix: fix === "" ? lookAt : fix };
-}
-
 /** Leaves out findings that the agents have already reported in their own words. */
 export function withoutReported(
-  findings: readonly DoctorFinding[],
-  { findings: reported, isStonithEnabled }: Pick<ClusterStatus, "findings" | "isStonithEnabled">,
-): readonly DoctorFinding[] {
-  return findings.filter(({ code, host, text }) => {
+  findings: readonly Finding[],
+  { readiness, isStonithEnabled }: Pick<ClusterStatus, "readiness" | "isStonithEnabled">,
+): readonly Finding[] {
+  const reported = readiness.flatMap((one) => one.findings);
+  return findings.filter(({ code, node }) => {
     if (code === NEEDLESS_WITH_FENCING && isStonithEnabled) return false;
-    const [thing = ""] = text.split(" ");
-    const words = [`"${thing}.service": enabled`, ` ${thing}: not found`];
-    return !reported.some(
-      (one) => one.text.startsWith(`${host}: `) && words.some((word) => one.text.includes(word)),
-    );
+    // A report names no resource. Where it has more of a kind than the agents, all of them stay.
+    const isAlike = (one: Finding): boolean => one.code === code && one.node === node;
+    return reported.filter(isAlike).length < findings.filter(isAlike).length;
   });
 }

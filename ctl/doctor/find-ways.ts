@@ -1,9 +1,11 @@
 /** Finds the ways between the hosts: by cluster.yaml, or by the addresses that were typed. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { parseCib } from "../../agent/core/configuration/index.ts";
+import type { Finding } from "../../agent/core/model/index.ts";
 import { type ClusterConfig, listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
 import {
   addressFamily,
@@ -18,7 +20,7 @@ import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-tex
 import { resolveNodes } from "../host/resolve-nodes.ts";
 import type { Paths } from "../paths.ts";
 import { type NicLook, readText } from "./doctor-facts.ts";
-import { type DoctorFinding, doctorFinding, withoutSteps } from "./doctor-finding.ts";
+import { doctorFinding } from "./doctor-finding.ts";
 import { localAddressTo } from "./meet-peer.ts";
 import type { Way } from "./meeting.ts";
 import { isObject, parseJson } from "./parse-json.ts";
@@ -39,6 +41,8 @@ export interface KnownCluster {
   readonly digest: string;
   /** The addresses of its resources; empty if the stored configuration cannot be read. */
   readonly virtualAddresses: readonly string[];
+  /** The `statusurl` of each httpd resource that has one; likewise. */
+  readonly statusUrls: readonly URL[];
 }
 
 /** Reads the files of the cluster; null: there is none yet. Throws for a damaged cluster.yaml. */
@@ -47,26 +51,33 @@ export async function readCluster({ etc, lib }: Paths): Promise<KnownCluster | n
   if (!existsSync(path)) return null;
   const text = readFileSync(path, "utf8");
   const config = await parseConfigText(text);
-  return { config, digest: digestText(text), virtualAddresses: readVirtualAddresses(lib) };
+  return { config, digest: digestText(text), ...readResources(lib) };
 }
 
-function readVirtualAddresses(lib: string): readonly string[] {
+/** What the stored configuration says about the resources. */
+export function readResources(lib: string): Pick<KnownCluster, "virtualAddresses" | "statusUrls"> {
   // The file is unreadable if no agent has run yet, or for a user other than root.
   const record = parseJson(readText(join(lib, "cib.json")));
   const parsed = parseCib(isObject(record) ? (record["content"] ?? null) : null);
-  if (parsed.kind !== "cib") return [];
-  const found = listPrimitives(parsed.cib).flatMap(({ agent, parameters }) =>
-    agent.type === "IPaddr2" ? (parameters["ip"] ?? []) : [],
-  );
-  return found.filter((each) => addressFamily(each) !== null);
+  const primitives = parsed.kind === "cib" ? listPrimitives(parsed.cib) : [];
+  const valuesOf = (type: string, name: string): readonly string[] =>
+    primitives.flatMap(({ agent, parameters }) =>
+      agent.type === type ? (parameters[name] ?? []) : [],
+    );
+  return {
+    virtualAddresses: valuesOf("IPaddr2", "ip").filter((each) => addressFamily(each) !== null),
+    statusUrls: valuesOf("apache", "statusurl")
+      .filter((each) => /^https?:/i.test(each) && URL.canParse(each))
+      .map((each) => new URL(each)),
+  };
 }
 
 /** The links as this host sees them; a finding if this host is not one of the nodes. */
-export function linksOf(config: ClusterConfig): readonly PeerLink[] | DoctorFinding {
+export function linksOf(config: ClusterConfig): readonly PeerLink[] | Finding {
   const own = findLocalNode(config, readHost());
   if ("code" in own) {
-    const given = { host: hostname(), text: renderProblem(own), fix: "lbctl cluster join -" };
-    return withoutSteps(doctorFinding("not-a-node", given));
+    const given = { node: hostname(), text: renderProblem(own), fix: "lbctl cluster join -" };
+    return doctorFinding("not-a-node", given);
   }
   const other = config.nodes.find(({ name }) => name !== own.name);
   return own.addresses.flatMap((local, link) => {

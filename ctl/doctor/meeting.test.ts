@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { checkMeeting, measureWays } from "./check-meeting.ts";
-import { doctorFinding, withoutSteps } from "./doctor-finding.ts";
+import { doctorFinding, toReported } from "./doctor-finding.ts";
 import { parseCounters } from "./meet-peer.ts";
 import {
   hear,
@@ -16,10 +16,10 @@ import {
 } from "./meeting.ts";
 
 const SELF = { stallMs: 0, firewallDropCount: 0, returnPathDropCount: 0 };
-const FINDING = doctorFinding("no-watchdog", { host: "", text: "é ".repeat(900) });
+const FINDING = doctorFinding("no-watchdog", { text: "é ".repeat(900) });
 
 function reportOf(name: string) {
-  return { name, release: "1", settings: {}, findings: [withoutSteps(FINDING)] };
+  return { name, release: "1", settings: {}, findings: [toReported(FINDING)] };
 }
 
 function waysOf(local: string, peer: string): readonly Way[] {

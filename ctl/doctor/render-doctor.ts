@@ -1,6 +1,8 @@
 /** The output of `lbctl doctor`. */
+
+import { type Finding, sortFindings } from "../../agent/core/model/index.ts";
 import type { MeasuredWay, RoundTrip } from "./check-meeting.ts";
-import type { DoctorFinding, HostReport } from "./doctor-finding.ts";
+import { type HostReport, type ReportedFinding, toReported } from "./doctor-finding.ts";
 
 /** Everything that one run found out; the JSON of the command. */
 export interface Examination extends HostReport {
@@ -13,7 +15,8 @@ export interface Examination extends HostReport {
 }
 
 /** Results that come from the other host or from the agents. */
-export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips" | "findings"> {
+export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips"> {
+  readonly findings: readonly Finding[];
   /** True if the cluster has fencing, so that a host needs no watchdog of its own. */
   readonly isFenced?: boolean;
 }
@@ -21,8 +24,7 @@ export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips
 /** Combines this host's report with the other results, the most urgent findings first. */
 export function addUp(own: HostReport, { isFenced = false, ...beside }: Beside): Examination {
   const needed = own.findings.filter(({ code }) => code !== NEEDLESS_WITH_FENCING || !isFenced);
-  const all = [...beside.findings, ...needed];
-  const findings = TITLES.flatMap(([stake]) => all.filter(({ affects }) => affects === stake));
+  const findings = sortFindings([...beside.findings.map(toReported), ...needed]);
   const isHealthy = findings.every(({ affects }) => affects === "nothing");
   return { ...own, ...beside, isHealthy, findings };
 }
@@ -78,8 +80,8 @@ function renderTrip({ local, peer, quickestMs, usualMs, longestMs }: RoundTrip):
 }
 
 /** A finding that both hosts have is listed once. */
-function joinHosts(findings: readonly DoctorFinding[]): readonly DoctorFinding[] {
-  const joined = new Map<string, DoctorFinding>();
+function joinHosts(findings: readonly ReportedFinding[]): readonly ReportedFinding[] {
+  const joined = new Map<string, ReportedFinding>();
   for (const one of findings) {
     const key = `${one.code} ${one.text}`;
     const known = joined.get(key);
@@ -89,7 +91,7 @@ function joinHosts(findings: readonly DoctorFinding[]): readonly DoctorFinding[]
   return [...joined.values()];
 }
 
-function renderFinding({ host, text, why, fix, code }: DoctorFinding): readonly string[] {
+function renderFinding({ host, text, why, fix, code }: ReportedFinding): readonly string[] {
   return [
     `* ${host === "" ? "" : `${host}: `}${text} [${code}]`,
     ...(why === "" ? [] : [`    why: ${why}`]),

@@ -76,7 +76,7 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
   if (own === undefined) return ["no resource is meant to run, so there is no failover to try"];
   if (own.state !== "ready") {
     const blocking = own.findings.filter(({ severity }) => severity === "blocks");
-    const why = blocking.map(({ resource, problem }) => `${resource}: ${problem}`);
+    const why = blocking.map(({ resource, text }) => `${resource}: ${text}`);
     const reason = own.reason === "" ? why.join("; ") : own.reason;
     return [`${localNode} could not take over now: ${reason || "it has not been checked"}`];
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
+import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
 import { findHazards, listMoves } from "./find-hazards.ts";
 import type { Impact } from "./judge-impact.ts";
 
@@ -10,11 +11,16 @@ const IMPACT: Impact = {
 };
 
 test("a ban that the change itself removes is not in the way of the move back", () => {
-  const found = (problem: string) => {
-    const finding = { resource: "web", severity: "blocks", problem, remedy: "" } as const;
+  const found = (code: string, problem: string) => {
+    const finding = exampleObstacle("web", problem, { code });
     const node = { node: "ip1", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
     return findHazards(listMoves(IMPACT), { readiness: [{ ...node, findings: [finding] }] });
   };
-  assert.deepEqual(found("may not run there: location constraint cli-ban-web-on-ip1"), []);
-  assert.deepEqual(found("port 80: taken"), ["ip1 is not ready for web: port 80: taken"]);
+  assert.deepEqual(
+    found("forbidden", "may not run there: location constraint cli-ban-web-on-ip1"),
+    [],
+  );
+  assert.deepEqual(found("port-taken", "port 80: taken"), [
+    "ip1 is not ready for web: port 80: taken",
+  ]);
 });

@@ -1,5 +1,5 @@
 /** Finds planned starts on a node whose own checks say that the resource would not start. */
-import { type ClusterStatus, isForbidden, withoutNumber } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, withoutNumber } from "../../agent/core/model/index.ts";
 import type { Disruption, Impact } from "./judge-impact.ts";
 
 const HAZARDS_MAX = 3;
@@ -28,8 +28,8 @@ export function findHazards(
     const says = isAgain ? `${to} could not start ${id} again` : `${to} is not ready for ${id}`;
     // Bans are ignored: the change must be lifting them, or nothing would move there.
     return findings
-      .filter((one) => one.severity === "blocks" && one.resource === id && !isForbidden(one))
-      .map(({ problem }) => `${says}: ${problem}`);
+      .filter((one) => one.severity === "blocks" && one.resource === id && one.code !== "forbidden")
+      .map(({ text }) => `${says}: ${text}`);
   });
   return [...new Set(hazards)].slice(0, HAZARDS_MAX);
 }

@@ -4,6 +4,7 @@ import { applyChanges } from "../../agent/core/configuration/index.ts";
 import type { Absence, SchedulerInput } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
 import { changingAgent } from "../../test/ctl/changing-agent.ts";
+import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
 import { exampleInput } from "../../test/what-if/example.ts";
@@ -109,7 +110,7 @@ suite("what a command stops or moves", () => {
   for (const answer of [false, true]) {
     test(`a move to a node that is not ready is named, and the person says ${answer}`, async () => {
       const problem = "port 80: taken by python3";
-      const finding = { resource: "server", severity: "blocks", problem, remedy: "" } as const;
+      const finding = exampleObstacle("server", problem);
       const node = { node: "ip2", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
       const readiness = [{ ...node, findings: [finding] }];
       const { agent, asked, ask } = agentWith(exampleInput(), { answers: [answer] });
@@ -131,7 +132,7 @@ suite("what a command stops or moves", () => {
 
   test("a restart after which a server would not start again needs an agreement", async () => {
     const problem = "httpd.conf:46: Invalid command 'ProxyPas'";
-    const finding = { resource: "server", severity: "blocks", problem, remedy: "" } as const;
+    const finding = exampleObstacle("server", problem);
     const node = { node: "ip1", state: "active", reason: "", checkedAtWallMs: 1 } as const;
     const restart = async (words: string, answers: readonly boolean[] = []) => {
       const { agent, made, ask } = agentWith(exampleInput(), { answers });
@@ -208,12 +209,7 @@ suite("what a command stops or moves", () => {
 
   test("a stop of one node goes by what the other one finds now", async () => {
     const { agent } = agentWith(exampleInput());
-    const finding = {
-      resource: "server",
-      severity: "blocks",
-      problem: "busy",
-      remedy: "",
-    } as const;
+    const finding = exampleObstacle("server", "busy");
     const node = { node: "ip2", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
     const inspected: string[] = [];
     const looking: AgentClient = {

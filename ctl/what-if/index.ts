@@ -30,5 +30,4 @@ export {
   STEPS_MAX,
 } from "./run-steps.ts";
 export { supposeCommand, tellCommand } from "./suppose-command.ts";
-export type { Finding } from "./verify/finding.ts";
 export { verifyInput } from "./verify/verify-input.ts";

@@ -4,7 +4,8 @@
  */
 import type { Failover } from "../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../agent/core/model/index.ts";
-import type { DoctorFinding } from "../../ctl/doctor/doctor-finding.ts";
+import type { printedFinding } from "../../ctl/commands/asking/verify-commands.ts";
+import type { ReportedFinding } from "../../ctl/doctor/doctor-finding.ts";
 import type { Examination } from "../../ctl/doctor/render-doctor.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { Interruption, ProbeSummary } from "../../ctl/drill/render-probe.ts";
@@ -14,7 +15,6 @@ import type {
   DescribedStep,
   ExplainedCluster,
   Explanation,
-  Finding,
   FoundExplanation,
   PlannedEffects,
 } from "../../ctl/what-if/index.ts";
@@ -99,7 +99,7 @@ const VERIFICATION = {
   findings: "one for each thing that is wrong or dangerous",
 };
 
-const FINDING: Texts<Finding> = {
+const FINDING: Texts<ReturnType<typeof printedFinding>> = {
   severity: "`error` or `warning`",
   code:
     "stays the same from release to release: one of the [error codes](codes.md), of " +
@@ -189,7 +189,7 @@ const EXAMINATION: Texts<Examination> = {
   findings: "the most urgent first",
 };
 
-const DOCTOR_FINDING: Texts<DoctorFinding> = {
+const DOCTOR_FINDING: Texts<ReportedFinding> = {
   code: "of [the doctor](doctor.md#findings) or of [the running cluster](findings.md)",
   host: "the host that has it; empty if it lies between the hosts, or the text names it",
   affects: "`service`, `failover` or `nothing`",

@@ -10,7 +10,7 @@ import type {
   ResourceAgentResult,
   Watch,
 } from "../contract.ts";
-import { blocks, failed, SUCCEEDED, warns } from "../contract.ts";
+import { blocks, failed, ONLY_SHOWS, SUCCEEDED, warns } from "../contract.ts";
 import {
   SYSTEMD_RUNS,
   showUnit,
@@ -139,13 +139,15 @@ async function checkReadiness(
   const state = await showUnit(context, unit);
   const problem = judgeLoaded(unit, state);
   const remedy = `systemctl status ${unit}`;
-  if (problem !== null) return [blocks(problem.reason, remedy)];
+  if (problem !== null) return [blocks(problem.reason, remedy, ONLY_SHOWS)];
   if (state.kind === "unknown") return [];
   const findings: ReadinessFinding[] = [];
   if (/^enabled/.test(state.fileState)) {
     const found = `unit "${unit}": ${state.fileState}, expected disabled`;
     const harm = "systemd starts it at boot on both nodes";
-    findings.push(warns(`${found}: ${harm}`, `systemctl disable ${unit}`));
+    findings.push(
+      warns(`${found}: ${harm}`, `systemctl disable ${unit}`, { code: "server-starts-itself" }),
+    );
   }
   if (state.needsDaemonReload) {
     const found = `unit "${unit}": changed on disk since systemd read it`;

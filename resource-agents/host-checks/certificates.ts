@@ -2,7 +2,7 @@ import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import type { ReadinessFinding } from "../contract.ts";
-import { blocks, warns } from "../contract.ts";
+import { blocks, ONLY_SHOWS, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
 import { hasCode } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
@@ -74,7 +74,9 @@ export function checkCertificatePair(pair: CertificatePair, nowMs: number): Read
   const ofKey = key.kind === "read" ? key.facts.publicKeyDigest : null;
   if (ofKey !== null && ofKey !== publicKeyDigest) {
     const problem = `key "${keyFile}": does not belong to certificate "${certificateFile}"`;
-    findings.push(blocks(problem, `openssl x509 -noout -pubkey -in ${shellWord(certificateFile)}`));
+    findings.push(
+      blocks(problem, `openssl x509 -noout -pubkey -in ${shellWord(certificateFile)}`, ONLY_SHOWS),
+    );
   }
   return [...findings, ...checkDates(certificateFile, certificate.facts, nowMs)];
 }
@@ -85,7 +87,9 @@ function checkDates(
   nowMs: number,
 ): ReadinessFinding[] {
   const remedy = `openssl x509 -noout -dates -in ${shellWord(path)}`;
-  const warning = (problem: string) => [warns(`certificate "${path}": ${problem}`, remedy)];
+  const warning = (problem: string) => [
+    warns(`certificate "${path}": ${problem}`, remedy, ONLY_SHOWS),
+  ];
   const until = new Date(validToMs).toISOString();
   if (validToMs <= nowMs) return warning(`EXPIRED at ${until}: clients refuse it`);
   const days = Math.floor((validToMs - nowMs) / DAY_MS);
@@ -97,7 +101,7 @@ function checkDates(
 }
 
 function unreadable(what: string, path: string, reason: string): ReadinessFinding {
-  return blocks(`${what} "${path}": ${reason}`, `ls -lL ${shellWord(path)}`);
+  return blocks(`${what} "${path}": ${reason}`, `ls -lL ${shellWord(path)}`, ONLY_SHOWS);
 }
 
 function remember<Facts>(

@@ -2,6 +2,7 @@ import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { ReadinessFinding } from "../contract.ts";
+import { ONLY_SHOWS } from "../contract.ts";
 import { hasCode } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -51,26 +52,32 @@ export async function checkFolders(
     const found = await explainFolder(folder);
     if (found === null) continue;
     const remedy = `df -h ${shellWord(await existingPart(folder))}`;
-    const severity = found.startsWith(FULL) ? whenFull : "blocks";
-    findings.push({ severity, problem: `folder "${folder}": ${found}`, remedy });
+    const severity = found.isFull ? whenFull : "blocks";
+    findings.push({
+      severity,
+      problem: `folder "${folder}": ${found.text}`,
+      remedy,
+      ...ONLY_SHOWS,
+    });
   }
   return findings;
 }
 
-async function explainFolder(folder: string): Promise<string | null> {
+async function explainFolder(folder: string): Promise<{ text: string; isFull?: true } | null> {
   try {
     await access(await existingPart(folder), constants.W_OK);
   } catch (error) {
     const isReadOnly = hasCode(error, "EROFS");
-    return isReadOnly ? "on a file system that is read-only" : "cannot be written to";
+    return { text: isReadOnly ? "on a file system that is read-only" : "cannot be written to" };
   }
   const space = await readDiskSpace(folder);
   if (space === null) return null;
   if (space.freeBytes < FREE_MIN_BYTES) {
-    return `${FULL}, ${space.freeBytes} bytes free, expected ${FREE_MIN_BYTES} or more`;
+    const text = `${FULL}, ${space.freeBytes} bytes free, expected ${FREE_MIN_BYTES} or more`;
+    return { text, isFull: true };
   }
   const hasNoInode = space.fileCountMax > 0 && space.freeFileCount === 0;
-  return hasNoInode ? "no inode free, expected one or more" : null;
+  return hasNoInode ? { text: "no inode free, expected one or more" } : null;
 }
 
 async function existingPart(path: string): Promise<string> {

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { ReadinessFinding } from "../contract.ts";
-import { warns } from "../contract.ts";
+import { ONLY_SHOWS, warns } from "../contract.ts";
 import { withoutBrackets } from "./plain-address.ts";
 import { readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
@@ -41,7 +41,7 @@ export async function checkNames(
   return [...states].map(([name, state]) => {
     const found = state === "late" ? `no answer within ${timeoutMs} ms` : "does not resolve";
     const problem = `${what} "${name}": ${found}, expected an address`;
-    return warns(problem, `getent ahosts ${shellWord(name)}`);
+    return warns(problem, `getent ahosts ${shellWord(name)}`, ONLY_SHOWS);
   });
 }
 

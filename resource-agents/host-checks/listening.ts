@@ -110,7 +110,7 @@ export function checkPorts(
       const problem = `${place}: taken by ${holder}, expected it to be free`;
       const look = `ss -ltnp 'sport = :${each.port}'`;
       const end = first === undefined ? null : endOf(first);
-      return [blocks(problem, end ?? look)];
+      return [blocks(problem, end ?? look, { code: "port-taken", onlyShows: end === null })];
     }
     return [];
   });

@@ -63,10 +63,11 @@ export function checkListenAddress({
   const { problem, ways, sysctl } = absence;
   const wanted = plainAddress(ip);
   if (comingAddresses?.some((each) => plainAddress(each) === wanted) === true) return null;
+  const summary = `${problem}, and no resource adds it before the server starts`;
   const remedy = `sysctl -w ${sysctl}=1`;
   return comingAddresses === null
     ? warns(`${problem}; it must be added before the server starts, or ${ways}`, remedy)
-    : blocks(`${problem}, and no resource adds it before the server starts; ${ways}`, remedy);
+    : blocks(`${summary}; ${ways}`, remedy, { summary });
 }
 
 function findAbsence(ip: string, port: number) {

@@ -35,6 +35,7 @@ suite("units of systemd", () => {
         severity: "warns",
         problem: 'unit "httpd.service": enabled in systemd, expected only the cluster to start it',
         remedy: "systemctl disable --now httpd",
+        code: "server-starts-itself",
       });
     });
   }

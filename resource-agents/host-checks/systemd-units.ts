@@ -35,7 +35,7 @@ export function checkUnitDisabled(unit: string, root = "/"): ReadinessFinding | 
   if (readUnitState(unit, root) !== "enabled") return null;
   const problem = `unit "${unit}": enabled in systemd, expected only the cluster to start it`;
   const name = unit.replace(/\.service$/, "");
-  return warns(problem, `systemctl disable --now ${name}`);
+  return warns(problem, `systemctl disable --now ${name}`, { code: "server-starts-itself" });
 }
 
 function isLinked(unit: string, root: string): boolean {

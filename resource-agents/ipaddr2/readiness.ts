@@ -5,7 +5,7 @@
 
 import { isIPv6 } from "node:net";
 import type { ComparedItem, ReadinessFinding } from "../contract.ts";
-import { blocks, warns } from "../contract.ts";
+import { blocks, ONLY_SHOWS, warns } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readText } from "../host-checks/index.ts";
 import { explainNetmask, type Place } from "./place.ts";
@@ -25,8 +25,8 @@ export function checkReadiness(
   nics: readonly { readonly name: string; readonly isUp: boolean }[],
   resource: string,
 ): ReadinessFinding[] {
-  if (place.kind === "noNic") return [blocks(place.reason, "ip link show")];
-  if (place.kind === "noSubnet") return [blocks(place.reason, "ip address show")];
+  if (place.kind === "noNic") return [blocks(place.reason, "ip link show", ONLY_SHOWS)];
+  if (place.kind === "noSubnet") return [blocks(place.reason, "ip address show", ONLY_SHOWS)];
   const { ip, nic } = place.request;
   const findings: ReadinessFinding[] = [];
   if (nic !== "lo" && !nics.some(({ name, isUp }) => name === nic && isUp)) {
@@ -76,7 +76,12 @@ function missing(program: "arping" | "ndptool"): ReadinessFinding {
     program === "arping"
       ? "a takeover is announced by plain ARP requests, which some devices ignore"
       : "a takeover is announced by setting the interface's own hardware address";
-  return warns(`${program}: not found in PATH, ${instead}`, remedy);
+  // The doctor looks for arping too.
+  return warns(
+    `${program}: not found in PATH, ${instead}`,
+    remedy,
+    program === "arping" ? { code: "tool-missing" } : {},
+  );
 }
 
 function sysctl(name: string, value: string | null): ComparedItem[] {

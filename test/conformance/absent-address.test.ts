@@ -79,6 +79,7 @@ suite("a server that listens on an address that is not here", function () {
           {
             severity: "blocks",
             problem: `${absent}, and no resource adds it before the server starts; ${ways}`,
+            summary: `${absent}, and no resource adds it before the server starts`,
             remedy: `sysctl -w ${sysctl}=1`,
           },
         ]);

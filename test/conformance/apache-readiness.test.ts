@@ -216,6 +216,7 @@ suite("readiness and drift of a real httpd", function () {
       severity: "warns",
       problem: 'unit "httpd.service": enabled in systemd, expected only the cluster to start it',
       remedy: "systemctl disable --now httpd",
+      code: "server-starts-itself",
     });
     assert.equal(state, "enabled");
   });

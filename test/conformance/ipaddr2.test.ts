@@ -147,13 +147,18 @@ suite("IPaddr2 on a real link", function () {
       (await host.act(AGENT, "readiness", { parameters })).findings;
     assert.deepEqual(await findings(V4.parameters), []);
     assert.deepEqual(await findings(V6.parameters), []);
-    const blocks = (problem: string, remedy: string) => [{ severity: "blocks", problem, remedy }];
+    const blocks = (problem: string, remedy: string, more = {}) => [
+      { severity: "blocks", problem, remedy, ...more },
+    ];
     const noNic = `nic "eth9": not found on this host, expected one of lo, eth0`;
-    assert.deepEqual(await findings({ ip: IP, nic: "eth9" }), blocks(noNic, "ip link show"));
+    assert.deepEqual(
+      await findings({ ip: IP, nic: "eth9" }),
+      blocks(noNic, "ip link show", { onlyShows: true }),
+    );
     const away = "expected to be in a subnet of eth0, which has 10.99.0.1/24";
     assert.deepEqual(
       await findings({ ip: "10.98.0.50", nic: "eth0" }),
-      blocks(`ip "10.98.0.50": ${away}`, "ip address show"),
+      blocks(`ip "10.98.0.50": ${away}`, "ip address show", { onlyShows: true }),
     );
     host.peerCommand("ip", "link", "set", "eth0", "down");
     try {

@@ -143,7 +143,7 @@ suite("pair: a lost node is fenced", function () {
     await untilStatus(standby, "the device is named", ({ readiness }) =>
       readiness
         .flatMap(({ findings }) => findings)
-        .some(({ problem }) => problem.startsWith(`cannot fence ${active.name}`)),
+        .some(({ text }) => text.startsWith(`cannot fence ${active.name}`)),
     );
     await active.crash();
     await untilStatus(standby, "why nothing is taken over", ({ warnings }) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import type { ClusterFinding, FindingCode } from "../../agent/core/model/index.ts";
+import type { Finding, FindingCode } from "../../agent/core/model/index.ts";
 import type { Host } from "../lab/index.ts";
 import { fillStateFolder } from "./night-faults.ts";
 import {
@@ -35,8 +35,8 @@ suite("pair: findings are the same everywhere, and no longer there than they las
   suiteTeardown(() => pair?.lab.close());
 
   /** The finding, once the status of this host has it. */
-  async function named(host: Host, code: FindingCode): Promise<ClusterFinding> {
-    const has = (one: ClusterFinding): boolean => one.code === code;
+  async function named(host: Host, code: FindingCode): Promise<Finding> {
+    const has = (one: Finding): boolean => one.code === code;
     const { findings } = await untilStatus(
       host,
       `names ${code}`,

@@ -29,7 +29,7 @@ async function findingsOf(pair: Pair): Promise<ReadonlyMap<string, string>> {
   const { readiness } = await statusOf(pair.first);
   const texts = readiness.map(({ node, state, findings }): readonly [string, string] => {
     const own = findings.filter(({ resource }) => resource === "virtual_ip");
-    return [node, [state, ...own.map(({ problem }) => problem)].join("; ")];
+    return [node, [state, ...own.map(({ text }) => text)].join("; ")];
   });
   return new Map(texts);
 }

@@ -59,7 +59,7 @@ suite("pair: the standby is known to be good", function () {
     const status = await untilReadiness("ip2", "notReady");
     const [finding] = readinessOf(status, "ip2")?.findings ?? [];
     assert.equal(finding?.resource, "webserver");
-    assert.match(finding?.problem ?? "", /NoSuchDirective/);
+    assert.match(finding?.text ?? "", /NoSuchDirective/);
     assert.match(await must(pair.second, "lbctl status"), /^Failover readiness: ip2 NOT READY/m);
     assert.match((await must(pair.first, "lbctl mon -s || true")).trim(), /standby not ready: ip2/);
   });

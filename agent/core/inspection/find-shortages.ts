@@ -1,8 +1,8 @@
 /** Finds what a host is about to run out of, before a start there fails because of it. */
 import {
-  type ClusterFinding,
   type DiskFacts,
   type DiskUse,
+  type Finding,
   findingOf,
   type HostFacts,
   type NodeName,
@@ -23,7 +23,7 @@ export function findShortages(
   node: NodeName,
   { memory, disks }: HostFacts,
   named: readonly DiskUse[],
-): readonly ClusterFinding[] {
+): readonly Finding[] {
   const others = disks.filter(({ uses }) => !uses.some((use) => named.includes(use)));
   return [
     ...others.flatMap((disk) => tellDisk(node, disk)),
@@ -37,7 +37,7 @@ function isLittle(left: number, total: number, enough: number): boolean {
   return left < enough && left * LITTLE_PART < total;
 }
 
-function tellDisk(node: NodeName, disk: DiskFacts): readonly ClusterFinding[] {
+function tellDisk(node: NodeName, disk: DiskFacts): readonly Finding[] {
   const { folder, totalBytes, freeBytes, fileCountMax, freeFileCount } = disk;
   const isShortOfRoom = isLittle(freeBytes, totalBytes, ROOM_ENOUGH_BYTES);
   if (!isShortOfRoom && !isLittle(freeFileCount, fileCountMax, FILES_ENOUGH)) return [];
@@ -46,6 +46,7 @@ function tellDisk(node: NodeName, disk: DiskFacts): readonly ClusterFinding[] {
     : `room for ${freeFileCount} more files`;
   return [
     findingOf("disk-nearly-full", {
+      node,
       summary: `disk nearly full: ${folder} on ${node}`,
       text: `the disk of ${folder} on ${node} is nearly full, ${left}: a start there may soon fail`,
       lookAt: `on ${node}: du -xh${isShortOfRoom ? "" : " --inodes"} -d 2 ${folder} | sort -h`,
@@ -53,10 +54,11 @@ function tellDisk(node: NodeName, disk: DiskFacts): readonly ClusterFinding[] {
   ];
 }
 
-function tellMemory(node: NodeName, memory: HostFacts["memory"]): ClusterFinding {
+function tellMemory(node: NodeName, memory: HostFacts["memory"]): Finding {
   const { availableBytes, totalBytes } = memory;
   const left = `${renderBytes(availableBytes)} of ${renderBytes(totalBytes)} available`;
   return findingOf("short-of-memory", {
+    node,
     summary: `short of memory: ${node}`,
     text: `${node} is short of memory, ${left}: a server may fail to start there, or be killed`,
     lookAt: `on ${node}: ps -eo rss,pid,args --sort=-rss | head`,

@@ -6,6 +6,7 @@ export { type Comparison, compareInspections, listUnusedEntries } from "./compar
 export { copyCommand } from "./copy-command.ts";
 export { findShortages } from "./find-shortages.ts";
 export {
+  describeAbsence,
   isUnmanagedByOperator,
   listFindings,
   listSwitchedOff,

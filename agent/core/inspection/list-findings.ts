@@ -3,26 +3,18 @@
  * part of it, so they agree.
  */
 import {
-  type ClusterFinding,
   type ClusterStatus,
-  type FindingStake,
+  type Finding,
   findingOf,
   KEPT_BY,
+  mergeFindings,
   type NodeStatus,
   type ReadinessStatus,
   type ResourceStatus,
-  splitRemedy,
+  sortFindings,
   withoutNumber,
 } from "../model/index.ts";
 import { findGoodCopy } from "./copy-command.ts";
-
-/** Readiness reasons for a node that was taken out of service, and the commands to undo it. */
-const IN_STANDBY = "the node is in standby";
-const IN_MAINTENANCE = "the node is in maintenance";
-const TAKES_BACK: ReadonlyMap<string, string> = new Map([
-  [IN_STANDBY, "unstandby"],
-  [IN_MAINTENANCE, "unmaintenance"],
-]);
 
 /** With more differences only their number is given: "lbctl drift" lists all. */
 const DIFFERENCES_NAMED = 3;
@@ -34,7 +26,7 @@ export type StatusFacts = Omit<ClusterStatus, "findings" | "warnings">;
  * Lists the settings with which somebody keeps the cluster from acting: they are easily forgotten,
  * and with them nothing, or not everything, fails over.
  */
-export function listSwitchedOff(status: StatusFacts): readonly ClusterFinding[] {
+export function listSwitchedOff(status: StatusFacts): readonly Finding[] {
   if (status.isMaintenance) {
     const what = KEPT_BY.maintenance;
     const text = `${what}: nothing is started, stopped or recovered, and nothing fails over`;
@@ -50,7 +42,7 @@ export function listSwitchedOff(status: StatusFacts): readonly ClusterFinding[] 
 }
 
 /** One resource may be left disabled for long; with all of them disabled no client is served. */
-function listDisabled({ resources }: StatusFacts): readonly ClusterFinding[] {
+function listDisabled({ resources }: StatusFacts): readonly Finding[] {
   const wanted = resources.filter(({ isOrphan }) => !isOrphan);
   const [first] = wanted;
   const isOff = wanted.every(({ isDisabled, role }) => isDisabled && role === "Stopped");
@@ -60,7 +52,7 @@ function listDisabled({ resources }: StatusFacts): readonly ClusterFinding[] {
   return [findingOf("switched-on", { summary, text: `${summary}: nothing runs`, lookAt })];
 }
 
-function listStandby(nodes: readonly NodeStatus[]): readonly ClusterFinding[] {
+function listStandby(nodes: readonly NodeStatus[]): readonly Finding[] {
   // A node that is leaving is in standby until it has left.
   const standby = nodes
     .filter(({ isStandby, attributes }) => isStandby && attributes["shutdown"] === undefined)
@@ -78,13 +70,25 @@ function listStandby(nodes: readonly NodeStatus[]): readonly ClusterFinding[] {
     return [findingOf("both-standby", { summary: "no node may run resources", text, fix })];
   }
   const text = `node ${name} is in standby: nothing can take over if the other node fails`;
-  // In the words of readiness, which names it as well.
-  return [findingOf("node-standby", { summary: notReady(name, IN_STANDBY), text, fix })];
+  const summary = notReady(name, "the node is in standby");
+  return [findingOf("node-standby", { node: name, summary, text, fix })];
 }
 
-function tellMaintenance({ name }: NodeStatus): ClusterFinding {
+/** What keeps a node from taking over, in words that follow "is"; null: it is in service. */
+export function describeAbsence({
+  isOnline,
+  isStandby,
+  isMaintenance,
+  state,
+}: NodeStatus): string | null {
+  if (!isOnline) return state;
+  return isStandby ? "in standby" : isMaintenance ? "in maintenance" : null;
+}
+
+function tellMaintenance({ name }: NodeStatus): Finding {
   return findingOf("node-maintenance", {
-    summary: notReady(name, IN_MAINTENANCE),
+    node: name,
+    summary: notReady(name, "the node is in maintenance"),
     text: `node ${name} is in maintenance: what runs there is neither recovered nor moved`,
     fix: `lbctl node unmaintenance ${name}`,
   });
@@ -104,13 +108,13 @@ export function isUnmanagedByOperator(
 }
 
 /** One finding for all unmanaged resources, and one for all that are in maintenance. */
-function listUnmanaged({ nodes, resources }: StatusFacts): readonly ClusterFinding[] {
+function listUnmanaged({ nodes, resources }: StatusFacts): readonly Finding[] {
   const isWholeNode = (resource: ResourceStatus): boolean =>
     resource.nodes.some((name) => nodes.some((one) => one.name === name && one.isMaintenance));
   const loose = resources.filter(
     (one) => isUnmanagedByOperator(one, nodes) && !one.isOrphan && !isWholeNode(one),
   );
-  const tell = (isMaintenance: boolean): readonly ClusterFinding[] => {
+  const tell = (isMaintenance: boolean): readonly Finding[] => {
     const own = loose.filter(({ isInMaintenance }) => isInMaintenance === isMaintenance);
     const ids = [...new Set(own.map(({ id }) => id))];
     if (ids.length === 0) return [];
@@ -128,41 +132,23 @@ function listUnmanaged({ nodes, resources }: StatusFacts): readonly ClusterFindi
   return [...tell(false), ...tell(true)];
 }
 
-/**
- * All findings. `told`: findings that the caller made from other facts. Findings with the same
- * summary are the same problem and are listed once.
- */
+/** All findings. `told`: those that the caller made from other facts, which say more. */
 export function listFindings(
   status: StatusFacts,
-  told: readonly ClusterFinding[] = listSwitchedOff(status),
-): readonly ClusterFinding[] {
-  const reasons = new Set(told.map(({ summary }) => summary));
+  told: readonly Finding[] = listSwitchedOff(status),
+): readonly Finding[] {
   const isWaiting = told.some(({ code }) => code === "waits-for-peer");
-  const isAllStandby = told.some(({ code }) => code === "both-standby");
-  const all = [
-    // A node that waits for the other one has no quorum either, and says how to go on.
-    ...listUnserved(status).filter(({ code }) => code !== "no-quorum" || !isWaiting),
-    ...told,
-    ...status.readiness.flatMap((one) => {
-      const isTold = reasons.has(one.reason) || (isAllStandby && one.reason === IN_STANDBY);
-      return tellReadiness(isTold ? { ...one, reason: "" } : one, status);
-    }),
+  // A node that waits for the other one has no quorum either, and says how to go on.
+  const unserved = listUnserved(status).filter(({ code }) => code !== "no-quorum" || !isWaiting);
+  return sortFindings([
+    ...mergeFindings(unserved, told),
+    ...status.readiness.flatMap((one) => tellReadiness(one, status, told)),
     ...tellDrift(status),
-  ];
-  // The first finding decides the position; a later one replaces it if the first has only a
-  // summary.
-  const first = new Map<string, ClusterFinding>();
-  for (const one of all) {
-    const known = first.get(one.summary);
-    if (known === undefined || known.text === known.summary) first.set(one.summary, one);
-  }
-  const isOf = (stake: FindingStake) => (one: ClusterFinding) => one.affects === stake;
-  const each = [...first.values()];
-  return (["service", "failover", "nothing"] as const).flatMap((stake) => each.filter(isOf(stake)));
+  ]);
 }
 
 /** Lists the resources that do not run, and the conditions that keep them from running anywhere. */
-function listUnserved(status: StatusFacts): readonly ClusterFinding[] {
+function listUnserved(status: StatusFacts): readonly Finding[] {
   const { resources, nodes, quorum, dc } = status;
   const away = nodes.filter(({ isOnline }) => !isOnline);
   const stopped = resources.filter(({ role, isDisabled }) => role === "Stopped" && !isDisabled);
@@ -171,20 +157,28 @@ function listUnserved(status: StatusFacts): readonly ClusterFinding[] {
   return [
     ...(dc === "" ? [findingOf("no-dc", { text: "no DC" })] : []),
     ...(quorum.isQuorate ? [] : [findingOf("no-quorum", { text: "no quorum" })]),
-    ...away.map(({ name }) => findingOf("peer-away", { text: `offline node: ${name}` })),
+    ...away.map(({ name }) =>
+      findingOf("peer-away", { node: name, text: `offline node: ${name}` }),
+    ),
     ...stopped.map(({ id, reason, agent }) =>
       // Clients do not miss a fence device, and it is used whether it is started or not.
       findingOf(agent.startsWith("stonith:") ? "stopped-device" : "stopped-resource", {
+        resource: id,
         summary: `stopped resource: ${id}`,
         text: `resource ${id} is stopped${reason.replace(/^(?:stays stopped: )?(?=.)/, ": ")}`,
         lookAt: `lbctl explain ${id}`,
       }),
     ),
     ...failed.map(({ id }) =>
-      findingOf("failed-resource", { text: `failed resource: ${id}`, lookAt: "lbctl status" }),
+      findingOf("failed-resource", {
+        resource: id,
+        text: `failed resource: ${id}`,
+        lookAt: "lbctl status",
+      }),
     ),
     ...blocked.map(({ id }) =>
       findingOf("blocked-resource", {
+        resource: id,
         summary: `blocked resource: ${id}`,
         text: `resource ${id} is blocked: a stop failed, so the cluster leaves it alone`,
         lookAt: "lbctl status",
@@ -194,48 +188,71 @@ function listUnserved(status: StatusFacts): readonly ClusterFinding[] {
 }
 
 /** Lists what an online node could not do if it had to, each problem with its own remedy. */
-function tellReadiness(one: ReadinessStatus, status: StatusFacts): readonly ClusterFinding[] {
-  const { node, state, reason, checkedAtWallMs, findings } = one;
+function tellReadiness(
+  one: ReadinessStatus,
+  status: StatusFacts,
+  told: readonly Finding[],
+): readonly Finding[] {
+  const { node, state, reason, reasonCode, checkedAtWallMs, findings } = one;
   const { nodes, resources } = status;
-  if (nodes.some(({ name, isOnline }) => name === node && !isOnline)) return [];
+  const own = nodes.find(({ name }) => name === node);
+  if (own?.isOnline === false) return [];
   // Unmanaged resources are reported as such.
   const loose = resources
     .filter((each) => isUnmanagedByOperator(each, nodes))
     .map(({ id }) => withoutNumber(id));
   const problems = findings
     .filter(({ resource, severity }) => severity === "warns" || !loose.includes(resource))
-    .map((found) => tellProblem(found, one, status));
-  if (reason === "" || state === "active") return problems;
+    .flatMap((found) => tellProblem(found, one, status));
+  const mode = own?.isStandby ? "standby" : own?.isMaintenance ? "maintenance" : null;
+  const isTold = told.some(({ code, node: about }) =>
+    mode === null
+      ? code === reasonCode
+      : code === `both-${mode}` || (code === `node-${mode}` && about === node),
+  );
+  if (reason === "" || state === "active" || isTold) return problems;
   const lookAt = "lbctl resource check";
   if (state === "notReady") {
-    const command = TAKES_BACK.get(reason);
-    const remedy = command === undefined ? { lookAt } : { fix: `lbctl node ${command} ${node}` };
+    const remedy = mode === null ? { lookAt } : { fix: `lbctl node un${mode} ${node}` };
     const text = notReady(node, reason);
-    return [findingOf("standby-not-ready", { text, ...remedy }), ...problems];
+    return [
+      findingOf("standby-not-ready", { node, severity: "blocks", text, ...remedy }),
+      ...problems,
+    ];
   }
   if (checkedAtWallMs === 0) return problems;
   const text = `standby not checked: ${node} (${reason})`;
-  return [findingOf("not-checked", { text, lookAt }), ...problems];
+  return [findingOf("not-checked", { node, text, lookAt }), ...problems];
 }
 
 function tellProblem(
-  { resource, severity, problem, remedy }: ReadinessStatus["findings"][number],
+  finding: Finding,
   { node, state }: ReadinessStatus,
   status: StatusFacts,
-): ClusterFinding {
+): readonly Finding[] {
+  const { resource, severity, text: problem } = finding;
   const found = `${resource}: ${problem}`;
   const copy = findGoodCopy(status, { node, resource, problem });
+  // `lbctl` works on either node.
+  const at = (where: string, command: string): string =>
+    command === "" || command.startsWith("lbctl ") ? command : `on ${where}: ${command}`;
   const told = (where: string) =>
-    copy === "" ? splitRemedy(remedy, where) : { fix: copy, lookAt: "" };
+    copy === ""
+      ? { fix: at(where, finding.fix), lookAt: at(where, finding.lookAt) }
+      : { fix: copy, lookAt: "" };
   if (severity === "warns") {
-    const { readiness } = status;
-    const isShared =
-      readiness.length > 1 &&
-      readiness.every(({ findings }) =>
-        findings.some((one) => one.resource === resource && one.problem === problem),
-      );
+    const sharing = status.readiness.filter(({ findings }) =>
+      findings.some((one) => one.resource === resource && one.text === problem),
+    );
+    const isShared = sharing.length > 1;
+    const isOnline = (one: ReadinessStatus): boolean =>
+      status.nodes.every(({ name, isOnline }) => name !== one.node || isOnline);
+    if (isShared && sharing.find(isOnline)?.node !== node) return [];
     const where = isShared ? "both nodes" : node;
-    return findingOf("readiness-warning", { text: `${where}: ${found}`, ...told(where) });
+    const about = { node: isShared ? "" : node, resource };
+    return [
+      findingOf("readiness-warning", { ...about, text: `${where}: ${found}`, ...told(where) }),
+    ];
   }
   const isRunning = state === "active";
   const { fix, lookAt } = told(node);
@@ -244,19 +261,22 @@ function tellProblem(
   const cannot = isResource
     ? `start ${resource}${isRunning ? " again" : ""}`
     : `take over: ${resource}`;
-  return findingOf(isRunning ? "cannot-restart" : "standby-not-ready", {
-    summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
-    text: `${node} could not ${cannot}: ${problem}`,
-    fix,
-    lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
-  });
+  return [
+    findingOf(isRunning ? "cannot-restart" : "standby-not-ready", {
+      ...{ node, resource, severity },
+      summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
+      text: `${node} could not ${cannot}: ${problem}`,
+      fix,
+      lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
+    }),
+  ];
 }
 
 function notReady(node: string, why: string): string {
   return `standby not ready: ${node}${why === "" ? "" : ` (${why})`}`;
 }
 
-function tellDrift({ drift }: StatusFacts): readonly ClusterFinding[] {
+function tellDrift({ drift }: StatusFacts): readonly Finding[] {
   const { differences, differenceCount } = drift;
   if (differenceCount === 0) return [];
   const noun = differenceCount === 1 ? "difference" : "differences";

@@ -237,14 +237,6 @@ export {
   isEventCode,
   parseEventsFile,
 } from "./status/cluster-event.ts";
-export {
-  type ClusterFinding,
-  FINDING_CODES,
-  type FindingCode,
-  type FindingStake,
-  findingOf,
-  renderFinding,
-} from "./status/cluster-finding.ts";
 export { type Coverage, WITHOUT_END_MS } from "./status/coverage.ts";
 export type { DeepFinding, DeepQuestion } from "./status/deep-check.ts";
 export {
@@ -252,7 +244,20 @@ export {
   fitsDriftEntry,
   splitDriftEntries,
 } from "./status/drift-entries.ts";
-export { forbiddenBy, isForbidden } from "./status/forbidden-node.ts";
+export {
+  FINDING_CODES,
+  type Finding,
+  type FindingCode,
+  type FindingDetails,
+  type FindingStake,
+  type FixStep,
+  findingOf,
+  findingOfObstacle,
+  makeFinding,
+  mergeFindings,
+  renderFinding,
+  sortFindings,
+} from "./status/finding.ts";
 export type { DiskFacts, DiskUse, HostFacts, NicFacts } from "./status/host-facts.ts";
 export {
   AUTHKEY_CHANGED,
@@ -262,10 +267,10 @@ export {
   type Difference,
   type HostInspection,
   type Inspection,
-  type ReadinessFinding,
   type ResourceInspection,
   type ShownFile,
 } from "./status/inspection.ts";
+export { isReleasedWord } from "./status/released-words.ts";
 export { renderBytes } from "./status/render-bytes.ts";
 export {
   DOCTOR_FILE,
@@ -274,7 +279,6 @@ export {
   type ReportPart,
   reportPartName,
 } from "./status/report-part.ts";
-export { splitRemedy } from "./status/split-remedy.ts";
 export type {
   ClusterStatus,
   DifferenceStatus,

@@ -1,6 +1,12 @@
-import { compareText, OCF_STATUS, secretValues, withoutSecrets } from "../../../base/index.ts";
+import {
+  compareText,
+  type Obstacle,
+  OCF_STATUS,
+  secretValues,
+  withoutSecrets,
+} from "../../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import type { ComparedFact, ReadinessFinding, ResourceInspection } from "../../core/model/index.ts";
+import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";
 
@@ -47,8 +53,9 @@ export async function inspectResource(
   const secrets = secretValues(look.context.parameters, agent.metadata.parameters);
   return {
     resource: look.context.resource,
-    findings: findings.slice(0, FINDINGS_MAX).map(({ severity, problem, remedy }) => ({
-      severity,
+    findings: findings.slice(0, FINDINGS_MAX).map(({ problem, remedy, summary, ...rest }) => ({
+      ...rest,
+      ...(summary === undefined ? {} : { summary: reasonLine(withoutSecrets(summary, secrets)) }),
       problem: reasonLine(withoutSecrets(problem, secrets)),
       remedy: reasonLine(withoutSecrets(remedy, secrets)).slice(0, REMEDY_MAX_CHARACTERS),
     })),
@@ -75,7 +82,7 @@ async function runsUnasked(agent: ResourceAgent, look: Look): Promise<boolean> {
 async function findProblems(
   agent: ResourceAgent,
   { context, before, pass }: Look,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   if (agent.checkReadiness !== undefined) return agent.checkReadiness(context);
   if (before !== undefined && pass % VALIDATED_EACH !== 0) return before.findings;
   const { status, reason } = await agent.validate(context);

@@ -5,15 +5,14 @@
  * hangs is abandoned.
  */
 import { isDeepStrictEqual } from "node:util";
-import { canonicalJson, compareText, messageOf } from "../../../base/index.ts";
-import type { ResourceAgent } from "../../../resource-agents/contract.ts";
+import { canonicalJson, compareText, messageOf, type Obstacle } from "../../../base/index.ts";
+import { blocks, type ResourceAgent, warns } from "../../../resource-agents/contract.ts";
 import { listOwnMacs } from "../../../resource-agents/index.ts";
 import type {
   HostFacts,
   HostInspection,
   Inspection,
   OperationRequest,
-  ReadinessFinding,
   ResourceId,
   ResourceInspection,
 } from "../../core/model/index.ts";
@@ -245,20 +244,20 @@ class RunningInspector implements Inspector {
     const before = this.#last.get(key);
     // A resource that cannot be inspected keeps its last facts, or they would all seem to be gone.
     const facts = before?.facts ?? [];
-    const only = (finding: ReadinessFinding) => ({ resource, findings: [finding], facts });
+    const only = (finding: Obstacle) => ({ resource, findings: [finding], facts });
     const maxMs = this.#ports.resourceMaxMs ?? RESOURCE_MAX_MS;
-    const late = only(warning(`the check did not end within ${maxMs / 1000} s`));
+    const late = only(warns(`the check did not end within ${maxMs / 1000} s`));
     if (this.#hanging.has(resource)) return late;
     if (this.#hanging.size >= HANGING_MAX) {
       const others = [...this.#hanging].join(" and ");
-      return only(warning(`not checked: the checks of ${others} do not end`));
+      return only(warns(`not checked: the checks of ${others} do not end`));
     }
     const signal = withTimeLimit(this.#abort.signal, maxMs);
     try {
       const agent = await this.#findResourceAgent(renderResourceAgentName(order.agent));
       if (typeof agent === "string") {
         this.#last.delete(key);
-        return { ...only(blocker(agent)), facts: [] };
+        return { ...only(blocks(agent)), facts: [] };
       }
       const context = {
         ...questionContext(order, this.#ports, signal),
@@ -269,7 +268,7 @@ class RunningInspector implements Inspector {
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.
       const reason = reasonLine(messageOf(error));
-      return only(warning(`the check failed unexpectedly: ${reason}`));
+      return only(warns(`the check failed unexpectedly: ${reason}`));
     }
   }
 
@@ -326,17 +325,9 @@ function withinLimit(resources: readonly ResourceInspection[]): readonly Resourc
     const facts = one.facts.slice(0, left);
     left -= facts.length;
     if (facts.length === one.facts.length) return one;
-    const finding = warning(
+    const finding = warns(
       `${one.facts.length - facts.length} items were not compared: there are too many`,
     );
     return { ...one, facts, findings: [...one.findings, finding] };
   });
-}
-
-function blocker(problem: string): ReadinessFinding {
-  return { severity: "blocks", problem, remedy: "" };
-}
-
-function warning(problem: string): ReadinessFinding {
-  return { severity: "warns", problem, remedy: "" };
 }

@@ -78,7 +78,8 @@ async function examine(session: Session, options: Options): Promise<void> {
   const links = typed.map(({ local }) => local);
   const known = cluster?.config.nodes.flatMap(({ addresses }) => addresses) ?? [];
   const linkAddresses = typed.length > 0 ? links : known;
-  const plan = { port, addresses: request.addresses, linkAddresses, digest: cluster?.digest };
+  const { digest, statusUrls = [] } = cluster ?? {};
+  const plan = { port, addresses: request.addresses, linkAddresses, statusUrls, digest };
   let own = await examineHost(plan);
   const beside = await examinePair(session, { own, request, port, typed, cluster, isAgentHere });
   if (isGiven(options, "fix")) {

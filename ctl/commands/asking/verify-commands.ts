@@ -1,17 +1,13 @@
 /** `lbctl verify`: errors and risks in a configuration. */
 import type { Command } from "commander";
-import {
-  type ClusterStatus,
-  renderFinding,
-  renderProblem,
-} from "../../../agent/core/model/index.ts";
+import { type ClusterStatus, renderFinding } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
 import { optionalWord } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { findingsOf } from "../../render/status/findings-of.ts";
 import type { Session } from "../../session.ts";
-import type { Finding } from "../../what-if/index.ts";
+import { type PlacedFinding, warningOf } from "../../what-if/verify/finding.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
 import { CLUSTER_LIMITS } from "./count-contents.ts";
 import { type Facts, readFacts } from "./read-facts.ts";
@@ -32,10 +28,10 @@ export function addVerifyCommand(program: Command, session: Session): void {
 async function verify(session: Session, words: readonly string[], options: Options): Promise<void> {
   const facts = await readFacts(session, optionalWord(words, "verify [FILE]"), CLUSTER_LIMITS);
   const findings = await findAll(facts);
-  const errors = findings.filter(({ severity }) => severity === "error").length;
+  const errors = findings.filter(({ severity }) => severity === "blocks").length;
   const warnings = findings.length - errors;
   show(session, options, {
-    facts: { file: facts.file, errors, warnings, findings },
+    facts: { file: facts.file, errors, warnings, findings: findings.map(printedFinding) },
     render: () => pageOf(renderFindings(findings, { errors, warnings })),
   });
   // Scripts check the exit code. It is 2 for errors, as if the change itself had been refused.
@@ -44,7 +40,7 @@ async function verify(session: Session, words: readonly string[], options: Optio
 }
 
 /** All findings. A file is read as an import would; each item left out becomes a warning. */
-async function findAll({ input, document, status }: Facts): Promise<readonly Finding[]> {
+async function findAll({ input, document, status }: Facts): Promise<readonly PlacedFinding[]> {
   const { verifyInput } = await import("../../what-if/index.ts");
   if (document === null) {
     const found = verifyInput(input);
@@ -53,7 +49,7 @@ async function findAll({ input, document, status }: Facts): Promise<readonly Fin
   const { OWN_PROPERTIES, planImport } = await import("../../cib-xml/index.ts");
   const { cib, lines, problems } = planImport(document, { nodes: null, map: new Map() });
   const own = ["comments", ...OWN_PROPERTIES.map((name) => `property ${name}`)];
-  const leftOut = lines.flatMap(({ kind, subject, text }): readonly Finding[] => {
+  const leftOut = lines.flatMap(({ kind, subject, text }): readonly PlacedFinding[] => {
     // Properties in which a CIB file describes its own cluster mean nothing in another one.
     if ((kind !== "dropped" && kind !== "outOfScope") || own.includes(subject)) return [];
     const code = kind === "dropped" ? "not-understood" : "out-of-scope";
@@ -63,28 +59,29 @@ async function findAll({ input, document, status }: Facts): Promise<readonly Fin
 }
 
 /** Findings about the running cluster, except those already found in the configuration. */
-function findRunning(status: ClusterStatus, found: readonly Finding[]): readonly Finding[] {
+function findRunning(
+  status: ClusterStatus,
+  found: readonly PlacedFinding[],
+): readonly PlacedFinding[] {
   const codes = new Set(found.map(({ code }) => code));
   return findingsOf(status)
     .filter(({ code }) => !codes.has(code))
     .map((one) => warningOf(one.code, { path: "cluster", expected: renderFinding(one) }));
 }
 
-function warningOf(
-  code: Finding["code"],
-  { path, expected }: Pick<Finding, "path" | "expected">,
-): Finding {
-  return { severity: "warning", code, path, found: "", expected };
+/** A finding as the JSON of this command has it. */
+export function printedFinding({ severity, code, path, found, expected }: PlacedFinding) {
+  return { severity: severity === "blocks" ? "error" : "warning", code, path, found, expected };
 }
 
 function renderFindings(
-  findings: readonly Finding[],
+  findings: readonly PlacedFinding[],
   { errors, warnings }: { readonly errors: number; readonly warnings: number },
 ): string {
   if (findings.length === 0) return "Nothing is wrong with the configuration";
   const lines = findings.map((finding) => {
-    const word = finding.severity === "error" ? "Error" : "Warning";
-    return `${word}: ${visibleLine(renderProblem(finding))}`;
+    const word = finding.severity === "blocks" ? "Error" : "Warning";
+    return `${word}: ${visibleLine(finding.text)}`;
   });
   const count = (number: number, noun: string): string =>
     `${number} ${noun}${number === 1 ? "" : "s"}`;

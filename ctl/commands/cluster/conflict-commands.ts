@@ -96,9 +96,7 @@ function countElsewhere({ findings, localNode, nodes }: ClusterStatus): readonly
   return nodes
     .filter(({ name }) => name !== localNode)
     .flatMap(({ name }) => {
-      const lost = findings.filter(({ code, fix }) => {
-        return code === "lost-change" && fix.startsWith(`on ${name}: `);
-      });
+      const lost = findings.filter(({ code, node }) => code === "lost-change" && node === name);
       const changes = lost.length === 1 ? "1 change" : `${lost.length} changes`;
       return lost.length === 0 ? [] : [`On ${name}: ${changes}; run this command there`];
     });

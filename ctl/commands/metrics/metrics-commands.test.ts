@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { suite, test } from "mocha";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { exampleEvents } from "../../../test/agent/example-events.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { unreachable } from "../../ctl-error.ts";
@@ -81,7 +82,7 @@ suite("lbctl metrics", () => {
   }
 
   const readiness = { reason: "", checkedAtWallMs: 1 };
-  const blocks = { resource: "a", severity: "blocks", problem: "", remedy: "" } as const;
+  const blocks = exampleObstacle("a", "");
   for (const [state, findings, isReady] of [
     ["ready", [], 1],
     ["active", [], 1],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/index.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 import { failed } from "../../ctl-error.ts";
@@ -15,7 +16,7 @@ const READY: ReadinessStatus = {
 const BLOCKED: ReadinessStatus = {
   ...READY,
   state: "notReady",
-  findings: [{ resource: "webserver", severity: "blocks", problem: "no key", remedy: "make one" }],
+  findings: [exampleObstacle("webserver", "no key", { fix: "make one" })],
 };
 
 function statusWith(found: ReadinessStatus): ClusterStatus {

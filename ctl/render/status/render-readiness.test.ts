@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { listFindings } from "../../../agent/core/inspection/index.ts";
 import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/index.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { renderDriftReport } from "./render-drift.ts";
 import { renderMonLine } from "./render-mon.ts";
@@ -15,19 +16,13 @@ const CHECKED: ReadinessStatus = {
   findings: [],
 };
 
-const BROKEN = {
-  resource: "webserver",
-  severity: "blocks",
-  problem: "httpd.conf line 3: Invalid command",
-  remedy: "httpd -t",
-} as const;
+const BROKEN = exampleObstacle("webserver", "httpd.conf line 3: Invalid command", {
+  lookAt: "httpd -t",
+});
 
-const EXPIRES = {
-  resource: "webserver",
+const EXPIRES = exampleObstacle("webserver", "certificate a.pem: expires in 3 days", {
   severity: "warns",
-  problem: "certificate a.pem: expires in 3 days",
-  remedy: "",
-} as const;
+});
 
 function withReadiness(...readiness: readonly ReadinessStatus[]): ClusterStatus {
   return { ...EXAMPLE_STATUS, readiness };
@@ -79,7 +74,8 @@ suite("failover readiness in the status", () => {
       renderMonLine(withReadiness(standby)).line,
       "CLUSTER WARN: standby not ready: p2 (the node is in standby)",
     );
-    const found = listFindings({ ...withReadiness(standby), isMaintenance: true });
+    const nodes = EXAMPLE_STATUS.nodes.map((one) => ({ ...one, isStandby: one.name === "p2" }));
+    const found = listFindings({ ...withReadiness(standby), nodes, isMaintenance: true });
     const fixes = found.map(({ fix }) => fix).filter((fix) => fix.startsWith("lbctl node"));
     assert.deepEqual(fixes, ["lbctl node unstandby p2"]);
     const active = { ...CHECKED, state: "active", findings: [BROKEN] } as const;

@@ -4,7 +4,6 @@ import {
   type ClusterStatus,
   type ReadinessStatus,
   renderFinding,
-  splitRemedy,
 } from "../../../agent/core/model/index.ts";
 import { counted } from "../listing.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
@@ -61,10 +60,7 @@ function renderNode(one: ReadinessStatus, nowWallMs: number): readonly string[] 
   const tail = reason === "" ? renderChecked(one, nowWallMs) : `: ${reason}`;
   return [
     `Failover readiness: ${node} ${words}${tail}`,
-    ...findings.map(({ resource, problem, remedy }) => {
-      const text = `${resource}: ${problem}`;
-      return `  * ${renderFinding({ text, ...splitRemedy(remedy) })}`;
-    }),
+    ...findings.map((found) => `  * ${found.resource}: ${renderFinding(found)}`),
   ];
 }
 

@@ -6,6 +6,7 @@ import {
   type ReadinessStatus,
 } from "../../../agent/core/model/index.ts";
 import { ended, exampleEvents } from "../../../test/agent/example-events.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { renderVerdict } from "./render-verdict.ts";
 
@@ -22,12 +23,7 @@ const READY: ReadinessStatus = {
   checkedAtWallMs: EXAMPLE_NOW_MS,
   findings: [],
 };
-const BROKEN = {
-  resource: "webserver",
-  severity: "blocks",
-  problem: "no key",
-  remedy: "",
-} as const;
+const BROKEN = exampleObstacle("webserver", "no key");
 
 /** The start of a resource on p1, so many milliseconds ago. */
 function started(resource: string, agoMs: number): ClusterStatus["operations"][number] {
@@ -56,6 +52,16 @@ const INTERRUPTION = {
 const AWAY = EXAMPLE_STATUS.nodes.map((node) =>
   node.name === "p1" ? node : { ...node, state: "held", isOnline: false },
 );
+/** A status in which p2 is not ready because of its own state. */
+function withStandby(change: Partial<ClusterStatus["nodes"][number]>): Partial<ClusterStatus> {
+  return {
+    nodes: EXAMPLE_STATUS.nodes.map((one) =>
+      one.name === "p2" ? { ...one, isOnline: true, ...change } : one,
+    ),
+    readiness: [{ ...READY, state: "notReady", reason: "words that are not read" }],
+  };
+}
+
 const NO_QUORUM = findingOf("no-quorum", { text: "no quorum" });
 const WAITS = findingOf("waits-for-peer", { text: "waiting for node p2" });
 const SLOW = findingOf("slow-server", { text: "webserver leaves clients waiting" });
@@ -97,7 +103,7 @@ suite("the verdict of lbctl status", () => {
     ],
     [
       "a standby that is away",
-      { readiness: [{ ...READY, state: "notReady", reason: "the node is in standby" }] },
+      withStandby({ state: "standby", isStandby: true }),
       "warning",
       "virtual_ip and webserver run on p1; p2 could NOT take over: it is in standby",
     ],
@@ -180,7 +186,7 @@ suite("the verdict of lbctl status", () => {
     ],
     [
       "a standby that is lost and still answers",
-      { readiness: [{ ...READY, state: "notReady", reason: "the node is held" }] },
+      withStandby({ state: "held", isOnline: false }),
       "warning",
       "virtual_ip and webserver run on p1; p2 is not heard, and may be running",
     ],

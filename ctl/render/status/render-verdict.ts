@@ -1,5 +1,6 @@
 /** The first lines of `lbctl status`: does the service run, and what if its node fails now? */
 
+import { describeAbsence } from "../../../agent/core/inspection/index.ts";
 import {
   deedOf,
   isFoundStopped,
@@ -150,10 +151,11 @@ function describeStandby(status: ClusterStatus): readonly string[] {
   const but = isApart ? "the nodes have lost each other" : more;
   return standbys.map(({ node, state, reason, ...checked }) => {
     const [blocker] = checked.findings.filter(({ severity }) => severity === "blocks");
-    const found =
-      blocker === undefined ? "" : `${blocker.resource}: ${blocker.problem.split("; ")[0]}`;
-    const why = apart?.summary ?? (reason === "" ? found : reason.replace(/^the node/, "it"));
-    if (reason === "the node is held") return `${node} is not heard, and may be running`;
+    const found = blocker === undefined ? "" : `${blocker.resource}: ${blocker.summary}`;
+    const own = status.nodes.find(({ name }) => name === node);
+    if (own?.state === "held") return `${node} is not heard, and may be running`;
+    const absence = own === undefined ? null : describeAbsence(own);
+    const why = apart?.summary ?? (absence === null ? reason || found : `it is ${absence}`);
     if (state === "notReady" || apart !== undefined) return `${node} could NOT take over: ${why}`;
     return state === "ready"
       ? `${node} is ready to take over${but === undefined ? "" : `, but ${but}`}`

@@ -1,20 +1,19 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import type { ClusterStatus, Finding } from "../../../agent/core/model/index.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { dummy, smallInput } from "../../../test/scheduler/small-input.ts";
 import { remediesOfFailures } from "./explain-failures.ts";
 
 const CLEANUP = "lbctl resource cleanup web node=alpha";
 
 /** The commands when the check of alpha has found this; null: it was not checked. */
-function commands(found: readonly (readonly [problem: string, remedy: string])[] | null) {
+function commands(found: readonly Partial<Finding>[] | null) {
   const input = smallInput({
     resources: [dummy("web")],
     failcounts: { alpha: ["web start 1000000"] },
   });
-  const findings = (found ?? []).map(
-    ([problem, remedy]) => ({ resource: "web", severity: "blocks", problem, remedy }) as const,
-  );
+  const findings = (found ?? []).map((more) => exampleObstacle("web", "", more));
   const readiness: ClusterStatus["readiness"] = [
     { node: "alpha", state: "notReady", reason: "", checkedAtWallMs: 0, findings },
   ];
@@ -24,21 +23,21 @@ function commands(found: readonly (readonly [problem: string, remedy: string])[]
 }
 
 suite("what lets a failed resource be tried again", () => {
-  const failed = "may not run there: it had 1 failure on alpha";
+  const failed = { code: "forbidden" };
 
   test("a cleanup, where the node finds nothing amiss by now", () => {
-    assert.deepEqual(commands([[failed, CLEANUP]]), [CLEANUP]);
+    assert.deepEqual(commands([{ ...failed, fix: CLEANUP }]), [CLEANUP]);
   });
 
   test("a look first, where nobody has looked since it failed", () => {
-    assert.deepEqual(commands([[failed, "lbctl resource check web"]]), [
+    assert.deepEqual(commands([{ ...failed, lookAt: "lbctl resource check web" }]), [
       "lbctl resource check web",
     ]);
   });
 
   test("no cleanup while the cause is there, but what is to be done about it", () => {
-    const cause = ["/etc/web.conf: no such file", "lbctl drift"] as const;
-    assert.deepEqual(commands([[failed, ""], cause]), ["lbctl drift"]);
+    const cause = { text: "/etc/web.conf: no such file", lookAt: "lbctl drift" };
+    assert.deepEqual(commands([failed, cause]), ["lbctl drift"]);
   });
 
   test("of a file nobody knows whether the cause has gone", () => {

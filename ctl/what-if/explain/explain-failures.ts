@@ -1,7 +1,6 @@
 /** Remedies that let a resource be tried again where it has failed. */
 import { findWhole } from "../../../agent/core/configuration/index.ts";
 import {
-  isForbidden,
   type NodeName,
   primitivesOf,
   type ResourceId,
@@ -47,18 +46,15 @@ function remediesOne({ readiness, node }: FailurePlace, id: ResourceId): readonl
     .flatMap(({ findings }) => findings)
     .filter(({ resource, severity }) => resource === id && severity === "blocks");
   if (found === undefined || found.length === 0) return [cleanup];
-  if (found.some(({ remedy }) => remedy === cleanup.command)) {
+  if (found.some(({ fix }) => fix === cleanup.command)) {
     return [{ ...cleanup, effect: `forgets its failures${where}, so that it is tried again` }];
   }
   const check = `lbctl resource check ${id}`;
-  if (found.some(({ remedy }) => remedy === check)) {
+  if (found.some(({ fix, lookAt }) => (fix || lookAt) === check)) {
     return [{ command: check, effect: "checks whether the cause is fixed" }];
   }
   // A finding that the resource is forbidden there only repeats the failure, so it is left out.
   return found
-    .filter((one) => !isForbidden(one))
-    .map(({ problem, remedy }) => ({
-      command: remedy,
-      effect: `still wrong: ${problem}`,
-    }));
+    .filter(({ code }) => code !== "forbidden")
+    .map(({ text, fix, lookAt }) => ({ command: fix || lookAt, effect: `still wrong: ${text}` }));
 }

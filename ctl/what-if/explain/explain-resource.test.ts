@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { SchedulerInput } from "../../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import {
   CLONE_ALONE,
   EVERYTHING,
@@ -41,7 +42,7 @@ suite("explain", () => {
 
   test("a node where something is in the way of a start is no place to run on", () => {
     const problem = "ip 192.168.33.20: 02:00:00:00:00:09 on eth0 has it";
-    const findings = [{ resource: "address", severity: "blocks", problem, remedy: "" }] as const;
+    const findings = [exampleObstacle("address", problem)] as const;
     const ip2 = { node: "ip2", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
     const found = explainFacts(exampleInput(), "address", [{ ...ip2, findings }]);
     const place = found?.explanation.places.find(({ node }) => node === "ip2");

@@ -250,7 +250,7 @@ function findObstacle(
   const findings = readiness.find((one) => one.node === node)?.findings ?? [];
   const id = withoutNumber(resource);
   const first = findings.find((one) => one.severity === "blocks" && one.resource === id);
-  return first?.problem ?? "";
+  return first?.text ?? "";
 }
 
 /** Another instance that runs, or is to run, on the node; "" when there is none. */

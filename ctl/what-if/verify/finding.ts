@@ -1,23 +1,22 @@
-/** Findings of `lbctl verify`, besides the problems that would be refused. */
-import type { Problem } from "../../../agent/core/model/index.ts";
+import {
+  type Finding,
+  makeFinding,
+  type Problem,
+  renderProblem,
+} from "../../../agent/core/model/index.ts";
 
-/** `error`: it cannot work as written. `warning`: it works, and is dangerous or left over. */
-export interface Finding extends Problem {
-  readonly severity: "error" | "warning";
-}
+/** A finding with its place in the configuration, in the terms of a refused change. */
+export type PlacedFinding = Finding & Problem;
+
+type Place = Pick<Problem, "path" | "expected"> & Partial<Problem>;
 
 /** Something that cannot work as it is written. */
-export function errorOf(code: string, { path, found = "", expected }: Details): Finding {
-  return { severity: "error", code, path, found, expected };
+export function errorOf(code: string, place: Place): PlacedFinding {
+  return { ...warningOf(code, place), severity: "blocks", affects: "service" };
 }
 
-/** Something that works, and should be looked at. */
-export function warningOf(code: string, { path, found = "", expected }: Details): Finding {
-  return { severity: "warning", code, path, found, expected };
-}
-
-interface Details {
-  readonly path: string;
-  readonly found?: string;
-  readonly expected: string;
+/** Something that works, and is dangerous or left over. */
+export function warningOf(code: string, { path, found = "", expected }: Place): PlacedFinding {
+  const problem = { code, path, found, expected };
+  return { ...makeFinding(code, "failover", { text: renderProblem(problem) }), ...problem };
 }

@@ -7,7 +7,7 @@ import {
   type ResourceSet,
   withContents,
 } from "../../../agent/core/model/index.ts";
-import { errorOf, type Finding } from "./finding.ts";
+import { errorOf, type PlacedFinding } from "./finding.ts";
 
 /** Two resources that must run together, or apart. `by` names the constraint or group. */
 interface Bond {
@@ -17,7 +17,7 @@ interface Bond {
 }
 
 /** One finding for each pair that must run apart but is bound together, directly or indirectly. */
-export function verifyColocations(cib: Cib): readonly Finding[] {
+export function verifyColocations(cib: Cib): readonly PlacedFinding[] {
   const bonds = listBonds(cib);
   return bonds.apart.flatMap(({ one, other, by }) => {
     const chain = findChain(bonds.together, one, other);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
-import { renderProblem } from "../../../agent/core/model/index.ts";
 import { type ExampleParts, exampleInput, nodeStatus } from "../../../test/what-if/example.ts";
 import { verifyInput } from "./verify-input.ts";
 
@@ -42,7 +41,7 @@ const ROWS: readonly Row[] = [
         colocation("bc", "b c INFINITY") +
         colocation("no", "c a -INFINITY"),
     },
-    found: [["error colocation-contradiction", "no: keeps c apart from a: impossible"]],
+    found: [["blocks colocation-contradiction", "no: keeps c apart from a: impossible"]],
   },
   {
     name: "what runs beside a promoted instance can run, though no agent has set a score yet",
@@ -58,8 +57,8 @@ const ROWS: readonly Row[] = [
     name: "members of one group that are to be apart",
     parts: { constraints: colocation("no", "server address -INFINITY") },
     found: [
-      ["error colocation-contradiction", "server and address have to run together (group web)"],
-      ["warning runs-nowhere", 'resource "server": cannot run on any node'],
+      ["blocks colocation-contradiction", "server and address have to run together (group web)"],
+      ["warns runs-nowhere", 'resource "server": cannot run on any node'],
     ],
   },
   {
@@ -76,7 +75,7 @@ const ROWS: readonly Row[] = [
   {
     name: "fencing without a device",
     parts: { properties: { "stonith-enabled": "true" } },
-    found: [["error no-fence-device", 'property "stonith-enabled": true: needs a fence device']],
+    found: [["blocks no-fence-device", 'property "stonith-enabled": true: needs a fence device']],
   },
   {
     name: "on-fail=fence without fencing",
@@ -84,7 +83,7 @@ const ROWS: readonly Row[] = [
       resources: `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><operations>
         <op id="a-m" name="monitor" interval="10s" on-fail="fence"/></operations></primitive>`,
     },
-    found: [["error fence-without-fencing", 'resource "a" operation monitor']],
+    found: [["blocks fence-without-fencing", 'resource "a" operation monitor']],
   },
   {
     name: "one address twice, without a monitor",
@@ -98,9 +97,9 @@ const ROWS: readonly Row[] = [
         .join(""),
     },
     found: [
-      ["error same-address", 'resource "b": ip 192.0.2.9: is already the address of resource "a"'],
-      ["warning no-monitor", 'resource "a": has no recurring monitor'],
-      ["warning no-monitor", 'resource "b": has no recurring monitor'],
+      ["blocks same-address", 'resource "b": ip 192.0.2.9: is already the address of resource "a"'],
+      ["warns no-monitor", 'resource "a": has no recurring monitor'],
+      ["warns no-monitor", 'resource "b": has no recurring monitor'],
     ],
   },
   {
@@ -115,7 +114,7 @@ const ROWS: readonly Row[] = [
         )
         .join(""),
     },
-    found: [["error same-address", 'is already the address of resource "a0"']],
+    found: [["blocks same-address", 'is already the address of resource "a0"']],
   },
   {
     name: "banned from both nodes",
@@ -123,8 +122,8 @@ const ROWS: readonly Row[] = [
       constraints: location("b1", "web ip1 -INFINITY") + location("b2", "web ip2 -INFINITY"),
     },
     found: [
-      ["warning runs-nowhere", 'resource "address": cannot run on any node'],
-      ["warning runs-nowhere", 'resource "server": cannot run on any node'],
+      ["warns runs-nowhere", 'resource "address": cannot run on any node'],
+      ["warns runs-nowhere", 'resource "server": cannot run on any node'],
     ],
   },
   {
@@ -152,7 +151,7 @@ const ROWS: readonly Row[] = [
         score="INFINITY"><expression id="e" attribute="#uname" operation="eq" value="ip2"/>
         <date_expression id="d" operation="lt" end="2027-01-01T00:00:00Z"/></rule></rsc_location>`,
     },
-    found: [["warning left-by-command", 'until "lbctl resource clear web"']],
+    found: [["warns left-by-command", 'until "lbctl resource clear web"']],
   },
   {
     name: "a node in standby is no matter of the configuration",
@@ -168,7 +167,7 @@ const ROWS: readonly Row[] = [
         </meta_attributes><operations><op id="load-m" name="monitor" interval="10s"/></operations>
         </primitive></clone>`,
     },
-    found: [["warning option-of-member", '"lbctl resource meta c allow-unhealthy-nodes=true"']],
+    found: [["warns option-of-member", '"lbctl resource meta c allow-unhealthy-nodes=true"']],
   },
   {
     name: "what a move has left, and the cluster in maintenance",
@@ -177,8 +176,8 @@ const ROWS: readonly Row[] = [
       constraints: location("cli-prefer-web", "web ip2 INFINITY"),
     },
     found: [
-      ["warning switched-on", 'property "maintenance-mode": true'],
-      ["warning left-by-command", 'until "lbctl resource clear web"'],
+      ["warns switched-on", 'property "maintenance-mode": true'],
+      ["warns left-by-command", 'until "lbctl resource clear web"'],
     ],
   },
   ...["is-managed=false", "maintenance=true", "target-role=Stopped"].map((word): Row => {
@@ -204,8 +203,8 @@ const ROWS: readonly Row[] = [
         location("l", "a ip9 50"),
     },
     found: [
-      ["error no-such-node", "ip9"],
-      ["error order-loop", "o1"],
+      ["blocks no-such-node", "ip9"],
+      ["blocks order-loop", "o1"],
     ],
   },
 ];
@@ -214,7 +213,7 @@ suite("verify", () => {
   for (const { name, parts, found } of ROWS) {
     test(name, () => {
       const findings = verifyInput(exampleInput(parts));
-      const lines = findings.map((each) => `${each.severity} ${each.code}: ${renderProblem(each)}`);
+      const lines = findings.map((each) => `${each.severity} ${each.code}: ${each.text}`);
       const shown = lines.join("\n");
       assert.equal(lines.length, found.length, shown);
       for (const [kind, says] of found) {

@@ -2,10 +2,10 @@
 import { checkCib } from "../../../agent/core/configuration/index.ts";
 import {
   type Problem,
-  renderProblem,
   type SchedulerInput,
+  sortFindings,
 } from "../../../agent/core/model/index.ts";
-import type { Finding } from "./finding.ts";
+import { errorOf, type PlacedFinding } from "./finding.ts";
 import { verifyColocations } from "./verify-colocations.ts";
 import { verifyPlacement } from "./verify-placement.ts";
 import { verifyResources } from "./verify-resources.ts";
@@ -17,11 +17,11 @@ import { verifyResources } from "./verify-resources.ts";
 export function verifyInput(
   input: SchedulerInput,
   known: readonly Problem[] = [],
-): readonly Finding[] {
+): readonly PlacedFinding[] {
   const { cib } = input;
   const nodes = input.nodes.map(({ name }) => name);
-  const refused = [...known, ...checkCib(cib, nodes)].map(
-    (problem): Finding => ({ severity: "error", ...problem }),
+  const refused = [...known, ...checkCib(cib, nodes)].map((problem) =>
+    errorOf(problem.code, problem),
   );
   const findings = [
     ...refused,
@@ -30,9 +30,7 @@ export function verifyInput(
     // The scheduler needs a valid configuration.
     ...(refused.length === 0 ? verifyPlacement(input) : []),
   ];
-  const once = new Map(findings.map((finding) => [renderProblem(finding), finding]));
-  const all = [...once.values()];
-  const having = (severity: Finding["severity"]): readonly Finding[] =>
-    all.filter((finding) => finding.severity === severity);
-  return [...having("error"), ...having("warning")];
+  const keyOf = ({ code, path, found, expected }: Problem) =>
+    JSON.stringify([code, path, found, expected]);
+  return sortFindings([...new Map(findings.map((one) => [keyOf(one), one])).values()]);
 }

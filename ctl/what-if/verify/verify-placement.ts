@@ -12,13 +12,13 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { listPings } from "../explain/list-pings.ts";
 import { hasWork, runSteps, STEPS_MAX } from "../run-steps.ts";
-import { errorOf, type Finding, warningOf } from "./finding.ts";
+import { errorOf, type PlacedFinding, warningOf } from "./finding.ts";
 
 /**
  * Resources that could run nowhere even if both nodes were there and nothing had ever failed,
  * orders that wait for each other, and plans without an end.
  */
-export function verifyPlacement(input: SchedulerInput): readonly Finding[] {
+export function verifyPlacement(input: SchedulerInput): readonly PlacedFinding[] {
   const ideal = idealInput(input);
   const { steps, next } = runSteps(ideal, { stepsMax: STEPS_MAX });
   const [first] = steps;
@@ -89,14 +89,14 @@ function hasDevice({ cib }: SchedulerInput): boolean {
   return listPrimitives(cib).some(({ agent }) => agent.standard === "stonith");
 }
 
-function findLoops({ decisions }: Transition): readonly Finding[] {
+function findLoops({ decisions }: Transition): readonly PlacedFinding[] {
   return decisions
     .filter(({ what, resource, from }) => what === "leave" && resource === null && from === null)
     .map(({ reason }) => errorOf("order-cycle", { path: "orders", expected: reason }));
 }
 
 /** Warns of enabled, managed resources that run nowhere. Surplus clone instances do not count. */
-function findHomeless({ decisions, states }: Transition): readonly Finding[] {
+function findHomeless({ decisions, states }: Transition): readonly PlacedFinding[] {
   const stopped = new Set(
     states
       .filter(({ activeOn, isDisabled, isManaged }) => {
@@ -116,7 +116,7 @@ function findHomeless({ decisions, states }: Transition): readonly Finding[] {
   });
 }
 
-function restless({ decisions }: Transition): Finding {
+function restless({ decisions }: Transition): PlacedFinding {
   const moved = decisions.filter(({ what }) => what !== "leave").map(({ resource }) => resource);
   const names = [...new Set(moved)].filter((name) => name !== null).join(", ");
   const expected = `never become stable: after ${STEPS_MAX} plans there is still something to do`;

@@ -14,13 +14,13 @@ import {
   withContents,
 } from "../../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../../agent/wire/index.ts";
-import { errorOf, type Finding, warningOf } from "./finding.ts";
+import { errorOf, type PlacedFinding, warningOf } from "./finding.ts";
 
 /** The two names of the agent that sets an address. */
 const ADDRESS_AGENTS: ReadonlySet<string> = new Set(["ocf:heartbeat:IPaddr2", "ocf:lb:IPaddr2"]);
 
 /** All such findings, in the order of the configuration. */
-export function verifyResources(cib: Cib): readonly Finding[] {
+export function verifyResources(cib: Cib): readonly PlacedFinding[] {
   const primitives = listPrimitives(cib).filter(({ agent }) => agent.standard !== "stonith");
   return [
     ...verifySwitches(cib),
@@ -32,7 +32,7 @@ export function verifyResources(cib: Cib): readonly Finding[] {
   ];
 }
 
-function verifySwitches(cib: Cib): readonly Finding[] {
+function verifySwitches(cib: Cib): readonly PlacedFinding[] {
   const switches = [
     ["maintenance-mode", "nothing is started, stopped or monitored while it is on"],
     ["stop-all-resources", "nothing runs while it is on"],
@@ -44,7 +44,7 @@ function verifySwitches(cib: Cib): readonly Finding[] {
     );
 }
 
-function verifyFencing(cib: Cib): readonly Finding[] {
+function verifyFencing(cib: Cib): readonly PlacedFinding[] {
   const devices = listPrimitives(cib).filter(({ agent }) => agent.standard === "stonith");
   const isFencing = readBoolean(cib.properties, "stonith-enabled", true);
   const hasAny = devices.length > 0 || readBoolean(cib.properties, "have-watchdog", false);
@@ -72,14 +72,14 @@ function verifyFencing(cib: Cib): readonly Finding[] {
   );
 }
 
-function verifyMonitor(cib: Cib, primitive: Primitive): readonly Finding[] {
+function verifyMonitor(cib: Cib, primitive: Primitive): readonly PlacedFinding[] {
   if (findMonitoring(cib, primitive) === "enabled") return [];
   const expected = "has no recurring monitor, so a failure is not noticed until it is stopped";
   return [warningOf("no-monitor", { path: `resource "${primitive.id}"`, expected })];
 }
 
 /** Two resources with the same address would each treat the other's address as their own. */
-function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
+function verifyAddresses(primitives: readonly Primitive[]): readonly PlacedFinding[] {
   const addressed = primitives.filter(
     ({ agent, parameters }) =>
       ADDRESS_AGENTS.has(renderResourceAgentName(agent)) && (parameters["ip"] ?? "") !== "",
@@ -101,7 +101,7 @@ function verifyAddresses(primitives: readonly Primitive[]): readonly Finding[] {
  * `allow-unhealthy-nodes` works only on a whole clone or group. Some guides set it on a member.
  * Then a health agent is stopped on the node that it finds unhealthy, and the node never recovers.
  */
-function verifyUnhealthy(resource: Resource): readonly Finding[] {
+function verifyUnhealthy(resource: Resource): readonly PlacedFinding[] {
   const name = "allow-unhealthy-nodes";
   const allows = ({ meta }: Resource): boolean => readBoolean(meta, name, false);
   if (resource.kind === "primitive" || allows(resource)) return [];
@@ -115,7 +115,7 @@ function verifyUnhealthy(resource: Resource): readonly Finding[] {
     });
 }
 
-function verifyLeftovers({ constraints }: Cib): readonly Finding[] {
+function verifyLeftovers({ constraints }: Cib): readonly PlacedFinding[] {
   return constraints
     .filter(({ id }) => id.startsWith("cli-prefer-") || id.startsWith("cli-ban-"))
     .map((constraint) => {

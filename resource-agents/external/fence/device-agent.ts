@@ -10,7 +10,7 @@ import type {
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../contract.ts";
-import { failed, SUCCEEDED, warns } from "../../contract.ts";
+import { failed, ONLY_SHOWS, SUCCEEDED, warns } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import { callDevice } from "./call-device.ts";
 import type { FenceAgent } from "./describe-agent.ts";
@@ -92,7 +92,7 @@ async function checkReadiness(
   const { parameters, peer: node, run, timeoutMs, resource } = context;
   if (node === undefined) return [];
   const remedy = `lbctl stonith config ${resource}`;
-  if (isForAnyNode(parameters, agent.able)) return [warns(FOR_ANY_NODE, remedy)];
+  if (isForAnyNode(parameters, agent.able)) return [warns(FOR_ANY_NODE, remedy, ONLY_SHOWS)];
   const key = JSON.stringify([resource, parameters, node]);
   const before = answeredAt.get(key);
   if (before !== undefined && performance.now() - before < ANSWER_KEPT_MS) return [];
@@ -103,7 +103,7 @@ async function checkReadiness(
     answeredAt.set(key, performance.now());
     return [];
   }
-  return [warns(`cannot fence ${node}: ${problem}`, remedy)];
+  return [warns(`cannot fence ${node}: ${problem}`, remedy, ONLY_SHOWS)];
 }
 
 async function findProblem(

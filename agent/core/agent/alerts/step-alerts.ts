@@ -20,7 +20,7 @@ import {
   type AlertRecipient,
   type AlertSubject,
   type ClusterEvent,
-  type ClusterFinding,
+  type Finding,
   findingOf,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -291,7 +291,7 @@ export function listCalls(agent: AgentState, id: string, wallMs: number): readon
 }
 
 /** Recipients that can no longer be reached. */
-export function listSilent({ lines }: AlertsState): readonly ClusterFinding[] {
+export function listSilent({ lines }: AlertsState): readonly Finding[] {
   return [...lines].flatMap(([id, { failures, problem }]) => {
     if (failures < SILENT_AFTER) return [];
     const text = `alerts do not reach ${id}, ${failures} times in a row: ${problem}`;

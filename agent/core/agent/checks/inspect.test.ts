@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import type { Obstacle } from "../../../../base/index.ts";
 import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
 import { recordResult } from "../../history/index.ts";
 import { openChannel } from "../../messaging/index.ts";
@@ -9,8 +10,8 @@ import {
   type Cib,
   emptyCib,
   emptyHistory,
+  findingOfObstacle,
   type Inspection,
-  type ReadinessFinding,
 } from "../../model/index.ts";
 import { acceptRequest, serve } from "../dispatch/requests.ts";
 import { inspectedResources, warnOfUnusedEntries } from "../queries/inspected.ts";
@@ -36,10 +37,11 @@ const CIB: Cib = {
 
 const NOW = 5_000_000;
 const WALL_MS = 1_800_000_000_000;
-const BLOCKER: ReadinessFinding = {
+const BLOCKER: Obstacle = {
   severity: "blocks",
   problem: "httpd.conf: Syntax error on line 3",
   remedy: "httpd -t",
+  onlyShows: true,
 };
 
 /** A node whose peer is a member of the ring, with which it has met. */
@@ -75,7 +77,7 @@ function member(): AgentState {
   };
 }
 
-function inspection(findings: readonly ReadinessFinding[], digest = "1"): Inspection {
+function inspection(findings: readonly Obstacle[], digest = "1"): Inspection {
   const facts = [{ kind: "file", name: "/etc/web.conf", value: digest }] as const;
   return { resources: [{ resource: "web", findings, facts }] };
 }
@@ -202,7 +204,7 @@ suite("readiness in the status", () => {
     const { state } = acceptPeerInspection(member(), { inspection: inspection([BLOCKER]) }, NOW);
     const found = readinessOf(state, "ip2");
     assert.equal(found.state, "notReady");
-    assert.deepEqual(found.findings, [{ ...BLOCKER, resource: "web" }]);
+    assert.deepEqual(found.findings, [findingOfObstacle("ip2", "web", BLOCKER)]);
   });
 
   test("warnings leave it ready", () => {
@@ -226,17 +228,19 @@ suite("readiness in the status", () => {
       assert.equal(found.state, "notReady");
       const [finding, ...others] = found.findings;
       assert.deepEqual(others, []);
-      assert.match(finding?.problem ?? "", /^may not run there: .*ip2/);
-      assert.equal(finding?.remedy, remedy);
+      assert.match(finding?.text ?? "", /^may not run there: .*ip2/);
+      assert.equal(finding?.fix || finding?.lookAt, remedy);
     });
   }
 
   test("a failure is not told beside its cause, while that is still there", () => {
-    assert.deepEqual(afterFailure([BLOCKER], NOW + 1).findings, [{ ...BLOCKER, resource: "web" }]);
+    assert.deepEqual(afterFailure([BLOCKER], NOW + 1).findings, [
+      findingOfObstacle("ip2", "web", BLOCKER),
+    ]);
   });
 
   /** The peer could not start the resource at `NOW`, and was looked at before or after it. */
-  function afterFailure(findings: readonly ReadinessFinding[], lookedAt: number) {
+  function afterFailure(findings: readonly Obstacle[], lookedAt: number) {
     const { state } = acceptPeerInspection(
       member(),
       { inspection: inspection(findings) },

@@ -3,7 +3,7 @@
  * the peer: with the whole result if it has changed, otherwise only with the time.
  */
 
-import { canonicalJson, type Instant } from "../../../../base/index.ts";
+import { canonicalJson, type Instant, type Obstacle } from "../../../../base/index.ts";
 import {
   type AgentEvent,
   type ApiReply,
@@ -11,7 +11,6 @@ import {
   type Inspection,
   parseEventsFile,
   parseReportPart,
-  type ReadinessFinding,
   type ResourceInspection,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
@@ -208,7 +207,7 @@ function logBlockers(state: AgentState, before: Inspection | null, after: Inspec
 
 function listProblems(
   resources: readonly ResourceInspection[],
-  wanted: ReadinessFinding["severity"],
+  wanted: Obstacle["severity"],
 ): readonly string[] {
   return resources.flatMap(({ resource, findings }) =>
     findings

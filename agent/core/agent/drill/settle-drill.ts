@@ -101,7 +101,7 @@ export function whyNotThere(state: AgentState, now: Instant): string {
   const found = describeStatus(state, now).readiness.find(({ node }) => node === name);
   if (found?.state === "ready") return "";
   const [first] = found?.findings.filter(({ severity }) => severity === "blocks") ?? [];
-  const why = first === undefined ? "" : `${first.resource}: ${first.problem}`;
+  const why = first === undefined ? "" : `${first.resource}: ${first.text}`;
   return `${name} is not ready to take over: ${found?.reason || why || "there is nothing to run"}`;
 }
 

@@ -6,7 +6,7 @@
 
 import {
   type ClientsWay,
-  type ClusterFinding,
+  type Finding,
   findingOf,
   type NodeHistory,
   type NodeName,
@@ -33,7 +33,7 @@ export function wayToPeer(state: AgentState, wallMs: number): ClientsWay | null 
 }
 
 /** Names each port that is closed on one node only. */
-export function explainClosedPorts(state: AgentState): readonly ClusterFinding[] {
+export function explainClosedPorts(state: AgentState): readonly Finding[] {
   const { inspections, identity, localHistory, peerHistory } = state;
   const here = inspections.here?.inspection.closedPorts;
   const there = inspections.there?.inspection.closedPorts;
@@ -43,12 +43,13 @@ export function explainClosedPorts(state: AgentState): readonly ClusterFinding[]
     ports: readonly number[],
     node: NodeName,
     { from, history }: { readonly from: NodeName; readonly history: NodeHistory },
-  ): readonly ClusterFinding[] =>
+  ): readonly Finding[] =>
     ports.map((port) => {
       const isHit = isServing(state, history);
       const clients = isHit ? "clients may not reach" : "clients would not reach";
       const closed = `port ${port} of ${node} accepts nothing from ${from}`;
       return findingOf(isHit ? "clients-shut-out" : "port-closed", {
+        node,
         summary: `port ${port} of ${node} is closed`,
         text: `${closed}, and that of ${from} is open: ${clients} the service on ${node}`,
         lookAt: `on ${node}: nft list ruleset`,

@@ -1,7 +1,7 @@
 /** Words for changes that wait for a confirmation. */
 
 import { quote } from "../../../../base/index.ts";
-import { type ClusterFinding, findingOf, type Unconfirmed } from "../../model/index.ts";
+import { type Finding, findingOf, type Unconfirmed } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 export const CONFIRM = "lbctl config confirm";
@@ -11,7 +11,7 @@ export function namesOf({ commands }: Unconfirmed): string {
 }
 
 /** A finding for the changes that wait for a confirmation. */
-export function explainUnconfirmed({ cibNotes }: AgentState): readonly ClusterFinding[] {
+export function explainUnconfirmed({ cibNotes }: AgentState): readonly Finding[] {
   const { unconfirmed } = cibNotes;
   if (unconfirmed === null) return [];
   const text = `${namesOf(unconfirmed)}: taken back at ${unconfirmed.until} unless confirmed`;

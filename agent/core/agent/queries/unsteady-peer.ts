@@ -4,7 +4,7 @@
  */
 import type { Instant } from "../../../../base/index.ts";
 import {
-  type ClusterFinding,
+  type Finding,
   findingOf,
   INFINITY_SCORE,
   type LocationConstraint,
@@ -43,13 +43,18 @@ export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
 }
 
 /** A finding that explains why resources avoid the peer. */
-export function explainUnsteadyPeer(state: AgentState): readonly ClusterFinding[] {
+export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {
   if (avoidedUntil(state) === null || !hasPeer(state)) return [];
   const { name } = state.identity.peer;
   const summary = `the agent of ${name} keeps ending`;
   const seconds = AVOIDED_FOR_MS / 1000;
   const text = `${summary}: resources avoid ${name} until it has run for ${seconds} s`;
   return [
-    findingOf("agent-unsteady", { summary, text, lookAt: `on ${name}: journalctl -u lb-agent` }),
+    findingOf("agent-unsteady", {
+      node: name,
+      summary,
+      text,
+      lookAt: `on ${name}: journalctl -u lb-agent`,
+    }),
   ];
 }

@@ -1,19 +1,50 @@
 /** Findings about nodes that could not be fenced, shown before one of them is lost. */
 import type { Instant } from "../../../../base/index.ts";
-import { type ClusterFinding, findingOf, type NodeName } from "../../model/index.ts";
+import { readBoolean } from "../../configuration/index.ts";
+import {
+  type Finding,
+  type FindingCode,
+  findingOf,
+  KEPT_BY,
+  listPrimitives,
+  type NodeName,
+} from "../../model/index.ts";
+import { propertiesOf } from "../queries/effective-values.ts";
+import { lacksDevice } from "../queries/fencing-due.ts";
 import { isStonithEnabled } from "../queries/self-fencing.ts";
 import { listUnfenceable, type Unfenceable } from "../queries/unfenceable.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { lacksFenceDevice } from "./why-nothing-starts.ts";
 
-/** The reason why a node could not take over from the other one, in a few words; null: none. */
-export function whyNotFenced(state: AgentState, node: NodeName, now: Instant): string | null {
+/** Why a node would start nothing, in a few words, and the code of the finding that says so too. */
+interface Hold {
+  readonly reason: string;
+  readonly code: FindingCode | "";
+}
+
+/** A property that keeps the whole cluster from starting anything; null: none. */
+export function whyNothingStarts(state: AgentState, now: Instant): Hold | null {
+  const isOn = (name: string): boolean => readBoolean(propertiesOf(state, now), name, false);
+  if (isOn("maintenance-mode")) return { reason: KEPT_BY.maintenance, code: "switched-on" };
+  if (isOn("stop-all-resources")) return { reason: KEPT_BY.stopAll, code: "switched-on" };
+  return lacksFenceDevice(state)
+    ? { reason: KEPT_BY.noFenceDevice, code: "no-fence-device" }
+    : null;
+}
+
+/** True when there are resources, fencing is on, and there is no device. */
+export function lacksFenceDevice(state: AgentState): boolean {
+  return listPrimitives(state.cib).length > 0 && lacksDevice(state);
+}
+
+/** Why a node could not fence the other one; null: it could. */
+export function whyNotFenced(state: AgentState, node: NodeName, now: Instant): Hold | null {
   const other = listUnfenceable(state, now).find((one) => one.node !== node);
-  return other === undefined ? null : summaryOf(other);
+  if (other === undefined) return null;
+  return { reason: summaryOf(other), code: other.why === "noDevice" ? "no-fence-device" : "" };
 }
 
 /** Names each node without a device. Readiness reports devices that do not answer. */
-export function explainUnfenceable(state: AgentState, now: Instant): readonly ClusterFinding[] {
+export function explainUnfenceable(state: AgentState, now: Instant): readonly Finding[] {
   if (lacksFenceDevice(state)) return [];
   const lookAt =
     (state.cib.fencingLevels ?? []).length === 0 ? "lbctl stonith config" : "lbctl stonith level";
@@ -22,12 +53,12 @@ export function explainUnfenceable(state: AgentState, now: Instant): readonly Cl
     .map((one) => {
       const summary = summaryOf(one);
       const text = `${summary}: if it is lost, nothing is taken over from it`;
-      return findingOf("no-fence-device", { summary, text, lookAt });
+      return findingOf("no-fence-device", { node: one.node, summary, text, lookAt });
     });
 }
 
 /** A device may answer every question and still switch nothing off: only an attempt shows that. */
-export function explainFailedFencing({ cib, fencing }: AgentState): readonly ClusterFinding[] {
+export function explainFailedFencing({ cib, fencing }: AgentState): readonly Finding[] {
   const [last] = fencing.records;
   const isOver = fencing.open === null && last !== undefined && !last.isOk;
   if (!isOver || !isStonithEnabled(cib)) return [];
@@ -35,7 +66,14 @@ export function explainFailedFencing({ cib, fencing }: AgentState): readonly Clu
   const text =
     `the last attempt to fence ${last.target} failed: ${last.reason}; once the cause is gone, ` +
     `"lbctl stonith history cleanup" forgets it`;
-  return [findingOf("failed-fencing", { summary, text, lookAt: "lbctl stonith history" })];
+  return [
+    findingOf("failed-fencing", {
+      node: last.target,
+      summary,
+      text,
+      lookAt: "lbctl stonith history",
+    }),
+  ];
 }
 
 function summaryOf({ node, why }: Unfenceable): string {

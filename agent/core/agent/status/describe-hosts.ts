@@ -3,7 +3,7 @@ import { copyCommand, findShortages } from "../../inspection/index.ts";
 import {
   AUTHKEY_CHANGED,
   CLUSTER_FILE_CHANGED,
-  type ClusterFinding,
+  type Finding,
   findingOf,
   type HostFacts,
   type HostInspection,
@@ -29,7 +29,7 @@ interface KnownHost {
 }
 
 /** One finding for each trouble; empty when both hosts are well, or nothing is known of them. */
-export function findHostTroubles(state: AgentState): readonly ClusterFinding[] {
+export function findHostTroubles(state: AgentState): readonly Finding[] {
   const { identity, inspections, localHistory, peerHistory } = state;
   const hosts: readonly KnownHost[] = [
     {
@@ -65,6 +65,8 @@ function findStrays(state: AgentState, { node, known, history }: KnownHost) {
     .filter(({ resource }) => !isOwn(resource) && state.survey === "done")
     .map(({ resource }) =>
       findingOf("stray-resource", {
+        node,
+        resource,
         summary: `not started by the cluster: ${resource} on ${node}`,
         text: `${resource} runs on ${node}, where the cluster has not started it`,
         fix: `on ${node}: lbctl resource debug-stop ${resource}`,
@@ -77,9 +79,10 @@ function findClusterFiles(
   state: AgentState,
   { node, known }: KnownHost,
   hosts: readonly KnownHost[],
-): readonly ClusterFinding[] {
+): readonly Finding[] {
   const { clusterFiles: problem = "", cibFile = "" } = known?.inspection.host ?? {};
   const cib = findingOf("cib-damaged", {
+    node,
     summary: `configuration damaged on ${node}`,
     text:
       `the configuration on the disk of ${node} is damaged, but the copy in memory is good: ` +
@@ -89,6 +92,7 @@ function findClusterFiles(
   if (problem === "") return cibFile === "" ? [] : [cib];
   return [
     findingOf("cluster-files", {
+      node,
       summary: `lb-agent on ${node} would not start again`,
       text: `lb-agent on ${node} would not start again with its current settings: ${problem}`,
       fix: useFiles(state, node, problem) ?? copyGood(node, problem, hosts),
@@ -113,15 +117,17 @@ function copyGood(node: string, problem: string, hosts: readonly KnownHost[]): s
   return good === undefined ? "" : copyCommand(good.node, node, paths);
 }
 
-function findFullFolder({ node, known }: KnownHost): readonly ClusterFinding[] {
+function findFullFolder({ node, known }: KnownHost): readonly Finding[] {
   const { stateFolder = "", logFolder = "" } = known?.inspection.host ?? {};
   const lookAt = `on ${node}: df -h`;
   const summary = `changes cannot be saved on ${node}`;
   const state = `configuration changes cannot be saved on ${node}: ${stateFolder}`;
   const log = `lb-agent cannot write its log on ${node}: ${logFolder}`;
   return [
-    ...(stateFolder === "" ? [] : [findingOf("state-folder", { summary, text: state, lookAt })]),
-    ...(logFolder === "" ? [] : [findingOf("log-folder", { text: log, lookAt })]),
+    ...(stateFolder === ""
+      ? []
+      : [findingOf("state-folder", { node, summary, text: state, lookAt })]),
+    ...(logFolder === "" ? [] : [findingOf("log-folder", { node, text: log, lookAt })]),
   ];
 }
 
@@ -129,12 +135,12 @@ function findFullFolder({ node, known }: KnownHost): readonly ClusterFinding[] {
  * Finds shortages. The disk of an unwritable state folder has its own finding and is left out. That
  * of the log is not, because the servers may share it.
  */
-function findLittleLeft({ node, known, facts }: KnownHost): readonly ClusterFinding[] {
+function findLittleLeft({ node, known, facts }: KnownHost): readonly Finding[] {
   const { stateFolder = "" } = known?.inspection.host ?? {};
   return facts === null ? [] : findShortages(node, facts, stateFolder === "" ? [] : ["state"]);
 }
 
-function findClocks({ inspections, identity }: AgentState): readonly ClusterFinding[] {
+function findClocks({ inspections, identity }: AgentState): readonly Finding[] {
   const aheadMs = inspections.peerAheadMs ?? 0;
   if (Math.abs(aheadMs) <= CLOCKS_APART_MAX_MS) return [];
   const { local, peer } = identity;
@@ -161,7 +167,7 @@ function findNames(
   { identity }: AgentState,
   { node: teller, known }: KnownHost,
   hosts: readonly KnownHost[],
-): readonly ClusterFinding[] {
+): readonly Finding[] {
   const names = known?.inspection.host?.names ?? [];
   return names.flatMap(({ node, ip }) => {
     const host = hosts.find((one) => one.node === node)?.known?.inspection.host;
@@ -171,6 +177,7 @@ function findNames(
     }
     return [
       findingOf("hosts-entry", {
+        node: teller,
         text:
           `/etc/hosts of ${teller} says that ${node} is ${ip}, which is not an address of ` +
           `${node}; cluster.yaml has ${planned.join(", ")}`,
@@ -191,6 +198,7 @@ function findMissingAddresses({ identity }: AgentState, { node, known }: KnownHo
     if (has === undefined || address.includes(":") || has.includes(address)) return [];
     return [
       findingOf("link-down", {
+        node,
         summary: `${node} lacks its address`,
         text:
           `${node} does not have the address ${address} that cluster.yaml gives it: nothing ` +

@@ -1,9 +1,12 @@
 /** Tells people and programs whether the nodes could take over now, and whether they differ. */
 import type { Instant } from "../../../../base/index.ts";
-import { isUnmanagedByOperator } from "../../inspection/index.ts";
+import { describeAbsence, isUnmanagedByOperator } from "../../inspection/index.ts";
 import {
   type ClusterStatus,
   type DriftStatus,
+  type Finding,
+  findingOf,
+  findingOfObstacle,
   listPrimitives,
   type NodeStatus,
   type ReadinessStatus,
@@ -15,12 +18,11 @@ import { listDeadNics } from "../queries/dead-nics.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
-import { whyNotFenced } from "./describe-fencing.ts";
+import { whyNotFenced, whyNothingStarts } from "./describe-fencing.ts";
 import { findWatchdogTrouble } from "./describe-self-fencing.ts";
 import { listSlow } from "./describe-slow.ts";
 import { findWitnessTrouble } from "./describe-witness.ts";
 import { findForbidden } from "./find-forbidden.ts";
-import { whyNothingStarts } from "./why-nothing-starts.ts";
 
 /** A node inspects itself every half minute; a result older than this no longer counts. */
 const STALE_AFTER_MS = 120_000;
@@ -70,7 +72,9 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   const [dead] = isHere ? listDeadNics(state, now) : [];
   const link = dead === undefined ? null : `its own link ${dead.nic} is down`;
   const hold = isActive ? null : (whyNothingStarts(state, now) ?? whyNotFenced(state, name, now));
-  const whyNever = whyNot(node) ?? link ?? hold;
+  const absence = describeAbsence(node);
+  const ownReason = absence === null ? link : `the node is ${absence}`;
+  const whyNever = ownReason ?? hold?.reason ?? null;
   const kept =
     whyNever === null
       ? [...findUnmanaged(standby), ...findForbidden(state, { node: name, ids, plan }, now)]
@@ -82,7 +86,7 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
         ...findWitnessTrouble(state, name, now),
         ...findWatchdogTrouble(state, name),
       ];
-  const findings = [...kept, ...slow, ...(known === null ? [] : listFindings(state, known))];
+  const findings = [...kept, ...slow, ...(known === null ? [] : listObstacles(state, name, known))];
   const reason = whyNever ?? whyUnknown(known, now + state.wallAheadMs);
   const isBlocked = findings.some(({ severity }) => severity === "blocks");
   const found = isActive ? "active" : isBlocked || whyNever !== null ? "notReady" : "ready";
@@ -91,48 +95,47 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
     node: name,
     state: isUnknown && !isActive ? "unknown" : found,
     reason: reason ?? "",
+    reasonCode: ownReason === null ? (hold?.code ?? "") : "",
     checkedAtWallMs: known?.atWallMs ?? 0,
     findings,
   };
 }
 
 /** A copy on the standby that does not answer could not serve clients. */
-function findSlow(state: AgentState, node: string, now: Instant): ReadinessStatus["findings"] {
+function findSlow(state: AgentState, node: string, now: Instant): readonly Finding[] {
   return listSlow(state, now)
     .filter((slow) => slow.node === node)
-    .map(({ resource, forMs }) => ({
-      resource,
-      severity: "blocks",
-      problem: `connections to it have waited for ${Math.round(forMs / 1000)} s`,
-      remedy: "",
-    }));
+    .map(({ resource, forMs }) => {
+      const text = `connections to it have waited for ${Math.round(forMs / 1000)} s`;
+      return findingOf("slow-server", { node, resource, affects: "failover", text });
+    });
 }
 
 /** Unmanaged resources are not started elsewhere when their node is lost. */
-function findUnmanaged({ loose }: Standby): ReadinessStatus["findings"] {
-  return loose.map(({ id, isInMaintenance }) => ({
-    resource: withoutNumber(id),
-    severity: "blocks",
-    problem: `${isInMaintenance ? "in maintenance" : "unmanaged"}, so it would not start there`,
-    remedy: isInMaintenance ? "" : `lbctl resource manage ${withoutNumber(id)}`,
-  }));
+function findUnmanaged({ node, loose }: Standby): readonly Finding[] {
+  return loose.map(({ id, isInMaintenance }) =>
+    findingOf("unmanaged-resource", {
+      node: node.name,
+      resource: withoutNumber(id),
+      severity: "blocks",
+      text: `${isInMaintenance ? "in maintenance" : "unmanaged"}, so it would not start there`,
+      fix: isInMaintenance ? "" : `lbctl resource manage ${withoutNumber(id)}`,
+    }),
+  );
 }
 
 /** The last inspection may include resources that were deleted since. */
-function listFindings(
+function listObstacles(
   { cib }: AgentState,
+  node: string,
   { inspection }: KnownInspection,
-): ReadinessStatus["findings"] {
+): readonly Finding[] {
   const ids = new Set(listPrimitives(cib).map(({ id }) => id));
   return inspection.resources
     .filter(({ resource }) => ids.has(resource))
-    .flatMap(({ resource, findings }) => findings.map((finding) => ({ ...finding, resource })));
-}
-
-function whyNot({ isOnline, isStandby, isMaintenance, state }: NodeStatus): string | null {
-  if (!isOnline) return `the node is ${state}`;
-  if (isStandby) return "the node is in standby";
-  return isMaintenance ? "the node is in maintenance" : null;
+    .flatMap(({ resource, findings }) =>
+      findings.map((one) => findingOfObstacle(node, resource, one)),
+    );
 }
 
 function whyUnknown(known: KnownInspection | null, wallMs: number): string | null {

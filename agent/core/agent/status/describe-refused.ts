@@ -2,7 +2,7 @@
 import { copyCommand } from "../../inspection/index.ts";
 import {
   AUTHKEY_CHANGED,
-  type ClusterFinding,
+  type Finding,
   findingOf,
   type RefusedPackets,
 } from "../../model/index.ts";
@@ -12,7 +12,7 @@ import { describeVersions, findPeerVersions, renderVersions } from "./describe-v
 /**
  * One finding for each sender and cause, the peer's own first. A sender's address may be forged.
  */
-export function explainRefused(state: AgentState): readonly ClusterFinding[] {
+export function explainRefused(state: AgentState): readonly Finding[] {
   const { heartbeat, identity } = state;
   const { refused, speaks } = heartbeat;
   const theirs = findPeerVersions(identity, refused);

@@ -3,9 +3,8 @@
 import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent } from "../../arbitration/index.ts";
 import {
-  type ClusterFinding,
+  type Finding,
   findingOf,
-  type ReadinessStatus,
   type WatchdogFacts,
   type WatchdogsStatus,
   WITHOUT_END_MS,
@@ -72,7 +71,7 @@ export function explainResetHold(state: AgentState, now: Instant): string | null
 }
 
 /** Findings about a watchdog that does not work, and about a reset in progress. */
-export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
+export function explainWatchdogs(state: AgentState): readonly Finding[] {
   if (!usesWatchdog(state)) return [];
   const { selfFencing, identity } = state;
   const resetting = [
@@ -82,6 +81,7 @@ export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
   return [
     ...resetting.map((node) =>
       findingOf("host-resets", {
+        node,
         summary: `host resets: ${node}`,
         text: `${node} is being reset by its watchdog, because it cannot stop what it has to stop`,
       }),
@@ -91,6 +91,7 @@ export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
         ? []
         : [
             findingOf("watchdog-trouble", {
+              node,
               summary: `watchdog of ${node}`,
               text: `watchdog of ${node}: ${facts.problem}`,
               lookAt: REMEDY,
@@ -101,23 +102,24 @@ export function explainWatchdogs(state: AgentState): readonly ClusterFinding[] {
 }
 
 /** Readiness findings about watchdogs that would delay or block a takeover by this node. */
-export function findWatchdogTrouble(state: AgentState, node: string): ReadinessStatus["findings"] {
+export function findWatchdogTrouble(state: AgentState, node: string): readonly Finding[] {
   if (!usesWatchdog(state)) return [];
   const other = listWatchdogs(state).find((each) => each.node !== node);
   const facts = other?.facts ?? null;
   if (other === undefined || facts === null) return [];
+  const about = { node, resource: "watchdog" };
   if (facts.timeoutMs === 0) {
-    const problem = `resources of ${other.node} would not be taken over: ${facts.problem}`;
-    return [{ resource: "watchdog", severity: "blocks", problem, remedy: REMEDY }];
+    const text = `resources of ${other.node} would not be taken over: ${facts.problem}`;
+    return [findingOf("watchdog-trouble", { ...about, severity: "blocks", text, lookAt: REMEDY })];
   }
   const askedMs = askedWaitMs(state.cib);
   const waitMs = longestWaitMs(state);
   if (askedMs === 0 || askedMs >= waitMs) return [];
-  const problem =
+  const text =
     `${WAIT_PROPERTY} is ${askedMs / 1000} s, too short for a watchdog that resets after ` +
     `${facts.timeoutMs / 1000} s: a lost node is taken over after ${waitMs / 1000} s`;
-  const remedy = `lbctl property set ${WAIT_PROPERTY}=${Math.ceil(waitMs / 1000)}s`;
-  return [{ resource: "watchdog", severity: "warns", problem, remedy }];
+  const fix = `lbctl property set ${WAIT_PROPERTY}=${Math.ceil(waitMs / 1000)}s`;
+  return [findingOf("watchdog-trouble", { ...about, text, fix })];
 }
 
 function listWatchdogs({ identity, selfFencing }: AgentState) {

@@ -1,13 +1,13 @@
 import { HIDDEN } from "../../../../base/index.ts";
-import { type ClusterFinding, findingOf, type LostChange } from "../../model/index.ts";
+import { type Finding, findingOf, type LostChange } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** Findings for the lost changes of both nodes, and for the copies that need a decision. */
-export function explainSetAside(state: AgentState): readonly ClusterFinding[] {
+export function explainSetAside(state: AgentState): readonly Finding[] {
   const { losses, identity } = state;
   return [
-    ...losses.here.map((one) => explainLost(one, "")),
-    ...losses.there.map((one) => explainLost(one, `on ${identity.peer.name}: `)),
+    ...losses.here.map((one) => explainLost(one, identity.local.name, true)),
+    ...losses.there.map((one) => explainLost(one, identity.peer.name, false)),
     ...losses.open.map((name) =>
       findingOf("set-aside", {
         text: `configuration ${name} was changed while the nodes were apart, and set aside`,
@@ -17,12 +17,14 @@ export function explainSetAside(state: AgentState): readonly ClusterFinding[] {
   ];
 }
 
-function explainLost({ command, by, at }: LostChange, where: string): ClusterFinding {
+function explainLost({ command, by, at }: LostChange, node: string, isHere: boolean): Finding {
+  const where = isHere ? "" : `on ${node}: `;
   const what = command === "" ? "a change of the configuration" : `"${command}"`;
   const who = `${by === "" ? "" : `, by ${by}`}${at === "" ? "" : ` at ${at}`}`;
   // A command that was cut, or held a secret, cannot be typed again as it stands.
   const isWhole = command !== "" && !command.endsWith("…") && !command.includes(HIDDEN);
   return findingOf("lost-change", {
+    node,
     summary: `lost in a split: ${what}`,
     text: `${what}${who}, was set aside after a split and is not in force`,
     fix: isWhole ? `${where}${command}` : "",

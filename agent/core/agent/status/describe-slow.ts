@@ -1,10 +1,5 @@
 import type { Instant } from "../../../../base/index.ts";
-import {
-  type ClusterFinding,
-  findingOf,
-  type NodeName,
-  type ResourceId,
-} from "../../model/index.ts";
+import { type Finding, findingOf, type NodeName, type ResourceId } from "../../model/index.ts";
 import { historyOf } from "../queries/active.ts";
 import { isFailingThere } from "../queries/hanging-copies.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -28,7 +23,7 @@ export function listSlow(
 }
 
 /** One finding for each slow server. */
-export function explainSlow(state: AgentState, now: Instant): readonly ClusterFinding[] {
+export function explainSlow(state: AgentState, now: Instant): readonly Finding[] {
   return listSlow(state, now).map(({ resource, node, forMs }) => {
     const history = historyOf(state, node === state.identity.local.name);
     const isBusy = forMs >= JUDGED_AFTER_MS && !isFailingThere(history, resource);
@@ -37,6 +32,8 @@ export function explainSlow(state: AgentState, now: Instant): readonly ClusterFi
       ? `has more clients than it can serve: ${waited}, and its monitor still passes`
       : `is busy or hangs: ${waited}; its monitor finds out which`;
     return findingOf("slow-server", {
+      node,
+      resource,
       summary: `slow to answer: ${resource} on ${node}`,
       text: `resource ${resource} on ${node} ${what}`,
       ...(isBusy ? { lookAt: `on ${node}: its limit of connections, and its load` } : {}),

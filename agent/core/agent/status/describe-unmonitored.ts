@@ -2,7 +2,7 @@
 import { findMonitoring, type Monitoring } from "../../configuration/index.ts";
 import {
   type Cib,
-  type ClusterFinding,
+  type Finding,
   findingOf,
   listPrimitives,
   type ResourceId,
@@ -17,7 +17,7 @@ import {
 export function explainUnmonitored(
   cib: Cib,
   resources: readonly ResourceStatus[],
-): readonly ClusterFinding[] {
+): readonly Finding[] {
   const running = resources.filter(({ nodes, isManaged }) => nodes.length > 0 && isManaged);
   const ids = new Set(running.map(({ id }) => withoutNumber(id)));
   return listPrimitives(cib)
@@ -25,12 +25,13 @@ export function explainUnmonitored(
     .flatMap((primitive) => tell(primitive.id, findMonitoring(cib, primitive)));
 }
 
-function tell(id: ResourceId, monitoring: Monitoring): readonly ClusterFinding[] {
+function tell(id: ResourceId, monitoring: Monitoring): readonly Finding[] {
   if (monitoring === "enabled") return [];
   const isDisabled = monitoring === "disabled";
   const why = isDisabled ? "its monitors are disabled" : "it has no recurring monitor";
   return [
     findingOf("no-monitor", {
+      resource: id,
       summary: `not monitored: ${id}`,
       text: `a failure of resource ${id} would not be noticed: ${why}`,
       fix: isDisabled

@@ -5,7 +5,7 @@ import { decidePresence, explainHold } from "../../arbitration/index.ts";
 import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
 import { isUnheard } from "../../messaging/index.ts";
 import {
-  type ClusterFinding,
+  type Finding,
   findingOf,
   KEPT_BY,
   type OperationRecord,
@@ -21,17 +21,16 @@ import { usesWatchdog, wantsWatchdog } from "../queries/self-fencing.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { explainFailedFencing, explainUnfenceable } from "./describe-fencing.ts";
+import { explainFailedFencing, explainUnfenceable, lacksFenceDevice } from "./describe-fencing.ts";
 import { explainLoss, findPeerFencing } from "./describe-loss.ts";
 import { explainPauses } from "./describe-pauses.ts";
 import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
 import { explainSetAside } from "./describe-set-aside.ts";
 import { explainWitness, explainWitnessHold } from "./describe-witness.ts";
-import { lacksFenceDevice } from "./why-nothing-starts.ts";
 
 /** Finds the troubles that only the agent's own state shows; empty when all is well. */
-export function findTroubles(state: AgentState, now: Instant): readonly ClusterFinding[] {
+export function findTroubles(state: AgentState, now: Instant): readonly Finding[] {
   return [
     ...explainPeer(state, now),
     ...explainQuorum(state, now),
@@ -55,7 +54,7 @@ export function explainWarnings(state: AgentState, now: Instant): readonly strin
   return findTroubles(state, now).map(renderFinding);
 }
 
-function explainPeer(state: AgentState, now: Instant): readonly ClusterFinding[] {
+function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
   if (state.ring === null) {
     return [findingOf("no-dc", { text: "the heartbeat process has not reported a ring yet" })];
   }
@@ -74,6 +73,7 @@ function explainPeer(state: AgentState, now: Instant): readonly ClusterFinding[]
   // A node that is heard again is running, even if it said goodbye.
   const hasLeft = reason === "goodbye" && !isPeerRefused(state) && !isDeaf;
   const away = {
+    node: peer,
     summary: `offline node: ${peer}`,
     text: `${what}${held}`,
     ...(hasLeft
@@ -90,14 +90,14 @@ function explainPeer(state: AgentState, now: Instant): readonly ClusterFinding[]
 }
 
 /** Where a lost peer is fenced, one that was never seen is left alone until a person decides. */
-function explainUnseen(state: AgentState, now: Instant): readonly ClusterFinding[] {
+function explainUnseen(state: AgentState, now: Instant): readonly Finding[] {
   const mayRun = decidePresence(state.arbitration) === "held" && isPeerUnseen(state);
   if (!mayRun || !mustFencePeer(state) || countVotes(state, now).isWaiting) return [];
   const peer = state.identity.peer.name;
   const text =
     `waiting for node ${peer}, which has not been seen since this node started and may still run ` +
     `resources; "lbctl quorum unblock" fences it and continues`;
-  return [findingOf("waits-for-peer", { summary: `waiting for node ${peer}`, text })];
+  return [findingOf("waits-for-peer", { node: peer, summary: `waiting for node ${peer}`, text })];
 }
 
 /** Explains why the resources of a lost peer are not taken over; null: nothing holds that back. */
@@ -155,12 +155,14 @@ function explainProspect(state: AgentState): string {
 }
 
 /** Lists the unmanaged resources that the peer left running. */
-function explainLeft({ peerHistory, identity }: AgentState): readonly ClusterFinding[] {
+function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] {
   const peer = identity.peer.name;
   return peerHistory.resources
     .filter(({ wasLeftActive }) => wasLeftActive === true)
     .map(({ resource }) =>
       findingOf("left-active", {
+        node: peer,
+        resource,
         summary: `left active on ${peer}: ${resource}`,
         text:
           `resource ${resource} was left active on ${peer}, unmanaged, and starts nowhere else ` +
@@ -171,9 +173,10 @@ function explainLeft({ peerHistory, identity }: AgentState): readonly ClusterFin
 }
 
 /** A host whose cable is out must not blame the other one. */
-function explainOwnLink(state: AgentState, now: Instant): readonly ClusterFinding[] {
+function explainOwnLink(state: AgentState, now: Instant): readonly Finding[] {
   return listDeadNics(state, now).map(({ nic }) =>
     findingOf("own-link-down", {
+      node: state.identity.local.name,
       summary: `own link down: ${nic}`,
       text:
         `this node's own link ${nic} is down: clients cannot reach what is shown as ` +
@@ -183,7 +186,7 @@ function explainOwnLink(state: AgentState, now: Instant): readonly ClusterFindin
   );
 }
 
-function explainMeeting(state: AgentState): readonly ClusterFinding[] {
+function explainMeeting(state: AgentState): readonly Finding[] {
   const { problem } = state.meeting;
   if (isMeetingOver(state)) return explainMessages(state);
   if (problem === null) return [];
@@ -192,7 +195,7 @@ function explainMeeting(state: AgentState): readonly ClusterFinding[] {
   return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text })];
 }
 
-function explainMessages({ channel, identity }: AgentState): readonly ClusterFinding[] {
+function explainMessages({ channel, identity }: AgentState): readonly Finding[] {
   if (channel === null || !isUnheard(channel)) return [];
   const { config, local, peer } = identity;
   return [
@@ -206,7 +209,7 @@ function explainMessages({ channel, identity }: AgentState): readonly ClusterFin
   ];
 }
 
-function explainQuorum(state: AgentState, now: Instant): readonly ClusterFinding[] {
+function explainQuorum(state: AgentState, now: Instant): readonly Finding[] {
   const quorum = countVotes(state, now);
   const peer = state.identity.peer.name;
   if (quorum.isWaiting) {
@@ -214,6 +217,7 @@ function explainQuorum(state: AgentState, now: Instant): readonly ClusterFinding
     const left = until === null ? "" : ` for ${Math.ceil((until - now) / 1000)} s more`;
     return [
       findingOf("waits-for-peer", {
+        node: peer,
         summary: `waiting for node ${peer}`,
         text:
           `waiting${left} for node ${peer} before anything is started; ` +
@@ -229,16 +233,21 @@ function explainQuorum(state: AgentState, now: Instant): readonly ClusterFinding
 /**
  * Lists degraded resources, such as a balancer whose members are down, with the monitor's reason.
  */
-function explainDegraded(state: AgentState): readonly ClusterFinding[] {
+function explainDegraded(state: AgentState): readonly Finding[] {
   return [state.localHistory, state.peerHistory].flatMap(({ node, resources }) =>
     resources.flatMap(({ resource, records }) =>
-      records.filter(isDegraded).map(({ reason }) => {
-        const why = reason === "" ? "its monitor says so" : reason;
-        return findingOf("degraded-resource", {
-          summary: `degraded resource: ${resource} on ${node}`,
-          text: `resource ${resource} is degraded on ${node}: ${why}`,
-        });
-      }),
+      records
+        .filter(isDegraded)
+        .slice(0, 1)
+        .map(({ reason }) => {
+          const why = reason === "" ? "its monitor says so" : reason;
+          return findingOf("degraded-resource", {
+            node,
+            resource,
+            summary: `degraded resource: ${resource} on ${node}`,
+            text: `resource ${resource} is degraded on ${node}: ${why}`,
+          });
+        }),
     ),
   );
 }
@@ -248,13 +257,14 @@ function isDegraded({ operation, outcome }: OperationRecord): boolean {
   return outcome.status === OCF_STATUS.degraded || outcome.status === OCF_STATUS.degradedPromoted;
 }
 
-function explainFiles(state: AgentState): readonly ClusterFinding[] {
+function explainFiles(state: AgentState): readonly Finding[] {
   const peer = state.identity.peer.name;
   const disk =
     state.diskProblem === null
       ? []
       : [
           findingOf("disk-failed", {
+            node: state.identity.local.name,
             summary: "configuration not on disk",
             text: `configuration on disk: ${state.diskProblem}`,
             lookAt: `on ${state.identity.local.name}: df -h; dmesg | tail`,
@@ -274,7 +284,7 @@ function explainFiles(state: AgentState): readonly ClusterFinding[] {
   return [...disk, ...files, ...explainUnconfirmed(state), ...explainSetAside(state)];
 }
 
-function explainProtection(state: AgentState, now: Instant): readonly ClusterFinding[] {
+function explainProtection(state: AgentState, now: Instant): readonly Finding[] {
   const { cib } = state;
   const isStopped = readBoolean(propertiesOf(state, now), "stop-all-resources", false);
   const what = KEPT_BY.stopAll;
@@ -304,7 +314,7 @@ function explainProtection(state: AgentState, now: Instant): readonly ClusterFin
   ];
 }
 
-function explainHeartbeat(state: AgentState): readonly ClusterFinding[] {
+function explainHeartbeat(state: AgentState): readonly Finding[] {
   const { scheduling, linksUp } = state.heartbeat;
   const realtime =
     scheduling === "" || scheduling === "realtime"
@@ -323,12 +333,12 @@ function explainHeartbeat(state: AgentState): readonly ClusterFinding[] {
 }
 
 /** Lists the constraints left by `move` or `ban`: they still apply, and are easily forgotten. */
-function explainLeftovers({ cib }: AgentState): readonly ClusterFinding[] {
+function explainLeftovers({ cib }: AgentState): readonly Finding[] {
   const ids = cib.constraints
     .filter(({ id }) => id.startsWith("cli-prefer-") || id.startsWith("cli-ban-"))
     .flatMap(resourcesNamedIn);
   return sortedText(new Set(ids)).map((id) => {
     const text = `constraints left by move or ban still apply to '${id}'`;
-    return findingOf("left-by-command", { text, fix: `lbctl resource clear ${id}` });
+    return findingOf("left-by-command", { resource: id, text, fix: `lbctl resource clear ${id}` });
   });
 }

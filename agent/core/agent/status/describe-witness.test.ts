@@ -49,7 +49,7 @@ suite("a witness that a node cannot reach", () => {
     test(`${what}: ${node} ${expected.length === 0 ? "is ready" : "is not"}`, () => {
       const found = findWitnessTrouble(stateWith(facts), node, NOW);
       assert.deepEqual(
-        found.map(({ problem }) => problem),
+        found.map(({ text }) => text),
         expected,
       );
     });

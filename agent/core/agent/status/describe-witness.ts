@@ -2,12 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent } from "../../arbitration/index.ts";
-import {
-  type ClusterFinding,
-  findingOf,
-  type ReadinessStatus,
-  type WitnessStatus,
-} from "../../model/index.ts";
+import { type Finding, findingOf, type WitnessStatus } from "../../model/index.ts";
 import {
   mayKeep,
   mayTakeOver,
@@ -77,7 +72,7 @@ function explainRight(witness: Witness, now: Instant): string {
 }
 
 /** Findings about a witness that is silent, or that withholds its consent. */
-export function explainWitness(state: AgentState, now: Instant): readonly ClusterFinding[] {
+export function explainWitness(state: AgentState, now: Instant): readonly Finding[] {
   const witness = witnessInForce(state);
   if (witness === null) return [];
   const peer = state.identity.peer.name;
@@ -109,7 +104,7 @@ export function findWitnessTrouble(
   state: AgentState,
   node: string,
   now: Instant,
-): ReadinessStatus["findings"] {
+): readonly Finding[] {
   const witness = witnessInForce(state);
   if (witness === null) return [];
   const { trouble, peerSeenAt, times } = witness;
@@ -122,9 +117,8 @@ export function findWitnessTrouble(
   const { local } = state.identity;
   // If this node cannot read the witness, it cannot know whether the other one can.
   const doubt = node === local.name ? "" : `, so whether it answers ${node} is unknown`;
-  const problem =
+  const text =
     trouble === null ? `does not answer ${node}` : `does not answer ${local.name}${doubt}`;
-  return [
-    { resource: "witness", severity: "blocks", problem, remedy: "lbctl quorum device status" },
-  ];
+  const about = { node, resource: "witness", severity: "blocks" } as const;
+  return [findingOf("witness-silent", { ...about, text, lookAt: "lbctl quorum device status" })];
 }

@@ -3,11 +3,11 @@ import type { Instant } from "../../../../base/index.ts";
 import {
   type Cib,
   emptyHistory,
-  forbiddenBy,
+  type Finding,
   isOwnConstraint,
+  makeFinding,
   type NodeName,
   type PlaceCause,
-  type ReadinessStatus,
   type ResourceId,
   type SchedulerInput,
   type Transition,
@@ -19,7 +19,8 @@ import { cloneOf } from "../queries/clone-instances.ts";
 import { countVotes } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-type Findings = ReadinessStatus["findings"];
+type Findings = readonly Finding[];
+type Remedy = Partial<Pick<Finding, "fix" | "lookAt">>;
 
 /** Causes that remain when the other node is lost. Colocation does not: the partner moves too. */
 const LASTING: readonly PlaceCause["kind"][] = ["failure", "constraint", "capacity"];
@@ -40,16 +41,20 @@ export function findForbidden(state: AgentState, candidate: Candidate, now: Inst
   const plan = scheduleTransition(input);
   const forbidden = listForbidden({ ...candidate, plan });
   if (forbidden.length === 0) return isStable ? findLeftStopped(candidate, { input, plan }) : [];
-  const findings = new Map<string, Findings[number]>();
+  const findings = new Map<string, Finding>();
   for (const { resource, cause } of forbidden) {
     const remedy = remedyOf(state, { resource, cause, node: candidate.node });
     // For a failure only the first cause is shown: it says what happened.
     const key = `${resource} ${cause.kind === "failure" ? "" : cause.text}`;
     if (remedy === null || findings.has(key)) continue;
-    const problem = forbiddenBy(cause.text);
-    findings.set(key, { resource, severity: "blocks", problem, remedy });
+    findings.set(key, forbid({ node: candidate.node, resource, ...remedy }, cause.text));
   }
   return [...findings.values()];
+}
+
+function forbid(about: Partial<Finding>, why: string): Finding {
+  const text = `may not run there: ${why}`;
+  return makeFinding("forbidden", "failover", { ...about, severity: "blocks", text });
 }
 
 interface Forbidden {
@@ -87,8 +92,8 @@ function findLeftStopped(
   if (starts.some(({ resource }) => isPromotable(input.cib, resource))) return [];
   const other = input.nodes.find(({ name }) => name !== node)?.name;
   const remedy = input.isQuorate
-    ? `lbctl simulate --node-down ${other}`
-    : "lbctl property set no-quorum-policy=ignore";
+    ? { lookAt: `lbctl simulate --node-down ${other}` }
+    : { fix: "lbctl property set no-quorum-policy=ignore" };
   const running = present.states.filter(
     ({ activeOn, isManaged }) => isManaged && activeOn.length > 0,
   );
@@ -100,8 +105,7 @@ function findLeftStopped(
     .map(({ resource }) => {
       const { reason = "" } = plan.decisions.find((one) => one.resource === resource) ?? {};
       const why = reason.replace(/^(?:stays stopped: )?(?=.)/, ": ");
-      const problem = forbiddenBy(`without ${other} it would stay stopped${why}`);
-      return { resource, severity: "blocks", problem, remedy };
+      return forbid({ node, resource, ...remedy }, `without ${other} it would stay stopped${why}`);
     });
 }
 
@@ -128,17 +132,19 @@ function inputAlone(state: AgentState, node: NodeName, now: Instant): SchedulerI
 function remedyOf(
   state: AgentState,
   { resource, cause, node }: Forbidden & { readonly node: NodeName },
-): string | null {
+): Remedy | null {
   if (cause.kind === "failure") return remedyOfFailure(state, resource, node);
   const isLeft = cause.id.startsWith("cli-ban-") || cause.id.startsWith("cli-prefer-");
-  return isLeft ? `lbctl resource clear ${resource}` : `lbctl explain ${resource} --node ${node}`;
+  return isLeft
+    ? { fix: `lbctl resource clear ${resource}` }
+    : { lookAt: `lbctl explain ${resource} --node ${node}` };
 }
 
 /**
  * A cleanup helps only once the cause of the failure is gone. An inspection after the failure shows
  * that, and whatever it still finds has a line of its own.
  */
-function remedyOfFailure(state: AgentState, resource: string, node: string): string | null {
+function remedyOfFailure(state: AgentState, resource: string, node: string): Remedy | null {
   const isHere = node === state.identity.local.name;
   const known = isHere ? state.inspections.here : state.inspections.there;
   const { failcounts } = isHere ? state.localHistory : state.peerHistory;
@@ -150,7 +156,7 @@ function remedyOfFailure(state: AgentState, resource: string, node: string): str
     own !== undefined &&
     known !== null &&
     known.atWallMs - state.wallAheadMs > Math.max(0, ...failedAt);
-  if (!isLookedAt) return `lbctl resource check ${resource}`;
+  if (!isLookedAt) return { lookAt: `lbctl resource check ${resource}` };
   const isStillThere = own.findings.some(({ severity }) => severity === "blocks");
-  return isStillThere ? null : `lbctl resource cleanup ${resource} node=${node}`;
+  return isStillThere ? null : { fix: `lbctl resource cleanup ${resource} node=${node}` };
 }

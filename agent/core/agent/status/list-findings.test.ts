@@ -241,7 +241,7 @@ suite("one list of what is not as it should be", () => {
     const standby = readiness.find(({ node }) => node === "ip2");
     assert.equal(standby?.state, "notReady");
     assert.deepEqual(
-      standby?.findings.map(({ resource, remedy }) => [resource, remedy]),
+      standby?.findings.map(({ resource, fix, lookAt }) => [resource, fix || lookAt]),
       [["web", "lbctl resource manage web"]],
     );
   });
@@ -322,7 +322,7 @@ suite("one list of what is not as it should be", () => {
   test("what a ban has left keeps the standby from taking over, and monitoring hears of it", () => {
     const status = describeStatus(serving({ constraints: [BAN] }), NOW);
     const standby = status.readiness.find(({ node }) => node === "ip2");
-    assert.equal(standby?.findings[0]?.remedy, "lbctl resource clear web");
+    assert.equal(standby?.findings[0]?.fix, "lbctl resource clear web");
     assert.deepEqual(stakes(status), ["standby-not-ready"]);
   });
 
@@ -348,7 +348,7 @@ suite("one list of what is not as it should be", () => {
   /** The problems and remedies of the standby. */
   function foundOnStandby(state: AgentState): readonly string[] {
     const standby = describeStatus(state, NOW).readiness.find(({ node }) => node === "ip2");
-    return (standby?.findings ?? []).map(({ problem, remedy }) => `${problem} | ${remedy}`);
+    return (standby?.findings ?? []).map(({ text, fix, lookAt }) => `${text} | ${fix || lookAt}`);
   }
 
   test("a node whose vote alone is no quorum is not ready, unless that is ignored", () => {

@@ -1,13 +1,5 @@
+import type { Obstacle } from "../../../../base/index.ts";
 import type { NodeName, ResourceId } from "../names.ts";
-
-/** A problem that a node would meet if it had to take a resource over now, or to start it again. */
-export interface ReadinessFinding {
-  /** `blocks`: a start there would fail. `warns`: it would start despite the problem. */
-  readonly severity: "blocks" | "warns";
-  readonly problem: string;
-  /** A command that fixes it or shows more; "": none is known. */
-  readonly remedy: string;
-}
 
 /** The kinds of things that are compared between the nodes. */
 export const COMPARED_KINDS = [
@@ -35,7 +27,7 @@ export interface ComparedFact {
 /** A node's findings about everything that one resource needs there. */
 export interface ResourceInspection {
   readonly resource: ResourceId;
-  readonly findings: readonly ReadinessFinding[];
+  readonly findings: readonly Obstacle[];
   readonly facts: readonly ComparedFact[];
   /** True when it runs there although the cluster has not started it there; else left out. */
   readonly isStray?: boolean;

@@ -2,10 +2,10 @@ import type { NameValues } from "../configuration/shape.ts";
 import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
-import type { ClusterFinding } from "./cluster-finding.ts";
 import type { Coverage } from "./coverage.ts";
+import type { Finding } from "./finding.ts";
 import type { HostFacts } from "./host-facts.ts";
-import type { ComparedFact, ReadinessFinding } from "./inspection.ts";
+import type { ComparedFact } from "./inspection.ts";
 
 /**
  * The cluster as one node sees it; the API's `GetStatus` reply has the same fields. Times are
@@ -43,7 +43,7 @@ export interface ClusterStatus {
    * All problems, including those that other members of this object already show; most urgent
    * first. Each command shows its part.
    */
-  readonly findings: readonly ClusterFinding[];
+  readonly findings: readonly Finding[];
   /** Scheduling of the heartbeat process: `realtime`, or why not. */
   readonly heartbeatScheduling: string;
   readonly isStonithEnabled: boolean;
@@ -90,8 +90,10 @@ export interface ReadinessStatus {
   readonly state: "ready" | "notReady" | "unknown" | "active";
   /** Reason why it is not ready, or why that is not known; "": `findings` say it. */
   readonly reason: string;
+  /** Code of the cluster's finding that gives the same reason; "" or absent: there is none. */
+  readonly reasonCode?: string;
   readonly checkedAtWallMs: number;
-  readonly findings: readonly (ReadinessFinding & { readonly resource: string })[];
+  readonly findings: readonly Finding[];
 }
 
 /** Things that should be the same on both nodes and are not. */

@@ -1,0 +1,149 @@
+import type { Obstacle } from "../../../../base/index.ts";
+
+/**
+ * The impact of a finding. `service`: a resource that should run is down or degraded. `failover`:
+ * everything runs, but the loss of a node would not be handled as it should. `nothing`: not urgent.
+ */
+export type FindingStake = "service" | "failover" | "nothing";
+
+/** All problems that a cluster can have; their codes stay the same from release to release. */
+const STAKES = {
+  "no-dc": "service",
+  "no-quorum": "service",
+  "waits-for-peer": "service",
+  "witness-withholds": "service",
+  "stopped-resource": "service",
+  "failed-resource": "service",
+  "blocked-resource": "service",
+  "degraded-resource": "service",
+  "slow-server": "service",
+  "host-resets": "service",
+  "own-link-down": "service",
+  "clients-shut-out": "service",
+  "both-standby": "service",
+  "switched-on": "failover",
+  "no-fence-device": "failover",
+  "stopped-device": "failover",
+  "failed-fencing": "failover",
+  "witness-silent": "failover",
+  "watchdog-trouble": "failover",
+  "peer-away": "failover",
+  "agent-unsteady": "failover",
+  "no-agreement": "failover",
+  "messages-lost": "failover",
+  "other-files": "failover",
+  "cluster-files": "failover",
+  "cib-damaged": "failover",
+  "left-active": "failover",
+  "node-standby": "failover",
+  "node-maintenance": "failover",
+  "unmanaged-resource": "failover",
+  "no-monitor": "failover",
+  "standby-not-ready": "failover",
+  "cannot-restart": "failover",
+  "not-checked": "failover",
+  "readiness-warning": "failover",
+  "port-closed": "failover",
+  "disk-failed": "failover",
+  "state-folder": "failover",
+  "disk-nearly-full": "failover",
+  "short-of-memory": "failover",
+  "stray-resource": "failover",
+  "link-down": "failover",
+  "clocks-apart": "nothing",
+  "hosts-entry": "nothing",
+  "log-folder": "nothing",
+  "refused-packets": "nothing",
+  "refused-calls": "nothing",
+  "node-paused": "nothing",
+  "alert-fails": "nothing",
+  "unconfirmed-change": "nothing",
+  "lost-change": "nothing",
+  "set-aside": "nothing",
+  "left-by-command": "nothing",
+  "no-realtime": "nothing",
+  drift: "nothing",
+} as const satisfies Readonly<Record<string, FindingStake>>;
+
+/** Code of one kind of problem, for programs. */
+export type FindingCode = keyof typeof STAKES;
+
+/** All codes, as docs/findings.md lists them. */
+export const FINDING_CODES: ReadonlyMap<string, FindingStake> = new Map(Object.entries(STAKES));
+
+/** One command of a fix, with its standard input; it runs without a shell. */
+export interface FixStep {
+  readonly words: readonly [string, ...string[]];
+  readonly input?: string;
+}
+
+/**
+ * One problem, whoever found it: status, readiness, doctor or verify. Code, node and resource say
+ * which problem it is. The texts are for people, and no code looks into them.
+ */
+export interface Finding {
+  readonly code: string;
+  /** The node that has the problem; "": none in particular, or both. */
+  readonly node: string;
+  /** "": none in particular. */
+  readonly resource: string;
+  /** `blocks`: something does not work, or would not. `warns`: it works despite the problem. */
+  readonly severity: "blocks" | "warns";
+  readonly affects: FindingStake;
+  /** A few words, for the one line of monitoring: `offline node: ip2`. */
+  readonly summary: string;
+  readonly text: string;
+  /** A command that fixes it, after `on NODE: ` where the reader may be elsewhere; "": none. */
+  readonly fix: string;
+  /** A command that shows more, or what else to look at; "": nothing. */
+  readonly lookAt: string;
+  /** The fix as harmless commands that `lbctl doctor --fix` may run; they never leave the host. */
+  readonly steps?: readonly FixStep[];
+}
+
+/** The members of a finding that differ from their defaults. */
+export type FindingDetails = Pick<Finding, "text"> & Partial<Finding>;
+
+/** Makes a finding about the running cluster; its code says what it affects. */
+export function findingOf(code: FindingCode, details: FindingDetails): Finding {
+  return makeFinding(code, STAKES[code], details);
+}
+
+/** Makes a finding with a code of another list. By default it blocks if it affects the service. */
+export function makeFinding(code: string, affects: FindingStake, details: FindingDetails): Finding {
+  const severity = affects === "service" ? "blocks" : "warns";
+  const empty = { node: "", resource: "", fix: "", lookAt: "" };
+  return { code, ...empty, severity, affects, summary: details.text, ...details };
+}
+
+/** A finding of readiness, made from what stands in the way of a resource on a node. */
+export function findingOfObstacle(node: string, resource: string, obstacle: Obstacle): Finding {
+  const { code = "start-check", severity, problem: text, summary = text, remedy } = obstacle;
+  const command = obstacle.onlyShows === true ? { lookAt: remedy } : { fix: remedy };
+  return makeFinding(code, "failover", { node, resource, severity, summary, text, ...command });
+}
+
+/**
+ * Joins the findings of two sources. Where both have the same code, node and resource, that
+ * of `better` takes the other's place. One source may have several such, as for two closed ports.
+ */
+export function mergeFindings(
+  first: readonly Finding[],
+  better: readonly Finding[],
+): readonly Finding[] {
+  const isSame = (one: Finding) => (other: Finding) =>
+    one.code === other.code && one.node === other.node && one.resource === other.resource;
+  return [...new Set([...first.map((one) => better.find(isSame(one)) ?? one), ...better])];
+}
+
+/** The most urgent first, and otherwise in the same order. */
+export function sortFindings<One extends Pick<Finding, "affects">>(all: readonly One[]): One[] {
+  const stakes = ["service", "failover", "nothing"];
+  return stakes.flatMap((stake) => all.filter(({ affects }) => affects === stake));
+}
+
+/** The sentence followed by the remedy, as warnings show it. */
+export function renderFinding({ text, fix, lookAt }: Finding): string {
+  if (fix !== "") return `${text}; to fix: ${fix}`;
+  return lookAt === "" ? text : `${text}; look at: ${lookAt}`;
+}
