@@ -1,10 +1,17 @@
 export { assert, assertNever, InvariantError } from "./assert.ts";
+export { addDuration, fieldsOf, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
 export { editDistance } from "./edit-distance.ts";
 export { earlier, earliest, type Instant } from "./instant.ts";
+export {
+  addressFamily,
+  canonicalAddress,
+  isHostAddress,
+  isMulticast,
+  isSameAddress,
+} from "./ip-address.ts";
 export { md5 } from "./md5.ts";
 export type { Obstacle } from "./obstacle.ts";
 export { OCF_STATUS } from "./ocf-status.ts";
-export { nextRandom, type Random, seededRandom } from "./random.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export {
   HIDDEN,
@@ -24,10 +31,12 @@ export {
   compareText,
   digestText,
   escapeXml,
+  groupBy,
   messageOf,
   oneLine,
   quote,
   sortedText,
 } from "./text.ts";
+export { asList, asObject, codeOf, isObject, parseJson } from "./unknown-values.ts";
 export { parseBoolean, parseMs } from "./value-words.ts";
 export { visibleLine, visibleText } from "./visible-text.ts";

@@ -3,9 +3,11 @@
  * configuration is read from this host's disk, which needs no gRPC. The agent is asked only for
  * users who may not read that file. After any failure nothing is printed.
  */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CIB, type Cib, hasShape, withContents } from "../agent/core/model/index.ts";
+import { asObject } from "../base/index.ts";
 import { CtlError, orError, systemCode } from "./ctl-error.ts";
 import type { Session } from "./session.ts";
 
@@ -27,9 +29,8 @@ export async function printKnownIds(session: Session, kinds: readonly string[]):
 async function readCib(session: Session): Promise<Cib | null> {
   try {
     const text = readFileSync(join(session.paths.lib, "cib.json"), "utf8");
-    const record: unknown = JSON.parse(text);
-    const isRecord = typeof record === "object" && record !== null && "content" in record;
-    return isRecord && hasShape(CIB, record.content) ? record.content : null;
+    const { content } = asObject(JSON.parse(text));
+    return hasShape(CIB, content) ? content : null;
   } catch (error) {
     if (systemCode(error) !== "EACCES") return null;
   }

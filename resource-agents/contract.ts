@@ -3,7 +3,7 @@
  * module imports nothing of the daemon but `base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
-import { type Obstacle, OCF_STATUS, oneLine, parseBoolean, parseMs } from "../base/index.ts";
+import { OCF_STATUS, isObject, oneLine, parseBoolean, parseJson, parseMs, type Obstacle } from "../base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -165,17 +165,8 @@ export function isDone(
 
 /** The objects in a JSON array, as `ip -json` prints it; null when the text is not an array. */
 export function parseJsonRecords(text: string): Record<string, unknown>[] | null {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return Array.isArray(parsed) ? parsed.filter(isRecord) : null;
-  } catch {
-    return null;
-  }
-}
-
-/** True for an object or an array. */
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null;
+  const parsed = parseJson(text);
+  return Array.isArray(parsed) ? parsed.filter(isObject) : null;
 }
 
 /** An address as the kernel shows it. `remainingMs` is null when it does not expire. */

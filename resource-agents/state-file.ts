@@ -2,17 +2,17 @@
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { OCF_STATUS } from "../base/index.ts";
-import type { ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
+import { codeOf, OCF_STATUS } from "../base/index.ts";
 import {
   describeParameter,
   failed,
   type ResourceAgentActionMetadata,
+  type ResourceAgentContext,
   type ResourceAgentParameter,
+  type ResourceAgentResult,
   SUCCEEDED,
   textParameter,
 } from "./contract.ts";
-import { hasCode } from "./host-checks/index.ts";
 
 /** A state file, and what it holds. */
 export interface StateFile {
@@ -50,7 +50,7 @@ export function stateFile(
       try {
         return await readFile(path, "utf8");
       } catch (error) {
-        return hasCode(error, "ENOENT")
+        return codeOf(error) === "ENOENT"
           ? failed(OCF_STATUS.notRunning, `state file "${path}": not there`)
           : unusable(path, error);
       }

@@ -2,7 +2,7 @@
  * Messages from the peer, which arrive in packets. A password may begin in one packet and end in
  * the next, so a message's text is recorded as a whole, before its first packet.
  */
-import type { Instant } from "../../base/index.ts";
+import { type Instant, parseJson } from "../../base/index.ts";
 import type { MessagePacket } from "../core/model/index.ts";
 import type { RecordedStep } from "./recorded-step.ts";
 import type { StandIns } from "./stand-ins.ts";
@@ -79,12 +79,8 @@ export class ArrivedTexts {
 
 /** The text of a message with its secrets replaced; the length in bytes stays the same. */
 export function showText(standIns: StandIns, text: string): string {
-  let message: unknown;
-  try {
-    message = JSON.parse(text);
-  } catch {
-    return text; // Not a message: it makes the agent end, and a replay too.
-  }
+  const message = parseJson(text);
+  if (message === undefined) return text; // It makes the agent end, and a replay too.
   const shown = standIns.replace(message);
   return shown === message ? text : JSON.stringify(shown);
 }

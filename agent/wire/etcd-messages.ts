@@ -3,13 +3,13 @@
  * (https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/). Keys and values are base64 there, and a
  * transaction either carries out all of its writes or none.
  */
+import { asList, asObject, parseJson } from "../../base/index.ts";
 import type {
   NodeName,
   WitnessAnswer,
   WitnessQuestion,
   WitnessRecord,
 } from "../core/model/index.ts";
-import { asList, asObject, parseJson } from "./unknown-values.ts";
 
 /** Keys of both nodes' records in the store. */
 export interface WitnessKeys {

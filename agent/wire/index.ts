@@ -57,7 +57,6 @@ export {
 } from "./files/cluster-file.ts";
 export { decodeUnshared } from "./files/decode-unshared.ts";
 export { decodeEvent, encodeEvent } from "./files/event-line.ts";
-export { addressFamily, canonicalAddress, isHostAddress, isMulticast } from "./files/ip-address.ts";
 export { type ClusterTexts, encodeJoinToken, parseJoinToken } from "./files/join-token.ts";
 export { findLocalNode, type HostIdentity } from "./files/local-node.ts";
 export { checkDevice, DEVICE_FIELDS, renderDevice, witnessPair } from "./files/quorum-device.ts";
@@ -102,5 +101,4 @@ export {
   type TokenCodec,
 } from "./packets/token-packet.ts";
 export { decodeSchedulerInput, encodeSchedulerInput } from "./scheduler-input.ts";
-export { asObject, parseJson } from "./unknown-values.ts";
 export { GraphReader, GraphWriter } from "./value-graph.ts";

@@ -3,8 +3,8 @@
  * is a oneof of the same names; null, or a member that is left out, is an absent field.
  */
 
+import { asList, asObject, parseJson } from "../../base/index.ts";
 import type { Form, Shape } from "../core/model/index.ts";
-import { asList, asObject, parseJson } from "./unknown-values.ts";
 
 /** A message as the loader gives and takes it: plain objects, camelCase names. */
 export type ApiMessage = Readonly<Record<string, unknown>>;

@@ -9,6 +9,8 @@
  * lacks.
  */
 
+import { isObject } from "../../base/index.ts";
+
 /** Returns the text to write for a string. `name` is the name of its member, or "". */
 export type WriteText = (name: string, text: string) => string;
 
@@ -109,10 +111,6 @@ export class GraphReader {
     }
     return this.#parts[what];
   }
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null;
 }
 
 function innerOf(part: object): Iterable<unknown> {

@@ -1,4 +1,5 @@
 /** The connection to the agent on this host. Loads gRPC, so it is imported when it is needed. */
+
 import {
   Client,
   type ClientOptions,
@@ -35,6 +36,7 @@ import {
   PROTOCOL_METADATA,
   spokenProtocols,
 } from "../../agent/wire/index.ts";
+import { asList, isObject } from "../../base/index.ts";
 import { type ApiDefinition, loadApiDefinition } from "../../proto/api-definition.ts";
 import { readingSocket } from "../../proto/socket-owners.ts";
 import { type CtlError, failed, refused, refusedBy, unreachable } from "../ctl-error.ts";
@@ -156,7 +158,7 @@ export async function connectAgent(
         cibVersion: String(reply["cibVersion"]),
         notes: texts(reply["notes"]),
         savedOn: texts(reply["savedOn"]),
-        decisions: list(reply["decisions"]).map(decodeDecision),
+        decisions: asList(reply["decisions"]).map(decodeDecision),
         input: decodeSchedulerInput(reply["schedulerInputJson"]),
         forecast: decodeForecast(reply["forecast"]),
       };
@@ -168,7 +170,7 @@ export async function connectAgent(
     },
     readFiles: async (node, names) => {
       const reply = await calls.unary("ReadFiles", { node, names }, CHANGE_TIMEOUT_MS);
-      return list(reply["files"]).filter(isShownFile);
+      return asList(reply["files"]).filter(isShownFile);
     },
     inspectNow: async (node) => {
       await calls.unary("InspectNow", { node }, CHANGE_TIMEOUT_MS);
@@ -184,11 +186,14 @@ export async function connectAgent(
     },
     listEvents: async (node, sinceMs, after) => {
       const reply = await calls.unary("ListEvents", { node, sinceMs, after }, CHANGE_TIMEOUT_MS);
-      return { events: list(reply["events"]).filter(isEvent), hasMore: reply["hasMore"] === true };
+      return {
+        events: asList(reply["events"]).filter(isEvent),
+        hasMore: reply["hasMore"] === true,
+      };
     },
     testAlerts: async (id) => {
       const reply = await calls.unary("TestAlerts", { id, ...person }, LONG_TIMEOUT_MS);
-      return list(reply["tests"]).filter(isAlertTest);
+      return asList(reply["tests"]).filter(isAlertTest);
     },
     watchStatus: (show, signal) => calls.watch(show, signal),
     close: () => calls.close(),
@@ -302,22 +307,18 @@ function protocolMetadata(): Metadata {
   return metadata;
 }
 
-function list(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
 function texts(value: unknown): readonly string[] {
-  return list(value).map((each) => String(each));
+  return asList(value).map((each) => String(each));
 }
 
 function isEvent(value: unknown): value is ClusterEvent {
-  return typeof value === "object" && value !== null && "code" in value && "fields" in value;
+  return isObject(value) && "code" in value && "fields" in value;
 }
 
 function isAlertTest(value: unknown): value is AlertTest {
-  return typeof value === "object" && value !== null && "to" in value && "said" in value;
+  return isObject(value) && "to" in value && "said" in value;
 }
 
 function isShownFile(value: unknown): value is ShownFile {
-  return typeof value === "object" && value !== null && "text" in value && "problem" in value;
+  return isObject(value) && "text" in value && "problem" in value;
 }

@@ -1,17 +1,18 @@
 /** Turns the contents of the old files into those of cluster.yaml. */
+
 import {
   type ClusterConfig,
   PROFILE_TOKEN_MS,
   type Problem,
 } from "../../agent/core/model/index.ts";
 import {
-  addressFamily,
   CLUSTER_LIMITS,
   type ClusterFile,
   isClusterName,
   parseClusterFile,
   quorumTimeoutDefaultMs,
 } from "../../agent/wire/index.ts";
+import { addressFamily } from "../../base/index.ts";
 import { badOldConfig, type ImportLines, type OldCluster, type OldNode } from "./old-cluster.ts";
 
 /** A node with its new name, and an address or host name for each link. */

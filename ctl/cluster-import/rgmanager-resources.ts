@@ -1,6 +1,7 @@
 /** Translates the rgmanager resources (RHEL 6) that have an agent here: ip, script, apache. */
+
 import type { NameValues, ResourceAgentName } from "../../agent/core/model/index.ts";
-import { addressFamily } from "../../agent/wire/index.ts";
+import { addressFamily } from "../../base/index.ts";
 import { NO_EQUIVALENT, showPair, UNKNOWN } from "./old-cluster.ts";
 
 /** One resource of a service, with the attributes of both its reference and its definition. */

@@ -7,14 +7,8 @@ import { join } from "node:path";
 import { parseCib } from "../../agent/core/configuration/index.ts";
 import type { Finding } from "../../agent/core/model/index.ts";
 import { type ClusterConfig, listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
-import {
-  addressFamily,
-  CLUSTER_LIMITS,
-  canonicalAddress,
-  findLocalNode,
-  isMulticast,
-} from "../../agent/wire/index.ts";
-import { digestText } from "../../base/index.ts";
+import { CLUSTER_LIMITS, findLocalNode } from "../../agent/wire/index.ts";
+import { addressFamily, canonicalAddress, digestText, isMulticast } from "../../base/index.ts";
 import { refused } from "../ctl-error.ts";
 import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-texts.ts";
 import { resolveNodes } from "../host/resolve-nodes.ts";

@@ -1,9 +1,10 @@
 /** The sockets and the clock of a meeting with the `lbctl doctor` of the other host. */
+
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import { addressFamily, canonicalAddress } from "../../agent/wire/index.ts";
+import { addressFamily, canonicalAddress } from "../../base/index.ts";
 import { CtlError, EXIT, refused, systemCode } from "../ctl-error.ts";
 import { readText } from "./doctor-facts.ts";
 import type { HostReport } from "./doctor-finding.ts";

@@ -1,4 +1,5 @@
 /** The two files of this host's cluster: reading, and writing them whole or not at all. */
+
 import { randomBytes } from "node:crypto";
 import {
   chmodSync,
@@ -22,16 +23,14 @@ import {
   type Authkeys,
   CLUSTER_FILE_NAMES,
   type ClusterTexts,
-  canonicalAddress,
   encodeAuthkeys,
   findLocalNode,
   type HostIdentity,
-  isHostAddress,
   parseAuthkeys,
   parseClusterFile,
   readYaml,
 } from "../../agent/wire/index.ts";
-import { messageOf } from "../../base/index.ts";
+import { canonicalAddress, isHostAddress, messageOf } from "../../base/index.ts";
 import { failed, refused, refusedBy, systemCode, systemFailure } from "../ctl-error.ts";
 
 const CONFIG_MODE = 0o644;

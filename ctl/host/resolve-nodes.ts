@@ -1,5 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { addressFamily } from "../../agent/wire/index.ts";
+import { addressFamily } from "../../base/index.ts";
 import { refused, systemCode } from "../ctl-error.ts";
 import type { NamedNode } from "../parse/parse-setup.ts";
 

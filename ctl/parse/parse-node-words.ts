@@ -1,6 +1,8 @@
 /** Options about nodes: `--map OLD=NEW` and `--addr NODE=ADDRESS[,ADDRESS]`. */
+
 import type { NodeName } from "../../agent/core/model/index.ts";
-import { addressFamily, CLUSTER_LIMITS } from "../../agent/wire/index.ts";
+import { CLUSTER_LIMITS } from "../../agent/wire/index.ts";
+import { addressFamily } from "../../base/index.ts";
 import { refused } from "../ctl-error.ts";
 
 /** New names of nodes by the old ones. Throws for an incomplete pair and for a node named twice. */

@@ -1,12 +1,13 @@
 /** Parses the words of `lbctl cluster setup`, and builds the content of cluster.yaml. */
+
 import { type ClusterConfig, PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import {
-  addressFamily,
   CLUSTER_LIMITS,
   multicastGroupOf,
   parseClusterFile,
   quorumTimeoutDefaultMs,
 } from "../../agent/wire/index.ts";
+import { addressFamily } from "../../base/index.ts";
 import { badUsage, refused, refusedBy } from "../ctl-error.ts";
 import { parseChoice, parseWhole, parseYesNo } from "./parse-values.ts";
 

@@ -11,7 +11,7 @@ import {
 import { release, version } from "node:os";
 import { join } from "node:path";
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { messageOf } from "../../base/index.ts";
+import { asObject, messageOf } from "../../base/index.ts";
 import { systemCode } from "../ctl-error.ts";
 import { clusterFilePaths } from "../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../parameter-secrets.ts";
@@ -106,12 +106,7 @@ function copyLogs(from: string, folder: string, { sinceMs, untilMs }: Period): v
 /** The configuration on this disk, without its digests: they would allow guessing passwords. */
 async function writeCib(lib: string, folder: string): Promise<void> {
   const record: unknown = JSON.parse(readFileSync(join(lib, "cib.json"), "utf8"));
-  const isRecord = typeof record === "object" && record !== null && "content" in record;
-  const content = isRecord ? { ...asObject(record.content), lineage: undefined } : {};
+  const content = { ...asObject(asObject(record)["content"]), lineage: undefined };
   const shown = await hideParameterSecrets(content);
   writeFileSync(join(folder, "cib.json"), `${renderJson(shown)}\n`);
-}
-
-function asObject(value: unknown): object {
-  return typeof value === "object" && value !== null ? value : {};
 }

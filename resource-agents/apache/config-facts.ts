@@ -1,5 +1,7 @@
 /** The facts that decide whether a server could start and where it shows its status. */
+
 import { dirname, isAbsolute, join } from "node:path";
+import { groupBy } from "../../base/index.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
 import type { MemberGroup } from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
@@ -65,7 +67,7 @@ export function findConfigFacts(
 ): ConfigFacts {
   const absolute = (path: string): string => (isAbsolute(path) ? path : join(serverRoot, path));
   const isFile = (word: string): boolean => word !== "" && !/^(?:-|[a-z0-9]+:)/i.test(word);
-  const scopes = [...groupByVhost(directives).values()];
+  const scopes = [...groupBy(directives, (each) => vhostOf(each)?.id ?? "").values()];
   const certificates = modules.has("ssl_module") ? scopes.map(tlsOf(directives)) : [];
   const pairs = certificates.flatMap(({ pairs: each }) => each);
   return {
@@ -127,17 +129,6 @@ function folderOf(pattern: string): string {
 
 function vhostOf({ sections }: Directive): Section | null {
   return sections.find(({ name }) => name === "virtualhost") ?? null;
-}
-
-function groupByVhost(directives: readonly Directive[]): Map<string, Directive[]> {
-  const groups = new Map<string, Directive[]>();
-  for (const directive of directives) {
-    const id = vhostOf(directive)?.id ?? "";
-    const group = groups.get(id);
-    if (group === undefined) groups.set(id, [directive]);
-    else group.push(directive);
-  }
-  return groups;
 }
 
 /** Certificates and keys are inherited from the main server, independently of each other. */

@@ -2,9 +2,16 @@
 
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
-import { OCF_STATUS } from "../../base/index.ts";
-import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { failed, isRecord, parseInteger, SUCCEEDED, textParameter } from "../contract.ts";
+import { isObject, OCF_STATUS, parseJson } from "../../base/index.ts";
+import {
+  failed,
+  parseInteger,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+  textParameter,
+} from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import {
   checkStatePath,
@@ -129,20 +136,15 @@ async function readCpuTime(): Promise<CpuTime | string> {
 
 /** Null for a text that this agent did not write, or that was cut off. */
 function parseState(text: string): LoadState | null {
-  let found: unknown;
-  try {
-    found = JSON.parse(text);
-  } catch {
-    return null;
-  }
+  const found = parseJson(text);
   return isState(found) ? found : null;
 }
 
 function isState(value: unknown): value is LoadState {
-  if (!isRecord(value)) return false;
+  if (!isObject(value)) return false;
   const { time, colour, differsSinceSec } = value;
   const isTime =
-    isRecord(time) && typeof time["idle"] === "number" && typeof time["total"] === "number";
+    isObject(time) && typeof time["idle"] === "number" && typeof time["total"] === "number";
   const isSince = differsSinceSec === null || typeof differsSinceSec === "number";
   return isTime && isSince && typeof colour === "string" && COLOURS.includes(colour);
 }

@@ -1,11 +1,9 @@
-import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { messageOf } from "../../base/index.ts";
-import type { ReadinessFinding } from "../contract.ts";
-import { blocks, ONLY_SHOWS, warns } from "../contract.ts";
+import { codeOf, messageOf } from "../../base/index.ts";
+import { ONLY_SHOWS, blocks, type ReadinessFinding, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
-import { hasCode } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
+import { X509Certificate, createHash, createPrivateKey, createPublicKey } from "node:crypto";
+import { readFileSync } from "node:fs";
 
 const EXPIRY_WARNED_DAYS = 14;
 const DAY_MS = 86_400_000;
@@ -119,7 +117,7 @@ function remember<Facts>(
   } catch (error) {
     return {
       kind: "unreadable",
-      reason: hasCode(error, "ENOENT") ? "not found" : messageOf(error),
+      reason: codeOf(error) === "ENOENT" ? "not found" : messageOf(error),
     };
   }
   const result = parse(text);

@@ -1,10 +1,9 @@
+import { codeOf } from "../../base/index.ts";
+import { ONLY_SHOWS, type ReadinessFinding } from "../contract.ts";
+import { shellWord } from "./shell-word.ts";
 import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { ReadinessFinding } from "../contract.ts";
-import { ONLY_SHOWS } from "../contract.ts";
-import { hasCode } from "./read-files.ts";
-import { shellWord } from "./shell-word.ts";
 
 /** Free space below which a disk is full: a PID file has to fit. */
 const FREE_MIN_BYTES = 1024 * 1024;
@@ -67,7 +66,7 @@ async function explainFolder(folder: string): Promise<{ text: string; isFull?: t
   try {
     await access(await existingPart(folder), constants.W_OK);
   } catch (error) {
-    const isReadOnly = hasCode(error, "EROFS");
+    const isReadOnly = codeOf(error) === "EROFS";
     return { text: isReadOnly ? "on a file system that is read-only" : "cannot be written to" };
   }
   const space = await readDiskSpace(folder);

@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { statOf } from "./read-files.ts";
 
 /** Stamps of files and folders by path. A stamp changes whenever the content does. */
 export type FileStamps = ReadonlyMap<string, string | null>;
@@ -8,12 +8,8 @@ export type FileStamps = ReadonlyMap<string, string | null>;
  * missing or cannot be reached. It includes ctime, because a replacement may have an older mtime.
  */
 export function stampFile(path: string): string | null {
-  try {
-    const { ino, mtimeMs, ctimeMs, size } = statSync(path);
-    return `${ino} ${mtimeMs} ${ctimeMs} ${size}`;
-  } catch {
-    return null;
-  }
+  const stat = statOf(path);
+  return stat === null ? null : `${stat.ino} ${stat.mtimeMs} ${stat.ctimeMs} ${stat.size}`;
 }
 
 /** Stamps of several files and folders; links are followed. */
@@ -29,9 +25,6 @@ export function areUnchanged(stamps: FileStamps): boolean {
 
 /** True for a file or folder that has not changed since this time, or that is not there. */
 export function isOlder(path: string, atMs: number): boolean {
-  try {
-    return statSync(path).ctimeMs < atMs;
-  } catch {
-    return true;
-  }
+  const stat = statOf(path);
+  return stat === null || stat.ctimeMs < atMs;
 }

@@ -32,7 +32,7 @@ export {
 } from "./local-addresses.ts";
 export { readMemory } from "./memory.ts";
 export { plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
-export { hasCode, listFolder, readLink, readText } from "./read-files.ts";
+export { listFolder, readLink, readText, statOf } from "./read-files.ts";
 export { shellWord } from "./shell-word.ts";
 export { readListenRows, socketsOf } from "./socket-tables.ts";
 export {

@@ -1,10 +1,10 @@
 import { closeSync, existsSync, openSync, readdirSync, readlinkSync } from "node:fs";
 import { endianness } from "node:os";
-import type { ReadinessFinding } from "../contract.ts";
-import { blocks } from "../contract.ts";
+import { codeOf } from "../../base/index.ts";
+import { blocks, type ReadinessFinding } from "../contract.ts";
 import { overridePath } from "./cluster-units.ts";
 import { plainAddress, showHostPort } from "./plain-address.ts";
-import { hasCode, readText } from "./read-files.ts";
+import { readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
 import { readListenRows, socketsOf } from "./socket-tables.ts";
 
@@ -144,7 +144,7 @@ function isEnding({ pid }: SocketOwner): boolean {
     readlinkSync(`/proc/${pid}/exe`);
     return false;
   } catch (error) {
-    return hasCode(error, "ENOENT");
+    return codeOf(error) === "ENOENT";
   }
 }
 

@@ -1,5 +1,5 @@
 /** Reads of files that may be missing or unreadable, such as those of a process that has ended. */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
 
 /** The text of a file; "" when it cannot be read. */
 export function readText(path: string): string {
@@ -28,7 +28,11 @@ export function readLink(path: string): string | null {
   }
 }
 
-/** True for a system error with this code, such as `ENOENT`. */
-export function hasCode(error: unknown, code: string): boolean {
-  return error instanceof Error && "code" in error && error.code === code;
+/** Null for a path that leads nowhere, whatever the reason, such as a file in place of a folder. */
+export function statOf(path: string): Stats | null {
+  try {
+    return statSync(path);
+  } catch {
+    return null;
+  }
 }

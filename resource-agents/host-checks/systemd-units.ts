@@ -1,8 +1,7 @@
-import { lstatSync, statSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import type { ReadinessFinding } from "../contract.ts";
-import { warns } from "../contract.ts";
-import { listFolder, readLink } from "./read-files.ts";
+import { type ReadinessFinding, warns } from "../contract.ts";
+import { listFolder, readLink, statOf } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, highest priority first. */
 export const UNIT_FOLDERS = [
@@ -62,12 +61,7 @@ function readInitScriptState(unit: string, root: string): UnitState {
 
 /** True for a file that masks a unit or a drop-in: a link to /dev/null, or an empty one. */
 export function isMask(path: string): boolean {
-  if (readLink(path) === "/dev/null") return true;
-  try {
-    return statSync(path).size === 0;
-  } catch {
-    return false; // A dangling link is not a mask.
-  }
+  return readLink(path) === "/dev/null" || statOf(path)?.size === 0;
 }
 
 function isThere(path: string): boolean {

@@ -1,5 +1,5 @@
-import type { KernelAddress } from "../contract.ts";
-import { isRecord, parseJsonRecords } from "../contract.ts";
+import { isObject } from "../../base/index.ts";
+import { type KernelAddress, parseJsonRecords } from "../contract.ts";
 
 /** The kernel's number for a lifetime without end, in seconds. */
 const FOREVER_SECONDS = 4294967295;
@@ -20,7 +20,7 @@ export function parseShownNics(text: string): ShownNic[] | null {
     if (typeof name !== "string") return [];
     const flags = Array.isArray(nic["flags"]) ? nic["flags"] : [];
     const isUp = flags.includes("UP") && flags.includes("LOWER_UP");
-    const shown = Array.isArray(nic["addr_info"]) ? nic["addr_info"].filter(isRecord) : [];
+    const shown = Array.isArray(nic["addr_info"]) ? nic["addr_info"].filter(isObject) : [];
     return [{ name, isUp, addresses: shown.flatMap((address) => parseAddress(address, name)) }];
   });
 }

@@ -1,6 +1,7 @@
-import { closeSync, openSync, readSync, type Stats, statSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { OCF_STATUS } from "../../base/index.ts";
 import { failed, type ResourceAgentResult } from "../contract.ts";
+import { statOf } from "../host-checks/index.ts";
 
 /** A path with the name of its parameter. */
 export type NamedPath = readonly [name: string, path: string];
@@ -44,14 +45,5 @@ function isScript(path: string): boolean {
     return readSync(file, buffer, 0, 2, 0) === 2 && buffer.toString("latin1") === "#!";
   } finally {
     closeSync(file);
-  }
-}
-
-/** Null for a path that leads nowhere, whatever the reason, such as a file in place of a folder. */
-function statOf(path: string): Stats | null {
-  try {
-    return statSync(path);
-  } catch {
-    return null;
   }
 }

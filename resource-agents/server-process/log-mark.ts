@@ -1,4 +1,5 @@
-import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { statOf } from "../host-checks/index.ts";
 
 /** Limit on the new text that is read: a busy log may grow by more. */
 const ADDED_MAX_BYTES = 64 * 1024;
@@ -24,12 +25,8 @@ export interface LogMark {
  */
 export function markLog(path: string | null): LogMark | null {
   if (path === null) return null;
-  try {
-    const stat = statSync(path);
-    return stat.isFIFO() ? null : { path, inode: stat.ino, sizeBytes: stat.size };
-  } catch {
-    return { path, inode: 0, sizeBytes: 0 };
-  }
+  const stat = statOf(path);
+  return stat?.isFIFO() ? null : { path, inode: stat?.ino ?? 0, sizeBytes: stat?.size ?? 0 };
 }
 
 /** The text that was logged since the mark, at most its first 64 KiB; "": none, or not known. */

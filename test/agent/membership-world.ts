@@ -10,7 +10,8 @@ import {
   stepMembership,
 } from "../../agent/core/membership/index.ts";
 import type { Token, TokenFacts } from "../../agent/core/model/index.ts";
-import { assert, type Instant, nextRandom, type Random, seededRandom } from "../../base/index.ts";
+import { assert, type Instant } from "../../base/index.ts";
+import { nextRandom, type Random, seededRandom } from "../sim/random.ts";
 
 /** Facts of a healthy node. */
 export const WELL: TokenFacts = {

@@ -1,4 +1,4 @@
-import { nextRandom, type Random, seededRandom } from "../../base/index.ts";
+import { nextRandom, type Random, seededRandom } from "../sim/random.ts";
 
 /** One fault of a sequence: what, when, where and for how long. */
 export interface Strike {

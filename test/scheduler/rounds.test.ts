@@ -15,7 +15,7 @@ import {
   type Transition,
 } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
-import { nextRandom, type Random, seededRandom } from "../../base/index.ts";
+import { nextRandom, type Random, seededRandom } from "../sim/random.ts";
 import { buildInput, CASE_NOW, type WrittenCase } from "./golden-case.ts";
 
 // Random two-node clusters are planned, the plan is carried out in a copy of the state, and so on

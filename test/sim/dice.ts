@@ -1,4 +1,5 @@
-import { digestText, nextRandom, type Random, seededRandom } from "../../base/index.ts";
+import { digestText } from "../../base/index.ts";
+import { nextRandom, type Random, seededRandom } from "./random.ts";
 
 /** Chance from a seed: the same seed gives the same throws. */
 export class Dice {

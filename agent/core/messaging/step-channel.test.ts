@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { nextRandom, type Random, seededRandom } from "../../../test/sim/random.ts";
 
-import { nextRandom, type Random, seededRandom } from "../../../base/index.ts";
 import type { MessagePacket } from "../model/index.ts";
 import {
   type Channel,

@@ -1,4 +1,5 @@
 /** Orders with which `lbctl drill` tries a failover on a pair in production. */
+import { parseJson } from "../../../base/index.ts";
 import { hasShape } from "./configuration/check-shape.ts";
 import { choice, INTEGER, kind, oneOf, TEXT, VALUES, type ValueOf } from "./configuration/shape.ts";
 
@@ -44,10 +45,6 @@ export type DrillProgress = "open" | "returning" | "over";
 
 /** Parses an order from JSON; null: it is invalid, or from a newer release. */
 export function parseDrillOrder(text: string): DrillOrder | null {
-  try {
-    const order: unknown = JSON.parse(text);
-    return hasShape(DRILL_ORDER, order) ? order : null;
-  } catch {
-    return null;
-  }
+  const order = parseJson(text);
+  return hasShape(DRILL_ORDER, order) ? order : null;
 }

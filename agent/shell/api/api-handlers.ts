@@ -8,7 +8,7 @@ import {
   type sendUnaryData,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { OCF_STATUS } from "../../../base/index.ts";
+import { asList, OCF_STATUS } from "../../../base/index.ts";
 import type { MessageCodec } from "../../../proto/message-source.ts";
 import { CHANGING_GROUP } from "../../../proto/socket-owners.ts";
 import {
@@ -45,7 +45,7 @@ import type { ApiServerParts } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 import { checkResourceChanges } from "./check-resource.ts";
 import { checkWithResourceAgents } from "./check-with-agents.ts";
-import { isReading, listOf } from "./reading-calls.ts";
+import { isReading } from "./reading-calls.ts";
 import type { Refusals } from "./refusals.ts";
 import type { StatusWatch } from "./status-watch.ts";
 
@@ -218,7 +218,7 @@ async function isActive(
 }
 
 async function apply(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
-  const list = listOf(message["changes"]);
+  const list = asList(message["changes"]);
   if (list.length > CHANGES_MAX)
     return failedWith(`${list.length} changes, at most ${CHANGES_MAX}`);
   const changes = list.map(decodeChange);
@@ -271,7 +271,7 @@ async function runCommand(message: ApiMessage, parts: ApiServerParts): Promise<A
 }
 
 async function readFiles(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
-  const given = listOf(message["names"]);
+  const given = asList(message["names"]);
   if (given.length > FILES_MAX) return failedWith(`${given.length} files, at most ${FILES_MAX}`);
   const names = given.map(textOf);
   const reply = await parts.handle({ kind: "readFiles", node: textOf(message["node"]), names });

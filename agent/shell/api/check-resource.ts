@@ -3,7 +3,7 @@
  * whether the parameters are the agent's, and what the agent itself says of them here.
  */
 
-import { HIDDEN, secretValues, shownValue } from "../../../base/index.ts";
+import { HIDDEN, isSameAddress, secretValues, shownValue } from "../../../base/index.ts";
 import {
   parseInteger,
   parseOcfBoolean,
@@ -22,7 +22,6 @@ import {
   type ResourceAgentName,
   renderResourceAgentName,
 } from "../../core/model/index.ts";
-import { canonicalAddress } from "../../wire/index.ts";
 import {
   metadataName,
   type ResourceAgentCatalogue,
@@ -155,7 +154,7 @@ async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promis
   if (typeof agent === "string") return unchecked;
   const parameters = assign(found.parameters, change.parameters);
   const { id, agent: agentName, parameters: former } = found;
-  const starts = !isSameValue(parameters["ip"] ?? "", former["ip"] ?? "");
+  const starts = !isSameAddress(parameters["ip"] ?? "", former["ip"] ?? "");
   const proposal = { id, agent: agentName, parameters, changed: change.parameters, starts };
   return { change, ...(await checkProposal(agent, proposal, check)) };
 }
@@ -227,7 +226,7 @@ async function checkNotOfNode(
 ): Promise<readonly Problem[]> {
   const ip = changed["ip"] ?? "";
   const ofNodes = ip === "" ? [] : await readNodeAddresses();
-  if (!ofNodes.some((address) => isSameValue(address, ip))) return [];
+  if (!ofNodes.some((address) => isSameAddress(address, ip))) return [];
   const expected = "is a node's own address; choose one that no host has (--force accepts it)";
   const found = `parameter "ip" "${ip.slice(0, 80)}"`;
   return [{ code: "parameter-in-use", path: `resource "${id}"`, found, expected }];
@@ -325,7 +324,7 @@ async function checkUnique(
       ({ name, isUnique, uniqueGroup }) => isUnique && (uniqueGroup ?? name) === group,
     );
     const isSame = (other: NameValues): boolean =>
-      members.every(({ name }) => isSameValue(other[name] ?? "", parameters[name] ?? ""));
+      members.every(({ name }) => isSameAddress(other[name] ?? "", parameters[name] ?? ""));
     const owner = others.find((other) => isSame(other.parameters));
     if (owner === undefined) return [];
     const expected = `is already used by resource "${owner.id}" (--force accepts it anyway)`;
@@ -336,11 +335,6 @@ async function checkUnique(
     const text = `parameter ${found.join(", ")}`;
     return [{ code: "parameter-in-use", path: `resource "${id}"`, found: text, expected }];
   });
-}
-
-/** An IPv6 address has many spellings. */
-function isSameValue(a: string, b: string): boolean {
-  return canonicalAddress(a) === canonicalAddress(b);
 }
 
 function unknownParameter(agent: ResourceAgent, path: string, name: string): Problem {

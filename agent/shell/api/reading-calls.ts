@@ -2,6 +2,7 @@
  * The calls that a client on the socket for readers may make. All others are refused there, and
  * logged.
  */
+import { asList } from "../../../base/index.ts";
 import { isForResourceAgents, parseReportPart } from "../../core/model/index.ts";
 import { type ApiMessage, decodeChange } from "../../wire/index.ts";
 
@@ -15,11 +16,11 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   WatchStatus: "read",
   GetCib: "read",
   Apply: ({ isDryRun, changes }) =>
-    isDryRun === true && listOf(changes).every(asksNoResourceAgent) ? "read" : "change",
+    isDryRun === true && asList(changes).every(asksNoResourceAgent) ? "read" : "change",
   RunCommand: "change",
   // World-readable files only. A report holds logs and state, and is for root.
   ReadFiles: ({ names }) =>
-    listOf(names).some((name) => parseReportPart(String(name)) !== null) ? "change" : "read",
+    asList(names).some((name) => parseReportPart(String(name)) !== null) ? "change" : "read",
   // Runs the agents' own checks of what is configured, as the cluster does every half minute.
   InspectNow: "read",
   Drill: "change",
@@ -29,11 +30,6 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   ListEvents: "read",
   TestAlerts: "change",
 };
-
-/** A repeated field of a message; anything else counts as empty. */
-export function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
 
 /** A dry run of any other change makes agents run, as root, whatever its parameters name. */
 function asksNoResourceAgent(message: unknown): boolean {

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { digestText } from "../../../base/index.ts";
+import { codeOf, digestText } from "../../../base/index.ts";
 import type { ClusterConfig, Problem } from "../../core/model/index.ts";
 import {
   type Authkeys,
@@ -13,7 +13,7 @@ import {
   parseClusterFile,
   readYaml,
 } from "../../wire/index.ts";
-import { codeOf, listOwnAddresses } from "../host/index.ts";
+import { listOwnAddresses } from "../host/index.ts";
 
 /** A larger file cannot be a cluster.yaml. */
 const FILE_MAX_BYTES = 64 * 1024;

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, unlinkSync } from "node:fs";
 import { link, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../../base/index.ts";
+import { asObject, codeOf, messageOf } from "../../../base/index.ts";
 import {
   type CibNotes,
   NO_NOTES,
@@ -22,7 +22,6 @@ import {
   sealCopy,
   sealRecord,
 } from "../../wire/index.ts";
-import { codeOf } from "../host/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { createFile, replaceFile, TEMPORARY_SUFFIX } from "./durable-files.ts";
 import { type CibOnDisk, moveAside, readCibFiles } from "./read-cib.ts";
@@ -285,9 +284,7 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   }
   const opened = openRecord(RING_KIND, text);
   if (opened.kind === "bad") return { kind: "damaged", problem: `${RING_FILE}: ${opened.problem}` };
-  const { content } = opened;
-  const hasSeq = typeof content === "object" && content !== null && "seq" in content;
-  const seq = hasSeq ? content.seq : null;
+  const { seq } = asObject(opened.content);
   if (typeof seq === "number" && Number.isSafeInteger(seq)) return { kind: "found", seq };
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
 }

@@ -1,6 +1,6 @@
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { codeOf } from "../host/index.ts";
+import { codeOf } from "../../../base/index.ts";
 
 /** Suffix of files that are being written; after a crash they are leftovers. */
 export const TEMPORARY_SUFFIX = ".writing";

@@ -1,8 +1,7 @@
 import { linkSync, readdirSync, readFileSync, statSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../../base/index.ts";
+import { codeOf, messageOf } from "../../../base/index.ts";
 import { CIB_FILE, GENERATIONS_MAX, generationName, openCib } from "../../wire/index.ts";
-import { codeOf } from "../host/index.ts";
 
 const DAMAGED_MAX = 1000;
 

@@ -1,4 +1,5 @@
 import { isIPv6 } from "node:net";
+import { canonicalAddress } from "../../../base/index.ts";
 
 import type {
   AddressPlace,
@@ -8,7 +9,6 @@ import type {
 } from "../../core/model/index.ts";
 import type { KernelAddresses, KernelTalk } from "../../ports/index.ts";
 import type { IpAnswer, IpBatch } from "./lease-batch.ts";
-import { canonicalAddress } from "./same-address.ts";
 
 /** The addresses of this host, changed and read through one long-lived `ip`. */
 export function openKernelAddresses(batch: Pick<IpBatch, "run">): KernelAddresses {

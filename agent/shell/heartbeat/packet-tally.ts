@@ -1,3 +1,4 @@
+import { canonicalAddress } from "../../../base/index.ts";
 import type {
   HeartbeatReport,
   PacketCounters,
@@ -5,7 +6,6 @@ import type {
   RefusedPackets,
 } from "../../core/model/index.ts";
 import { PROTOCOL_VERSIONS, type RefusalCause } from "../../wire/index.ts";
-import { canonicalAddress } from "./same-address.ts";
 
 /** The counters of a healthy link are reported only once in this many calls. */
 const QUIET_COUNTERS_TIMES = 5;

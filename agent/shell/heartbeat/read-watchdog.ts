@@ -1,5 +1,6 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { readText } from "../../../resource-agents/host-checks/read-files.ts";
 import type { WatchdogFacts } from "../../core/model/index.ts";
 
 const DEVICES = "/dev";
@@ -44,9 +45,5 @@ function factsFolderOf(device: string): string {
 
 /** "" if the kernel does not provide it, as older ones do not. */
 function readFact(folder: string, name: string): string {
-  try {
-    return readFileSync(join(folder, name), "utf8").trim();
-  } catch {
-    return "";
-  }
+  return readText(join(folder, name)).trim();
 }

@@ -1,8 +1,7 @@
 import { createSocket, type Socket, type SocketOptions } from "node:dgram";
 import { isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
-
-import { isSameAddress } from "./same-address.ts";
+import { isSameAddress } from "../../../base/index.ts";
 
 /** One link: the local address and the peer's. */
 export interface LinkAddresses {

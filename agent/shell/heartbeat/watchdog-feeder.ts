@@ -1,10 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
-import { messageOf } from "../../../base/index.ts";
+import { codeOf, messageOf } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import type { WatchdogConfig, WatchdogFacts } from "../../core/model/index.ts";
 import type { Watchdog } from "../../ports/index.ts";
-import { codeOf } from "../host/index.ts";
 import { isDevice, readWatchdog } from "./read-watchdog.ts";
 
 const FEEDING = "1";

@@ -1,15 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import {
-  closeSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeSync,
-} from "node:fs";
+import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { listFolder, readText } from "../../../resource-agents/host-checks/read-files.ts";
 import { makeUrgent } from "../../../resource-agents/index.ts";
 
 /** The helper dies with the thread that started it, so a killed agent leaves none behind. */
@@ -85,12 +78,8 @@ function openNamelessFile(): number {
 }
 
 function holdsPidfd(holder: number | undefined, pid: number): boolean {
-  try {
-    return readdirSync(`/proc/${holder}/fdinfo`).some((fd) => {
-      const text = readFileSync(`/proc/${holder}/fdinfo/${fd}`, "utf8");
-      return Number(/^Pid:\s+(\d+)$/m.exec(text)?.[1]) === pid;
-    });
-  } catch {
-    return false; // It has just ended, which is reported.
-  }
+  const folder = `/proc/${holder}/fdinfo`;
+  return listFolder(folder).some(
+    (fd) => Number(/^Pid:\s+(\d+)$/m.exec(readText(`${folder}/${fd}`))?.[1]) === pid,
+  );
 }

@@ -1,7 +1,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
+import { codeOf } from "../../../base/index.ts";
 
 import { untilBeatMs } from "../clock/index.ts";
-import { codeOf } from "../host/index.ts";
 import { ProcessWaiter } from "./process-waiter.ts";
 
 /** Poll interval while any process lacks a confirmed waiter. */

@@ -1,2 +1,1 @@
-export { codeOf } from "./error-code.ts";
 export { childrenOf, listOwnAddresses } from "./host-lists.ts";

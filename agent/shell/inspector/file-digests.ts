@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
-import { messageOf } from "../../../base/index.ts";
-import { codeOf } from "../host/index.ts";
+import { codeOf, messageOf } from "../../../base/index.ts";
 
 const DIGESTED_MAX_BYTES = 8 * 1024 * 1024;
 const REMEMBERED_MAX = 5000;

@@ -1,4 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
+import { codeOf } from "../../../base/index.ts";
 import {
   DOCTOR_FILE,
   parseEventsFile,
@@ -6,7 +7,6 @@ import {
   type ShownFile,
 } from "../../core/model/index.ts";
 import type { FileReader } from "../../ports/index.ts";
-import { codeOf } from "../host/index.ts";
 import type { ReadReportPart } from "../reports/index.ts";
 
 const SHOWN_MAX_BYTES = 64 * 1024;

@@ -3,6 +3,7 @@
  * those after the last one it has, and the other one answers as soon as there are any: each event
  * is here a moment after it was written there, and an idle pair exchanges one question a minute.
  */
+import { asObject, parseJson } from "../../../base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -12,7 +13,7 @@ import {
   type NodeName,
   type ShownFile,
 } from "../../core/model/index.ts";
-import { asObject, decodeEvent, encodeEvent, parseJson } from "../../wire/index.ts";
+import { decodeEvent, encodeEvent } from "../../wire/index.ts";
 import type { Journal } from "./journal.ts";
 
 /** Time for which a question waits for an event: less than the asking node waits for an answer. */

@@ -3,10 +3,9 @@ import { Socket } from "node:net";
 import { basename, dirname } from "node:path";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-
 import { createLogger, format, type Logger, transports } from "winston";
+import { asObject, visibleText } from "../../../base/index.ts";
 
-import { visibleText } from "../../../base/index.ts";
 import type { EventName, LogEvent, LogLevel, WriteLog } from "./event-names.ts";
 import { RateLimit, WINDOW_MS } from "./rate-limit.ts";
 import { redactFields } from "./redact-fields.ts";
@@ -215,10 +214,6 @@ function lineFormat(hasPriority: boolean): ReturnType<typeof format.printf> {
     const known = level === "error" || level === "warning" ? level : "info";
     return hasPriority ? `<${PRIORITIES[known]}>${line}` : line;
   });
-}
-
-function asObject(value: unknown): object {
-  return typeof value === "object" && value !== null ? value : {};
 }
 
 /**

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
+import { codeOf } from "../../../base/index.ts";
 import type { WitnessAnswer, WitnessConfig } from "../../core/model/index.ts";
 import type { WitnessStore } from "../../ports/index.ts";
 import {
@@ -9,7 +10,6 @@ import {
   readEtcdToken,
   type WitnessKeys,
 } from "../../wire/index.ts";
-import { codeOf } from "../host/index.ts";
 
 /** Answers are a few hundred bytes; a server that sends more is not etcd. */
 const ANSWER_BYTES_MAX = 64 * 1024;

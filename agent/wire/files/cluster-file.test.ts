@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { suite, test } from "mocha";
+import { addressFamily, canonicalAddress, isMulticast } from "../../../base/index.ts";
 import type { ClusterConfig } from "../../core/model/index.ts";
 import { encodeClusterFile, multicastGroupOf, parseClusterFile } from "./cluster-file.ts";
-import { addressFamily, canonicalAddress, isMulticast } from "./ip-address.ts";
 import { encodeJoinToken, parseJoinToken } from "./join-token.ts";
 import { findLocalNode } from "./local-node.ts";
 

@@ -5,6 +5,14 @@
 
 import { createHash } from "node:crypto";
 import {
+  addressFamily,
+  asList,
+  asObject,
+  canonicalAddress,
+  isHostAddress,
+  isMulticast,
+} from "../../../base/index.ts";
+import {
   type ClusterConfig,
   type ClusterNode,
   PROFILE_TOKEN_MS,
@@ -12,9 +20,7 @@ import {
   type QuorumConfig,
   TOKEN_TIMEOUT_MIN_MS,
 } from "../../core/model/index.ts";
-import { asList, asObject } from "../unknown-values.ts";
 import { FileCheck, showFound } from "./file-check.ts";
-import { addressFamily, canonicalAddress, isHostAddress, isMulticast } from "./ip-address.ts";
 import { DEVICE_FIELDS, parseDevice, renderDevice } from "./quorum-device.ts";
 import { parseWatchdog, renderWatchdog, WATCHDOG_FIELDS } from "./watchdog-section.ts";
 

@@ -1,7 +1,7 @@
 /** Events as lines of JSON: on the disk, and on their way to the other node. */
 
+import { asObject, parseJson } from "../../../base/index.ts";
 import type { ClusterEvent } from "../../core/model/index.ts";
-import { asObject, parseJson } from "../unknown-values.ts";
 
 /** The event as one line, without a line feed. */
 export function encodeEvent(event: ClusterEvent): string {

@@ -8,8 +8,8 @@
 
 import { createHash } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { asList, parseJson } from "../../../base/index.ts";
 import type { Problem } from "../../core/model/index.ts";
-import { asList, parseJson } from "../unknown-values.ts";
 import { encodeAuthkeys, parseAuthkeys } from "./authkey-file.ts";
 import { JOIN_TOKEN_DICTIONARY } from "./join-token-dictionary.ts";
 

@@ -1,5 +1,5 @@
+import { canonicalAddress } from "../../../base/index.ts";
 import type { ClusterConfig, ClusterNode, Problem } from "../../core/model/index.ts";
-import { canonicalAddress } from "./ip-address.ts";
 
 /** The name and the addresses of a host. */
 export interface HostIdentity {

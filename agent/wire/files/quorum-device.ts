@@ -1,8 +1,7 @@
 /** The witness in `cluster.yaml`: `quorum.device`, in the words of `lbctl quorum device add`. */
-import { canonicalJson, digestText } from "../../../base/index.ts";
+import { addressFamily, canonicalJson, digestText } from "../../../base/index.ts";
 import type { ClusterConfig, Problem, WitnessConfig } from "../../core/model/index.ts";
 import { FileCheck } from "./file-check.ts";
-import { addressFamily } from "./ip-address.ts";
 
 /** The allowed fields of `quorum.device`. */
 export const DEVICE_FIELDS = [

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { canonicalJson } from "../../../base/index.ts";
-import { asObject, parseJson } from "../unknown-values.ts";
+import { asObject, canonicalJson, parseJson } from "../../../base/index.ts";
 
 /** Version of the envelope; a file with another version is not read. */
 const FORMAT_VERSION = 1;

@@ -1,5 +1,5 @@
+import { asObject, parseJson } from "../../../base/index.ts";
 import type { HeartbeatCommand, HeartbeatReport } from "../../core/model/index.ts";
-import { asObject, parseJson } from "../unknown-values.ts";
 
 /** Longest line between the agent and its heartbeat process, in characters. */
 export const HEARTBEAT_LINE_MAX = 65_536;

@@ -1,5 +1,7 @@
 /** Numbers and times as Pacemaker writes them. */
+
 import { INFINITY_SCORE } from "../../../agent/core/model/index.ts";
+import { isRealDay, parseTimeS } from "../../../base/index.ts";
 
 const UNITS_MS: readonly (readonly [prefix: string, factor: number])[] = [
   ["ms", 1],
@@ -21,15 +23,13 @@ const ISO_UNITS_MS: Readonly<Record<string, number>> = {
 // Calendar, ordinal or week date; a time of day; an offset.
 const DATE = new RegExp(
   [
-    /^(\d{4})(?:-?(\d{2})-?(\d{2})|-?(\d{3})|-?W(\d{2})-?(\d))/,
+    /^(\d{4}-?(?:\d{2}-?\d{2}|\d{3}|W\d{2}-?\d))/,
     /(?:[T ]+(\d{2}):?(\d{2})(?::?(\d{2}))?(?:[.,]\d+)?)?/,
     /\s*(Z|[+-]\d{2}(?::?\d{2})?)?$/,
   ]
     .map(({ source }) => source)
     .join(""),
 );
-
-const DAY_MS = 86_400_000;
 
 /** The end of the year 9999, the last that ISO 8601 writes with four digits. */
 const TIME_MAX_MS = Date.UTC(10_000, 0, 1) - 1;
@@ -61,44 +61,17 @@ export function readIntervalText(text: string): number | null {
  */
 export function readTimeText(text: string): number | null {
   if (/^\d{9,}$/.test(text)) return asTime(Number(text) * 1000);
-  const found = DATE.exec(text.trim());
-  if (found === null) return null;
-  const [, year = "", month, day, ordinal, week, weekday] = found;
-  const [hours = "0", minutes = "0", seconds = "0"] = found.slice(7, 10);
-  const isClock = Number(minutes) < 60 && Number(seconds) < 60;
-  const timeMs = (Number(hours) * 60 + Number(minutes)) * 60_000 + Number(seconds) * 1000;
-  const dayMs =
-    month !== undefined && day !== undefined
-      ? readDay(Number(year), Number(month), Number(day))
-      : ordinal !== undefined
-        ? readOrdinal(Number(year), Number(ordinal))
-        : readWeekday(Number(year), Number(week), Number(weekday));
+  const [, day = "", hours = "00", minutes = "00", seconds = "00", zone = ""] =
+    DATE.exec(text.trim()) ?? [];
+  const clock = `${hours}:${minutes}:${seconds}`;
   // 24:00 is the end of the day.
-  if (dayMs === null || !isClock || timeMs > DAY_MS) return null;
-  return asTime(dayMs + timeMs - offsetMs(found[10]));
+  if (!isRealDay(day) || minutes > "59" || seconds > "59" || clock > "24:00:00") return null;
+  return asTime((parseTimeS(`${day}T${clock}${zone}`) ?? Number.NaN) * 1000);
 }
 
 /** The same number when it is a valid time, from 1970 to 9999; otherwise null. */
 export function asTime(ms: number): number | null {
   return Number.isFinite(ms) && ms >= 0 && ms <= TIME_MAX_MS ? ms : null;
-}
-
-function readDay(year: number, month: number, day: number): number | null {
-  const ms = Date.UTC(year, month - 1, day);
-  const date = new Date(ms);
-  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? ms : null;
-}
-
-function readOrdinal(year: number, ordinal: number): number | null {
-  const start = Date.UTC(year, 0, 1);
-  const days = (Date.UTC(year + 1, 0, 1) - start) / DAY_MS;
-  return ordinal >= 1 && ordinal <= days ? start + (ordinal - 1) * DAY_MS : null;
-}
-
-function readWeekday(year: number, week: number, weekday: number): number | null {
-  if (week < 1 || weekday < 1 || weekday > 7) return null;
-  const ms = startOfWeekOne(year) + (week * 7 + weekday - 8) * DAY_MS;
-  return ms < startOfWeekOne(year + 1) ? ms : null;
 }
 
 /** Seconds since 1970 as milliseconds; 0 when they are missing or not a valid time. */
@@ -109,19 +82,6 @@ export function readSecondsAsMs(text: string | null): number {
 /** A whole number; 0 when the text is missing or not a whole number. */
 export function readWholeNumber(text: string | null): number {
   return text !== null && /^-?\d{1,15}$/.test(text) ? Number(text) : 0;
-}
-
-// The first week is the one that holds 4 January; weeks begin on Monday.
-function startOfWeekOne(year: number): number {
-  const fourth = Date.UTC(year, 0, 4);
-  return fourth - ((new Date(fourth).getUTCDay() + 6) % 7) * DAY_MS;
-}
-
-function offsetMs(zone: string | undefined): number {
-  const [, sign, hours, minutes] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone ?? "") ?? [];
-  if (hours === undefined) return 0;
-  const size = (Number(hours) * 60 + Number(minutes ?? 0)) * 60_000;
-  return sign === "-" ? -size : size;
 }
 
 // Years and months are refused: how long they are depends on the calendar.

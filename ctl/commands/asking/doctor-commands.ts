@@ -1,6 +1,8 @@
 /** `lbctl doctor`: examines both hosts, even before there is a cluster. */
+
 import type { Command } from "commander";
-import { addressFamily, CLUSTER_LIMITS, isMulticast } from "../../../agent/wire/index.ts";
+import { CLUSTER_LIMITS } from "../../../agent/wire/index.ts";
+import { addressFamily, isMulticast } from "../../../base/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
 import { CtlError, EXIT, refuseAll, refused, unreachable } from "../../ctl-error.ts";
 import type { ExaminedHost } from "../../doctor/examine-host.ts";

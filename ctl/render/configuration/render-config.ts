@@ -12,7 +12,7 @@ import {
   type Tag,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
-import { groupBy } from "../listing.ts";
+import { groupBy } from "../../../base/index.ts";
 import { indent, renderPairsOf, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
 import { renderAlerts } from "./render-alerts.ts";
 import { renderConstraints } from "./render-constraints.ts";

@@ -1,18 +1,19 @@
 /** Constraints as `pcs constraint` prints them; `withIds` as with `--full`. */
 
 import { optionWords, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
-import type {
-  Cib,
-  ColocationConstraint,
-  Constraint,
-  LocationConstraint,
-  LocationRule,
-  LocationRules,
-  OrderConstraint,
-  ResourceSet,
+import {
+  type Cib,
+  type ColocationConstraint,
+  type Constraint,
+  type LocationConstraint,
+  type LocationRule,
+  type LocationRules,
+  type OrderConstraint,
+  type ResourceSet,
+  renderScore,
 } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
-import { groupBy, titled } from "../listing.ts";
+import { groupBy } from "../../../base/index.ts";
+import { titled } from "../listing.ts";
 import { idMark, indent } from "./config-lines.ts";
 import { isExpired, renderLocationRule } from "./render-rule.ts";
 

@@ -35,6 +35,8 @@ suite("rules whose time is over", () => {
     ["no part can", rule("or", date("lt", PAST), date("in_range", PAST)), true],
     ["from a time on", rule("and", date("gt", PAST)), false],
     ["a rule within", rule("and", rule("or", date("lt", PAST))), true],
+    ["a week date", rule("and", date("lt", "2026-W02-1")), true],
+    ["an ordinal date", rule("and", date("lt", "2026-100")), true],
     ["without dates", rule("and", NODE), false],
   ];
   for (const [what, one, expected] of rows) {

@@ -1,7 +1,12 @@
 /** Rules as pcs lists them. */
 
-import type { Condition, LocationRule, Rule } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
+import {
+  type Condition,
+  type LocationRule,
+  type Rule,
+  renderScore,
+} from "../../../agent/core/model/index.ts";
+import { parseTimeS } from "../../../base/index.ts";
 import { renderCondition, renderFields } from "../../parse/rule-text.ts";
 
 /** The rule as lines of a listing, with its score when it has one. */
@@ -34,24 +39,14 @@ export function renderLocationRule(
   return [isExpired(rule, Date.now()) ? head.replace("Rule:", "Rule (expired):") : head, ...rest];
 }
 
-/**
- * Parses a time without loading the scheduler, which has the full parser. NaN for week dates and
- * ordinal dates.
- */
-function endMs(text: string): number {
-  if (/^\d{9,}$/.test(text)) return Number(text) * 1000;
-  const [day = "", time = "", zone = "Z"] = text.trim().split(/[T ]/);
-  const hasZone = /(?:Z|[+-]\d\d:?\d\d)$/.test(time);
-  return Date.parse(time === "" ? day : `${day}T${time}${hasZone ? "" : zone}`);
-}
-
 /** True when the rule's time is over, so that it can never hold again on any node. */
 export function isExpired({ combine, conditions }: Rule, nowMs: number): boolean {
   const isOver = (condition: Condition): boolean => {
     if (condition.kind === "rule") return isExpired(condition, nowMs);
     if (condition.kind !== "date") return false;
     const { operation, end } = condition;
-    return (operation === "lt" || operation === "in_range") && end !== null && endMs(end) < nowMs;
+    const endS = operation === "lt" || operation === "in_range" ? parseTimeS(end ?? "") : null;
+    return endS !== null && endS * 1000 < nowMs;
   };
   if (combine === "and") return conditions.some(isOver);
   return conditions.length > 0 && conditions.every(isOver);

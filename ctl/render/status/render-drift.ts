@@ -5,7 +5,8 @@ import type {
   DifferenceStatus,
   DriftStatus,
 } from "../../../agent/core/model/index.ts";
-import { counted, groupBy } from "../listing.ts";
+import { groupBy } from "../../../base/index.ts";
+import { counted } from "../listing.ts";
 import { renderWallTime } from "../wall-time.ts";
 import { renderAge } from "./render-readiness.ts";
 

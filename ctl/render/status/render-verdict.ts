@@ -12,9 +12,9 @@ import type {
   Interruption,
   ResourceStatus,
 } from "../../../agent/core/model/index.ts";
+import { groupBy } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderTime } from "../history/render-timeline.ts";
-import { groupBy } from "../listing.ts";
 import type { ShownLine } from "../shown-line.ts";
 import { findingsOf } from "./findings-of.ts";
 import { startedAtMs } from "./started-at.ts";

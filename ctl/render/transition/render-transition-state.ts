@@ -8,8 +8,9 @@ import {
   renderResourceAgentName,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import { groupBy } from "../../../base/index.ts";
 import type { Picture, PicturedResource } from "../../what-if/index.ts";
-import { groupBy, inParentheses } from "../listing.ts";
+import { inParentheses } from "../listing.ts";
 
 /** The lines of a picture, each with its indent. */
 export function renderPicture(cib: Cib, picture: Picture): readonly string[] {

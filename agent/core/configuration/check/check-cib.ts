@@ -1,4 +1,4 @@
-import { canonicalJson } from "../../../../base/index.ts";
+import { canonicalJson, groupBy } from "../../../../base/index.ts";
 import {
   type Cib,
   type CibNode,
@@ -103,10 +103,7 @@ function badSwitch(path: string, attribute: string, text: string): Problem {
 }
 
 function checkIds(cib: Cib): readonly Problem[] {
-  const bearers = new Map<string, UsedId[]>();
-  for (const used of listIds(cib)) {
-    bearers.set(used.id, [...(bearers.get(used.id) ?? []), used]);
-  }
+  const bearers = groupBy(listIds(cib), ({ id }) => id);
   const repeated = listRepeatedMistakes(cib);
   const own = [...bearers].filter(([id]) => !repeated.has(id));
   return own.flatMap(([id, all]) => [...checkIdSyntax(id), ...checkIdUse(id, all)]);

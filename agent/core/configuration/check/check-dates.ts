@@ -1,4 +1,5 @@
 /** Problems of dates, durations and fields of the calendar, in rules. */
+import { isRealDay } from "../../../../base/index.ts";
 import type { NameValues, Problem } from "../../model/index.ts";
 import { quote, renderNearNames } from "../near-names.ts";
 
@@ -36,7 +37,7 @@ export const DURATION_FIELDS: Readonly<Record<string, Bounds>> = {
 };
 
 // ISO 8601: calendar, ordinal and week dates, each with or without hyphens, then perhaps a time.
-const DATE = /^(\d{4})-?(?:(\d\d)-?(\d\d)|(\d{3})|W(\d\d)-?([1-7]))(?:[T ](.*))?$/;
+const DATE = /^(\d{4}-?(?:\d\d-?\d\d|\d{3}|W(\d\d)-?[1-7]))(?:[T ](.*))?$/;
 const TIME = /^(\d\d)(?::?(\d\d)(?::?(\d\d)(?:\.\d+)?)?)? ?(Z|[+-]\d\d(?::?\d\d)?)?$/;
 const RANGE = /^(\d{1,9})?(-)?(\d{1,9})?$/;
 
@@ -83,21 +84,10 @@ function isWithin(text: string, [min, max]: Bounds, mayBeRange: boolean): boolea
 }
 
 function isDate(text: string): boolean {
-  const [, year, month, day, yearDay, week, , time] = DATE.exec(text) ?? [];
-  if (year === undefined) return false;
-  if (time !== undefined && !isTime(time)) return false;
-  if (yearDay !== undefined) {
-    return Number(yearDay) >= 1 && Number(yearDay) <= (daysOf(Number(year), 2) === 29 ? 366 : 365);
-  }
-  if (week !== undefined) return Number(week) >= 1 && Number(week) <= 53;
-  const days = daysOf(Number(year), Number(month));
-  return Number(day) >= 1 && Number(day) <= days;
-}
-
-function daysOf(year: number, month: number): number {
-  if (month < 1 || month > 12) return 0;
-  if (month === 2) return (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0 ? 29 : 28;
-  return [4, 6, 9, 11].includes(month) ? 30 : 31;
+  const [, day, week, time] = DATE.exec(text) ?? [];
+  if (day === undefined || (time !== undefined && !isTime(time))) return false;
+  // Stored rules may name week 53 of any year.
+  return week === undefined ? isRealDay(day) : Number(week) >= 1 && Number(week) <= 53;
 }
 
 function isTime(text: string): boolean {

@@ -1,6 +1,11 @@
-import { assertNever, compareText } from "../../../../base/index.ts";
+import {
+  addDuration,
+  assertNever,
+  compareText,
+  matchesDateSpec,
+  parseTimeS,
+} from "../../../../base/index.ts";
 import type { Condition, NameValues, ResourceAgentName, Rule } from "../../model/index.ts";
-import { addDuration, matchesDateSpec, parseTimeS } from "./calendar.ts";
 import { compareVersions, readWhole } from "./scalars.ts";
 
 /** Facts that the conditions of a rule are checked against. Absent: unknown. */

@@ -1,4 +1,4 @@
-import { nextRandom, type Random, seededRandom } from "../../../../base/index.ts";
+import { nextRandom, type Random, seededRandom } from "../../../sim/random.ts";
 
 /** Chance from a seed: the same seed gives the same choices in the same order. */
 export class Dice {

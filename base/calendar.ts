@@ -1,7 +1,8 @@
-import type { DateSpec } from "../../model/index.ts";
-
 // Times here are seconds since 1970 in UTC. `Date` is kept out of the core, so the calendar is
 // counted by hand: the proleptic Gregorian one, in which ISO 8601 counts.
+
+/** Numbers or ranges, by the names of the fields of a calendar or a duration. */
+type DateSpec = Readonly<Record<string, string>>;
 
 const DAY_S = 86_400;
 /** Days before each month in a year without a leap day. */
@@ -11,8 +12,13 @@ const MONTH_STARTS = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365
 export function parseTimeS(text: string): number | null {
   if (/^\s*\d{9,}\s*$/.test(text)) return Number(text);
   const [, date = "", time = ""] = /^([^T\s]+)(?:[T\s]+(.*))?$/.exec(text.trim()) ?? [];
-  const [days, seconds] = [parseDays(date), time === "" ? 0 : parseTimeOfDay(time)];
+  const [days, seconds] = [parseDay(date)?.days ?? null, time === "" ? 0 : parseTimeOfDay(time)];
   return days === null || seconds === null ? null : days * DAY_S + seconds;
+}
+
+/** True when the calendar has this date. `parseTimeS` takes 30 February for a day in March. */
+export function isRealDay(date: string): boolean {
+  return parseDay(date)?.isReal === true;
 }
 
 /** One second of the calendar, field by field; weeks as ISO 8601 counts them, Monday is 1. */
@@ -60,18 +66,26 @@ function isInRange(range: string | undefined, value: number): boolean {
   return (!low || value >= Number(low)) && (!high || value <= Number(high));
 }
 
-function parseDays(text: string): number | null {
-  const week = /^(\d{4})-?W(\d{1,2})(?:-?(\d))?$/i.exec(text);
-  if (week !== null) {
-    const first = daysBefore(Number(week[1]), 1, 4);
-    return first - weekdayOf(first) + (Number(week[2]) - 1) * 7 + Number(week[3] ?? 1);
+function parseDay(text: string): { days: number; isReal: boolean } | null {
+  const year = Number(text.slice(0, 4));
+  const [, week, weekday = "1"] = /^\d{4}-?W(\d{1,2})(?:-?(\d))?$/i.exec(text) ?? [];
+  if (week !== undefined) {
+    const first = daysBefore(year, 1, 4);
+    const days = first - weekdayOf(first) + (Number(week) - 1) * 7 + Number(weekday);
+    const { weekyears, weekdays } = fieldsOf(days * DAY_S);
+    return { days, isReal: weekyears === year && weekdays === Number(weekday) };
   }
-  const ordinal = /^(\d{4})-?(\d{3})$/.exec(text);
-  if (ordinal !== null) return daysBefore(Number(ordinal[1]), 1, Number(ordinal[2]));
-  const date = /^(\d{4})-?(\d{2})(?:-?(\d{2}))?$/.exec(text);
+  const ordinal = /^\d{4}-?(\d{3})$/.exec(text);
+  if (ordinal !== null) {
+    const days = daysBefore(year, 1, Number(ordinal[1]));
+    return { days, isReal: dateOf(days).year === year };
+  }
+  const date = /^\d{4}-?(\d{2})(?:-?(\d{2}))?$/.exec(text);
   if (date === null) return null;
-  const [year, month, day] = [Number(date[1]), Number(date[2]), Number(date[3] ?? 1)];
-  return month >= 1 && month <= 12 && day >= 1 && day <= 31 ? daysBefore(year, month, day) : null;
+  const [month, day] = [Number(date[1]), Number(date[2] ?? 1)];
+  if (month < 1 || month > 12 || day < 1 || day > 31) return null;
+  const days = daysBefore(year, month, day);
+  return { days, isReal: dateOf(days).day === day };
 }
 
 function parseTimeOfDay(text: string): number | null {
