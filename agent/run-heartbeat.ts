@@ -34,7 +34,6 @@ const LEAVE_TIMEOUT_MS = 2000;
 /** The command that says which node this is, and in which cluster. */
 export type Configure = Extract<HeartbeatCommand, { readonly kind: "configure" }>;
 
-/** The parts that the running process talks to. */
 interface Running {
   readonly codec: TokenCodec;
   readonly incarnation: string;

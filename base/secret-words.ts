@@ -31,7 +31,6 @@ const SECRET_MIN_CHARACTERS = 4;
 /** The user and the password of a URL such as `http://me:word@host/`. */
 const IN_ADDRESS = /\/\/[^/@:\s]*:([^/@\s]+)@/g;
 
-/** Description of a parameter in an agent's metadata. */
 export interface DescribedParameter {
   readonly name: string;
   /** It is described as a password or the like, whatever its name. */

@@ -46,7 +46,6 @@ export function unreachable(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.unreachable, ...lines);
 }
 
-/** True for an error with the exit code `unreachable`. */
 export function isUnreachable(error: unknown): error is CtlError {
   return error instanceof CtlError && error.exitCode === EXIT.unreachable;
 }

@@ -41,7 +41,7 @@ function main(): void {
 
 async function ask(question: string): Promise<boolean> {
   const { askPerson } = await import("./terminal/ask-person.ts");
-  return askPerson(question, { input: process.stdin, output: process.stderr });
+  return askPerson(question, process.stdin, process.stderr);
 }
 
 async function run(session: Session): Promise<number> {

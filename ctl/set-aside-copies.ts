@@ -8,7 +8,6 @@ import { refused, systemCode, unreachable } from "./ctl-error.ts";
 
 /** One copy, and the changes for which it still matters. */
 export interface SetAsideCopy {
-  /** The name of its file. */
   readonly name: string;
   /** Null: the file is damaged. */
   readonly cib: Cib | null;
@@ -39,7 +38,6 @@ export function readCopies(
   });
 }
 
-/** Removes a copy permanently. */
 export function removeCopy(folder: string, { name }: SetAsideCopy): void {
   rmSync(join(folder, name), { force: true });
 }

@@ -3,14 +3,12 @@ import type { ApiCall, MessageCodec, MessageSource } from "./message-source.ts";
 import { API_NAMES } from "./proto-files.ts";
 import { loadMessages } from "./reflected-messages.ts";
 
-/** The API as the .proto files define it. */
 export interface ApiDefinition {
   /** The calls by name, as gRPC takes them. */
   readonly service: Readonly<Record<string, MethodDefinition<object, object>>>;
   readonly problemList: MessageCodec;
 }
 
-/** Loads the definition of the API. */
 export function loadApiDefinition(): ApiDefinition {
   const source = loadMessages();
   const methods = source.calls.map((call) => [call.name, defineCall(source, call)]);

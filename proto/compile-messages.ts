@@ -50,7 +50,6 @@ export function listTypes(namespace: protobuf.NamespaceBase): readonly protobuf.
   ]);
 }
 
-/** The name of a message as `codecOf` takes it. */
 export function fullNameOf(type: protobuf.Type): string {
   return type.fullName.replace(/^\./, "");
 }

@@ -26,7 +26,6 @@ export function loadMessages(): MessageSource {
   };
 }
 
-/** Reads the .proto files of this folder. */
 export function readProtoFiles(folder: string): protobuf.Root {
   const root = new protobuf.Root();
   root.resolvePath = (_origin, target) => join(folder, target);

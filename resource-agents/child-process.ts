@@ -68,7 +68,7 @@ export async function runCommand(
     // before they are closed.
     setTimeout(() => setImmediate(closePipes), DRAIN_MAX_MS).unref();
   });
-  const killing = killWhenDue(child, { signal, timeoutMs });
+  const killing = killWhenDue(child, signal, timeoutMs);
   const ended = await Promise.race([child, killing.hasFailed]);
   killing.stop();
   closePipes();
@@ -119,13 +119,8 @@ export function waitMs(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-interface Limits {
-  readonly signal: AbortSignal | undefined;
-  readonly timeoutMs: number | undefined;
-}
-
 /** Kills the child's group at its time limit or when it is aborted, whichever comes first. */
-function killWhenDue(child: Child, { signal, timeoutMs }: Limits) {
+function killWhenDue(child: Child, signal: AbortSignal | undefined, timeoutMs: number | undefined) {
   let wasKilled = false;
   let waiting: NodeJS.Timeout | undefined;
   let giveUp = (): void => {};

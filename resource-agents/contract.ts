@@ -3,7 +3,15 @@
  * module imports nothing of the daemon but `base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
-import { OCF_STATUS, isObject, oneLine, parseBoolean, parseJson, parseMs, type Obstacle } from "../base/index.ts";
+import {
+  isObject,
+  type Obstacle,
+  OCF_STATUS,
+  oneLine,
+  parseBoolean,
+  parseJson,
+  parseMs,
+} from "../base/index.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -318,7 +326,6 @@ export interface ResourceAgentContext {
   readonly runFolder: string;
 }
 
-/** Options of one child process. */
 export interface RunOptions {
   readonly timeoutMs?: number;
   readonly environment?: Readonly<Record<string, string>>;
@@ -379,7 +386,6 @@ export type ComparedItem =
       readonly value: string;
     };
 
-/** The function that performs one action of an agent. */
 export type ResourceAgentAction = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
 
 /** A resource agent: metadata and one function for each action. */

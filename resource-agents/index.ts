@@ -16,19 +16,30 @@ import { PING_AGENT } from "./ping/index.ts";
 import { SYS_INFO_AGENT } from "./sysinfo/index.ts";
 
 export { runCommand, waitMs } from "./child-process.ts";
-export type { FenceWish, ResourceAgentFolders } from "./external/index.ts";
-export { fenceNode, loadExternalResourceAgent } from "./external/index.ts";
-export { listOwnMacs } from "./host-checks/own-macs.ts";
-export type { KnownResourceAgents, ResourceAgentSummary } from "./known-agents.ts";
-export { isResourceAgentStandard, metadataName } from "./known-agents.ts";
+export {
+  type FenceWish,
+  fenceNode,
+  loadExternalResourceAgent,
+  type ResourceAgentFolders,
+} from "./external/index.ts";
+export { listOwnMacs } from "./host-checks/local-addresses.ts";
+export {
+  isResourceAgentStandard,
+  type KnownResourceAgents,
+  metadataName,
+  type ResourceAgentSummary,
+} from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
 export { nearestName, nearestResourceAgent } from "./nearest-name.ts";
-export type { Announcement } from "./network/announce-address.ts";
 export { announceAddress } from "./network/announce-address.ts";
 export { openAnnouncer } from "./network/announcer.ts";
 export { ipCommandTable } from "./network/ip-command.ts";
-export type { Neighbour, NeighbourTable } from "./network/neighbours.ts";
-export { parseNeighbours, whoHas } from "./network/neighbours.ts";
+export {
+  type Neighbour,
+  type NeighbourTable,
+  parseNeighbours,
+  whoHas,
+} from "./network/neighbours.ts";
 export { parseShownNics } from "./network/shown-nics.ts";
 export { makeUrgent } from "./network/urgent.ts";
 

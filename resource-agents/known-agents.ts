@@ -47,7 +47,6 @@ export interface KnownResourceAgents {
   find(name: string): Promise<ResourceAgent | string>;
 }
 
-/** Parts that `KnownResourceAgents` are made of. */
 export interface KnownResourceAgentParts {
   /** Built-in agents hide the host's agents of the same name. */
   readonly builtIn: readonly ResourceAgent[];
@@ -65,7 +64,6 @@ export function metadataName({ standard, provider, type }: ResourceAgentMetadata
   return [standard, provider, type].filter((part) => part !== "").join(":");
 }
 
-/** Opens the list of the agents that this release and this host have. */
 export function openKnownResourceAgents(parts: KnownResourceAgentParts): KnownResourceAgents {
   const { builtIn, run, folders } = parts;
   const ownOf = (name: string): ResourceAgent | undefined =>

@@ -14,7 +14,6 @@ import {
   textParameter,
 } from "./contract.ts";
 
-/** A state file, and what it holds. */
 export interface StateFile {
   readonly path: string;
   /** Its text, or a monitor's result when the file is missing or unreadable. */

@@ -1,5 +1,4 @@
 import { SaxesParser } from "saxes";
-import { repairXml } from "./repair-xml.ts";
 import type { XmlElement } from "./xml-element.ts";
 
 /** Deepest nesting of elements that is read. A CIB needs about ten. */
@@ -49,6 +48,26 @@ interface OpenElement extends XmlElement {
   readonly children: OpenElement[];
   text: string;
 }
+
+const FIRST_MARKUP = /<[?!a-zA-Z]/;
+
+/** CDATA, comment, instruction, document type, start tag, `&`. */
+const PART = new RegExp(
+  [
+    /<!\[CDATA\[[\s\S]*?\]\]>/,
+    /<!--[\s\S]*?-->/,
+    /<\?[\s\S]*?\?>/,
+    /<!DOCTYPE[^>[]*(?:\[[^\]]*\][^>]*)?>/,
+    /<[^\s<>!?/](?:[^<>"']|"[^"]*"|'[^']*')*>/,
+    /&(?:#?\w+;)?/,
+  ]
+    .map(({ source }) => source)
+    .join("|"),
+  "g",
+);
+
+/** A `&` that begins neither an entity of XML itself nor a character reference. */
+const LITERAL_AMPERSAND = /&(?!(?:lt|gt|amp|quot|apos|#[0-9]+|#x[0-9a-fA-F]+);)/g;
 
 /** Reads a whole document, without namespaces. The caller limits its length. */
 export function readXml(given: string, mode: XmlMode): XmlReading {
@@ -122,4 +141,24 @@ function findBareAmpersand(text: string): Refusal | null {
   const lines = text.slice(0, found.index + 1).split(/\r\n?|\n/);
   const place = `line ${lines.length}, column ${[...(lines.at(-1) ?? "")].length}`;
   return { kind: "refused", place, reason: 'is not XML: "&" must be written as "&amp;"' };
+}
+
+/**
+ * Drops text before the first markup, comments, instructions and the document type. Escapes a `<`
+ * in a value and a `&` that begins no known entity. Every element stays on its line.
+ */
+function repairXml(text: string): string {
+  const begin = Math.max(0, text.search(FIRST_MARKUP));
+  return lineBreaksOf(text.slice(0, begin)) + text.slice(begin).replace(PART, repairPart);
+}
+
+function repairPart(part: string): string {
+  if (part.startsWith("<![CDATA[")) return part;
+  // An empty comment keeps the line breaks out of the text of the element around it.
+  if (/^<[!?]/.test(part)) return `<!--${lineBreaksOf(part)}-->`;
+  return part.replace(LITERAL_AMPERSAND, "&amp;").replace(/(?!^)</g, "&lt;");
+}
+
+function lineBreaksOf(text: string): string {
+  return text.replace(/[^\r\n]+/g, "");
 }

@@ -3,7 +3,7 @@
  * Synchronous: an adapter may be asynchronous inside, and ends every path in `post`.
  */
 
-import { assert, assertNever } from "../../base/index.ts";
+import { assert, assertNever, type Instant, type Step } from "../../base/index.ts";
 import { type AgentState, agentDeadline, stepAgent } from "../core/agent/index.ts";
 import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
 import type {
@@ -25,9 +25,7 @@ import type {
   Transport,
   WitnessStore,
 } from "../ports/index.ts";
-import type { StepRecorder } from "./step-recorder.ts";
 
-/** The agent's ports to the outside world. */
 export interface DriverPorts {
   readonly clock: Clock;
   readonly heartbeat: Heartbeat;
@@ -58,6 +56,14 @@ export interface Driver {
   post(event: AgentEvent): void;
   /** The state between two steps, for checks. */
   state(): AgentState;
+}
+
+/** Records the core's inputs and decisions. Both calls return at once. */
+export interface StepRecorder {
+  /** Called before the step, so that an event that crashes the process is recorded too. */
+  begin(state: AgentState, event: AgentEvent, now: Instant): void;
+  /** The step has ended; its effects come next. */
+  end(step: Step<AgentState, AgentEffect>): void;
 }
 
 /** A driver over a core that has just started. The first event arms the timer. */

@@ -108,7 +108,6 @@ export class HeartbeatDriver {
     return this.#guard;
   }
 
-  /** Measures of the quality of the heartbeats. */
   measures(): HeartbeatMeasures {
     const now = this.#ports.now();
     const marginMs = leaseMarginMs(this.#guard, now);
@@ -147,7 +146,6 @@ export class HeartbeatDriver {
     this.#tellGuard({ kind: how });
   }
 
-  /** One command of the agent. */
   perform(command: HeartbeatCommand): void {
     switch (command.kind) {
       case "configure":

@@ -1,3 +1,2 @@
-export { type Driver, openDriver } from "./driver.ts";
+export { type Driver, openDriver, type StepRecorder } from "./driver.ts";
 export { HeartbeatDriver, type HeartbeatPorts } from "./heartbeat-driver.ts";
-export type { StepRecorder } from "./step-recorder.ts";

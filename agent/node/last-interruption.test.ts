@@ -6,7 +6,7 @@ import { setup, suite, teardown, test } from "mocha";
 import { ended, exampleEvents } from "../../test/agent/example-events.ts";
 import type { OutageFacts } from "../core/journal/index.ts";
 import { type Journal, openJournal } from "../shell/journal/index.ts";
-import { openInterruptions, type TellInterruption } from "./last-interruption.ts";
+import { openInterruptions, type TellInterruption } from "./open-events.ts";
 
 const FACTS: OutageFacts = {
   topLevelOf: (id) => ({ id, isClone: false }),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setup, suite, test } from "mocha";
 import { EXAMPLE_START } from "../../test/agent/example-start.ts";
 import { initialAgent } from "../core/agent/index.ts";
-import { openChangeNotes } from "./note-changes.ts";
+import { openChangeNotes } from "./run-node.ts";
 
 const STATE = initialAgent(EXAMPLE_START, 0, 0);
 

@@ -19,7 +19,6 @@ import type { NodeSettings } from "./node-parts.ts";
 const TIMEOUT_MS = 30_000;
 const TIMESTAMP_FORMAT = "%H:%M:%S.%06N";
 
-/** The alerts of this node. */
 export interface OpenAlerts {
   /** Alerts that keep failing on this node. */
   readonly findings: () => readonly Finding[];
@@ -27,7 +26,6 @@ export interface OpenAlerts {
   readonly test: (id: string) => Promise<readonly AlertTest[]>;
 }
 
-/** The parts of a node that alerts need. */
 interface AlertParts {
   readonly settings: Pick<NodeSettings, "start" | "programFolder"> & {
     readonly events: Pick<NodeSettings["events"], "onKept">;

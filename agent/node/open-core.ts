@@ -1,8 +1,15 @@
 /** Opens the core of a node and the ports that it acts through. */
+
+import { join } from "node:path";
+import type { AddressTable } from "../../resource-agents/contract.ts";
+import { runCommand } from "../../resource-agents/index.ts";
 import {
+  type AgentStart,
   type AgentState,
+  describeNode,
   hasSameStrayGrounds,
   initialAgent,
+  isSettled,
   mayRepairHere,
   restingResources,
 } from "../core/agent/index.ts";
@@ -22,18 +29,35 @@ import { type Executor, openExecutor } from "../shell/executor/index.ts";
 import { openFenceDevices } from "../shell/fence-devices/index.ts";
 import { type Hints, openHints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
+import type { EventLog } from "../shell/log/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials/index.ts";
 import { openProber } from "../shell/prober/index.ts";
 import { openReportParts } from "../shell/reports/index.ts";
+import { type OpenRequests, openAttributeWriter } from "../shell/requests/index.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { closeNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
 import { openRecorder } from "./open-recorder.ts";
-import { operationPorts } from "./operation-ports.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
-import { noteTurn } from "./tell-supervisor.ts";
+
+interface OperationSurroundings {
+  readonly settings: {
+    readonly start: AgentStart;
+    readonly log: EventLog;
+    readonly runFolder: string;
+    readonly programFolder: string;
+  };
+  readonly addresses: AddressTable;
+  readonly agents: ResourceAgentCatalogue;
+  readonly requests: OpenRequests;
+  /** Hardware addresses of the other node; empty until it has reported them. */
+  readonly peerMacs: () => readonly string[];
+}
+
+/** Interval at which the supervisor's status line is computed. */
+const STATUS_EVERY_MS = 500;
 
 /** Opens the table of this host's addresses, whose leases the heartbeat process renews. */
 export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddressTable {
@@ -51,14 +75,12 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
   });
 }
 
-interface CoreParts {
-  readonly addresses: OpenAddressTable;
-  readonly agents: ResourceAgentCatalogue;
-  readonly link: LinkQuestions;
-}
-
-/** Opens the driver of the core, and its ports. */
-export function openCore(parts: NodeParts, { addresses, agents, link }: CoreParts): void {
+export function openCore(
+  parts: NodeParts,
+  addresses: OpenAddressTable,
+  agents: ResourceAgentCatalogue,
+  link: LinkQuestions,
+): void {
   const { settings, requests } = parts;
   const log = settings.log.write;
   const given = operationPorts({
@@ -70,7 +92,7 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
   });
   const executor = openRunner(parts, given);
   const strays = openStrays(parts, addresses);
-  parts.hints = openHostHints(parts, { addresses, executor, strays });
+  parts.hints = openHostHints(parts, addresses, executor, strays);
   const prober = openProber({
     addresses,
     ask: link.askAgain,
@@ -80,7 +102,7 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
   const recorder = openRecorder({ ...given, folder: settings.logFolder });
   parts.recorder = recorder;
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
-    clock: withTurnEnds(clock, { parts, strays }),
+    clock: withTurnEnds(clock, parts, strays),
     prober,
     strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.inspectNow(askId) },
@@ -131,10 +153,7 @@ export function openCore(parts: NodeParts, { addresses, agents, link }: CorePart
 }
 
 /** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */
-function withTurnEnds(
-  clock: Clock,
-  { parts, strays }: { readonly parts: NodeParts; readonly strays: StrayAddresses },
-): Clock {
+function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): Clock {
   let before: AgentState | undefined;
   return {
     ...clock,
@@ -149,13 +168,12 @@ function withTurnEnds(
   };
 }
 
-interface HintListeners {
-  readonly addresses: OpenAddressTable;
-  readonly executor: Executor;
-  readonly strays: StrayAddresses;
-}
-
-function openHostHints(parts: NodeParts, { addresses, executor, strays }: HintListeners): Hints {
+function openHostHints(
+  parts: NodeParts,
+  addresses: OpenAddressTable,
+  executor: Executor,
+  strays: StrayAddresses,
+): Hints {
   const log = parts.settings.log.write;
   return openHints({
     addresses,
@@ -196,4 +214,44 @@ function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>):
       }
     },
   });
+}
+
+/** The parts of this host that an agent may use, and the way to find agents. */
+function operationPorts(given: OperationSurroundings) {
+  const { settings, addresses, agents, requests, peerMacs } = given;
+  const { config, localNode } = settings.start;
+  return {
+    addresses,
+    runCommand,
+    findResourceAgent: async (name: string) => {
+      const agent = await agents.find(name);
+      return typeof agent === "string" ? null : agent;
+    },
+    log: settings.log.write,
+    runFolder: settings.runFolder,
+    node: localNode,
+    peer: config.nodes.find(({ name }) => name !== localNode)?.name ?? "",
+    toolsFolder: join(settings.programFolder, "attribute-tools"),
+    writeAttributes: openAttributeWriter(requests.handle, localNode),
+    peerMacs,
+  };
+}
+
+/** The first turn after which this node is settled makes the unit ready. */
+function noteTurn(parts: NodeParts, now: number): void {
+  parts.coreTurns += 1;
+  parts.signs.noteTurn();
+  const { driver, supervisor, lookedAt } = parts;
+  if (driver !== null) parts.noteChanges(driver.state());
+  if (driver === null || supervisor === null) return;
+  if (!parts.isReady && parts.unopened.size === 0 && isSettled(driver.state(), now)) {
+    parts.isReady = true;
+    supervisor.ready(describeNode(driver.state(), now));
+  }
+  if (now - lookedAt < STATUS_EVERY_MS) return;
+  const text = describeNode(driver.state(), now);
+  // Only a stable line is sent: each line costs a process, and a takeover has no time for that.
+  if (text === parts.statusSeen) supervisor.status(text);
+  parts.lookedAt = now;
+  parts.statusSeen = text;
 }

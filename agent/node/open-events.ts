@@ -1,7 +1,22 @@
 /** Connects this node's journal with the core, with clients and with the other node. */
 import { type AgentStart, type AgentState, isWorkUnderWay } from "../core/agent/index.ts";
-import { outageFacts } from "../core/journal/index.ts";
-import type { ClusterStatus, Interruption, ShownFile } from "../core/model/index.ts";
+import {
+  findDrill,
+  findFailover,
+  findOutages,
+  listMissed,
+  type OutageFacts,
+  orderEvents,
+  outageFacts,
+} from "../core/journal/index.ts";
+import type {
+  ClusterEvent,
+  ClusterStatus,
+  Interruption,
+  NodeName,
+  ShownFile,
+} from "../core/model/index.ts";
+import { withinMs } from "../shell/clock/index.ts";
 import {
   type Journal,
   openEventTeller,
@@ -10,9 +25,7 @@ import {
 } from "../shell/journal/index.ts";
 import type { LogEvent } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/requests/index.ts";
-import { openInterruptions } from "./last-interruption.ts";
 
-/** The events of both nodes. */
 export interface OpenEvents {
   /** Takes what was written to the log. */
   readonly note: (event: LogEvent) => void;
@@ -21,7 +34,6 @@ export interface OpenEvents {
     readonly handle: OpenRequests["handle"];
     readonly state: () => AgentState | undefined;
   }) => void;
-  /** Reads events for clients. */
   readonly read: Journal["read"];
   readonly onKept: Journal["onKept"];
   readonly count: Journal["keptCount"];
@@ -36,6 +48,16 @@ export interface OpenEvents {
   /** Writes the pending events. Never rejects. */
   readonly close: () => Promise<void>;
 }
+
+/** A search reaches back this much further, so that it includes the cause of an interruption. */
+const AROUND_MS = 3_600_000;
+/** Most events of each node that are searched: months of a quiet pair. */
+const EVENTS_MAX = 3000;
+/** A status waits for a search no longer than this, and then shows the previous result. */
+const PATIENCE_MS = 100;
+
+/** Finds the last interruption; null: none is known. Never rejects. */
+export type TellInterruption = (facts: OutageFacts) => Promise<Interruption | null>;
 
 /** Wraps the journal. Until `connect` is called, events are only stored. */
 export function openEvents(
@@ -74,5 +96,56 @@ export function openEvents(
     tell: openEventTeller(journal, localNode),
     isBusy,
     close: () => journal.close(),
+  };
+}
+
+/**
+ * The last interruption, known without reading days of events for each status. Searches new events
+ * only on request: an idle node does nothing.
+ */
+export function openInterruptions(
+  journal: Journal,
+  nodes: readonly NodeName[],
+  isBusy: () => boolean,
+): TellInterruption {
+  let known: Interruption | null = null;
+  let seenCount = 0;
+  let searchedAtMs = 0;
+  let search: Promise<void> | null = null;
+
+  const lookAgain = async (facts: OutageFacts): Promise<void> => {
+    const count = journal.keptCount();
+    const nowMs = Date.now();
+    const isOpen = known?.untilWallMs === 0;
+    const fromMs = isOpen ? Math.min(searchedAtMs, known?.fromWallMs ?? 0) : searchedAtMs;
+    const query = { sinceMs: fromMs - AROUND_MS, countMax: EVENTS_MAX };
+    const lists = await Promise.all(nodes.map((node) => journal.readNewest(node, query)));
+    const events = orderEvents(lists);
+    const found = findFailover(events, findOutages(events, facts));
+    const isWhole = lists.every((list) => list.length < EVENTS_MAX);
+    // The resource seemed to be down only because its state was unknown.
+    if (found === null && isOpen && isWhole) known = null;
+    if (found !== null) {
+      const drill = findDrill(events, found.fromWallMs);
+      const isBegin = ({ code, atWallMs }: ClusterEvent): boolean =>
+        code === "drillBegun" && atWallMs === drill?.fromWallMs;
+      known = {
+        resources: listMissed(found),
+        fromWallMs: found.fromWallMs,
+        untilWallMs: found.untilWallMs ?? 0,
+        cause: events.find(isBegin) ?? found.chain[0] ?? null,
+      };
+    }
+    [searchedAtMs, seenCount] = [nowMs, count];
+  };
+  return async (facts) => {
+    const isNew = searchedAtMs === 0 || journal.keptCount() !== seenCount;
+    if (search === null && isNew && !isBusy()) {
+      search = lookAgain(facts).finally(() => {
+        search = null;
+      });
+    }
+    if (search !== null) await withinMs(search, PATIENCE_MS);
+    return known;
   };
 }

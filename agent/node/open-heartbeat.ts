@@ -13,7 +13,6 @@ import { type OpenTransport, openTransport } from "../shell/transport/index.ts";
 import { EXIT_UNUSABLE_HOST, failNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
 
-/** Starts the heartbeat process and configures it. */
 export function openHeartbeat(parts: NodeParts): Heartbeat {
   const { start, files, disk, programFolder, runFolder, environment } = parts.settings;
   stopLeftWatchdog(runFolder, start.config);
@@ -80,7 +79,6 @@ function openMessages(parts: NodeParts, incarnation: string): OpenTransport {
   });
 }
 
-/** Passes a command of the core on. */
 export function tellHeartbeat(parts: NodeParts, command: HeartbeatCommand): void {
   if (command.kind === "leave") void parts.heartbeat?.leave();
   else parts.heartbeat?.send(command);

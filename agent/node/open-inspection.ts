@@ -29,7 +29,6 @@ import {
 
 type InUse = Pick<ClusterFiles, "configHash" | "authkeys">;
 
-/** The parts of a node that its inspections need. */
 export interface InspectionParts {
   readonly settings: Pick<InspectorPorts["host"], "stateFolder" | "logFolder"> & {
     readonly start: AgentStart;

@@ -19,7 +19,6 @@ const END_MAX_MS = 1000;
 /** The same after a failure: the next agent has to be running before the lease ends. */
 const FAILED_END_MAX_MS = 100;
 
-/** The recorder of this process. */
 export interface OpenRecorder extends StepRecorder {
   /**
    * Notes a fatal failure. If it happened in a step, that step's event is recorded with the reason.

@@ -6,18 +6,17 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
+import { type AgentState, looksTheSame } from "../core/agent/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/requests/index.ts";
 import { openSupervisor, raisePriority, SignsOfLife } from "../shell/supervisor/index.ts";
-import { openAnswers } from "./answer-requests.ts";
+import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";
 import { type NodeParts, type NodeSettings, post } from "./node-parts.ts";
-import { openChangeNotes } from "./note-changes.ts";
 import { openAlerts } from "./open-alerts.ts";
 import { openAddresses, openCore } from "./open-core.ts";
 import { openHeartbeat } from "./open-heartbeat.ts";
-import { openReaderAnswers } from "./reader-answers.ts";
 
 /** Opens everything and runs until the agent leaves; ends the process. */
 export function runNode(settings: NodeSettings): void {
@@ -60,7 +59,7 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   });
   const addresses = openAddresses(parts, link);
   const agents = openResourceAgentCatalogue({ addresses, runFolder });
-  openCore(parts, { addresses, agents, link });
+  openCore(parts, addresses, agents, link);
   const alerts = openAlerts(parts);
   const handle = openAnswers(parts, alerts);
   const socketPath = join(runFolder, "agent.sock");
@@ -89,4 +88,23 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     log: log.write,
   });
   await raisePriority(); // Last: a restarted agent must renew its addresses first.
+}
+
+/**
+ * Wakes the clients that watch the status when it may have changed. Call it at the end of each turn
+ * of the core. A turn comes once a second even on an idle node, so new events are noticed too.
+ */
+export function openChangeNotes(
+  watch: Pick<StatusWatch, "isWatched" | "noteChange">,
+  countEvents: () => number,
+): (state: AgentState) => void {
+  let seen: { readonly state: AgentState; readonly eventCount: number } | null = null;
+  return (state) => {
+    if (!watch.isWatched) return;
+    const eventCount = countEvents();
+    const isSame =
+      seen !== null && eventCount === seen.eventCount && looksTheSame(state, seen.state);
+    seen = { state, eventCount };
+    if (!isSame) watch.noteChange();
+  };
 }

@@ -7,7 +7,6 @@ export interface RecordedStep {
   readonly at: Instant;
   readonly event: AgentEvent;
   readonly effects: readonly AgentEffect[];
-  /** The state after it. */
   readonly state: AgentState;
   /** Set when this event ended the agent: the reason. The step then has no effects. */
   readonly failed?: string;

@@ -39,7 +39,6 @@ const BUSY_MAX_MS = 120_000;
 /** Number of parts of the state that are written at once; takes less than a millisecond. */
 const PARTS_AT_ONCE = 200;
 
-/** The target of the recorded lines. */
 export interface RecordingSink {
   /** Begins a new file: all lines after this belong to it. */
   beginFile(): void;

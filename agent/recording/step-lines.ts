@@ -27,7 +27,6 @@ export type WrittenEvent =
   /** Without the findings of the node, if they are the same as the last time. */
   | (Omit<Inspected, "inspection"> & Partial<Pick<Inspected, "inspection">>);
 
-/** The content of a line. */
 export type RecordingLine =
   | {
       readonly kind: "recording";

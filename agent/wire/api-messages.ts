@@ -1,8 +1,30 @@
 /** API messages <-> model, by the shapes of the model. */
 
 import { asList, asObject, assert, type Obstacle } from "../../base/index.ts";
-import { CHANGE, CIB, COMMAND, FLAG, TEXT, findingOfObstacle, hasShape, isReleasedWord, makeFinding, nullable, object, type Absence, type Change, type Cib, type ClusterStatus, type Command, type Decision, type Finding, type Forecast, type Problem, type Shape } from "../core/model/index.ts";
-import { decodeBy, encodeBy, type ApiMessage } from "./message-codec.ts";
+import {
+  type Absence,
+  CHANGE,
+  type Change,
+  CIB,
+  type Cib,
+  type ClusterStatus,
+  COMMAND,
+  type Command,
+  type Decision,
+  type Finding,
+  FLAG,
+  type Forecast,
+  findingOfObstacle,
+  hasShape,
+  isReleasedWord,
+  makeFinding,
+  nullable,
+  object,
+  type Problem,
+  type Shape,
+  TEXT,
+} from "../core/model/index.ts";
+import { type ApiMessage, decodeBy, encodeBy } from "./message-codec.ts";
 
 const DECISION = object({
   what: TEXT,

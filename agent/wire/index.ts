@@ -55,13 +55,13 @@ export {
   quorumTimeoutDefaultMs,
   readYaml,
 } from "./files/cluster-file.ts";
-export { decodeUnshared } from "./files/decode-unshared.ts";
 export { decodeEvent, encodeEvent } from "./files/event-line.ts";
 export { type ClusterTexts, encodeJoinToken, parseJoinToken } from "./files/join-token.ts";
 export { findLocalNode, type HostIdentity } from "./files/local-node.ts";
 export { checkDevice, DEVICE_FIELDS, renderDevice, witnessPair } from "./files/quorum-device.ts";
 export { openRecord, sealRecord } from "./files/sealed-record.ts";
 export {
+  decodeUnshared,
   readCopiedCib,
   readLost,
   SET_ASIDE_NAME,

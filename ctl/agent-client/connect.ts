@@ -41,9 +41,8 @@ import { type ApiDefinition, loadApiDefinition } from "../../proto/api-definitio
 import { readingSocket } from "../../proto/socket-owners.ts";
 import { type CtlError, failed, refused, refusedBy, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
-import type { FoundAgent } from "./find-agent.ts";
+import { type FoundAgent, noAgent } from "./find-agent.ts";
 import { mayNotChange } from "./may-not.ts";
-import { noAgent } from "./no-agent.ts";
 
 const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 60_000;
@@ -70,7 +69,6 @@ export interface Applied {
   readonly forecast?: Forecast | null;
 }
 
-/** Options of a request for changes. */
 export interface ApplyOptions {
   readonly isDryRun?: boolean;
   readonly isForced?: boolean;

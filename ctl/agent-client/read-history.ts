@@ -8,7 +8,6 @@ import {
 import type { ClusterEvent } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "./connect.ts";
 
-/** The events and outages of a period. */
 export interface History {
   /** The events of both nodes, merged into one sequence. */
   readonly events: readonly ClusterEvent[];

@@ -2,7 +2,6 @@
 import type { Problem, Transport } from "../../agent/core/model/index.ts";
 import type { ImportLine } from "../cib-xml/index.ts";
 
-/** A node as the old files describe it. */
 export interface OldNode {
   /** Its node id in the old cluster; null: the file gives none. */
   readonly id: number | null;
@@ -12,7 +11,6 @@ export interface OldNode {
   readonly addresses: readonly string[];
 }
 
-/** The votes as the old cluster counted them. */
 export interface OldQuorum {
   readonly isTwoNode: boolean;
   /** Null: the file does not set it. */
@@ -36,7 +34,6 @@ export const UNKNOWN = "is unknown to lb-cluster";
 /** Text for a known setting without a counterpart in lb-cluster. */
 export const NO_EQUIVALENT = "has no equivalent in lb-cluster";
 
-/** A problem with one of the old cluster's files. */
 export function badOldConfig(path: string, found: string, expected: string): Problem {
   return { code: "bad-old-config", path, found, expected };
 }

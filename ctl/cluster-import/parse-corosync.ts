@@ -26,7 +26,6 @@ export interface CorosyncSection {
   readonly sections: readonly CorosyncSection[];
 }
 
-/** The parsed file, or its first mistake. */
 export type ParsedCorosync =
   | { readonly kind: "sections"; readonly root: CorosyncSection }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };

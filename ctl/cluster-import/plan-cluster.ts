@@ -32,7 +32,6 @@ export interface NodeHints {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Number of nodes that a cluster has. */
 const NODES = 2;
 const NAMES_SHOWN = 8;
 /** A node without a number comes after those that have one. */
@@ -76,7 +75,6 @@ export function planCluster(
   old: OldCluster,
   about: {
     readonly nodes: readonly PlannedNode[];
-    /** The cluster name in the CIB. */
     readonly cibName: string | null;
     /** Null: the default. */
     readonly aloneAfterMs: number | null;

@@ -48,7 +48,7 @@ export function readClusterConf(reading: FileReading, root: XmlElement): OldClus
   if (clusterName !== null) {
     reading.lines.carry(`cluster ${showPair("name", clusterName)}`, "name", root.line);
   }
-  dropOthers(reading, root, { known: ["name"], reason: "only concerns the file itself" });
+  dropOthers(reading, root, ["name"], "only concerns the file itself");
   const nodes = childrenOf(childOf(root, "clusternodes"), "clusternode").map((element) =>
     readNode(reading, element),
   );
@@ -63,11 +63,12 @@ export function readClusterConf(reading: FileReading, root: XmlElement): OldClus
 function dropOthers(
   { lines }: FileReading,
   element: XmlElement,
-  what: { readonly known: readonly string[]; readonly reason: string },
+  known: readonly string[],
+  reason: string,
 ): void {
   for (const [name, value] of Object.entries(element.attributes)) {
-    if (what.known.includes(name) || name.startsWith("xmlns")) continue;
-    lines.drop(`${element.name} ${showPair(name, value)}`, what.reason, element.line);
+    if (known.includes(name) || name.startsWith("xmlns")) continue;
+    lines.drop(`${element.name} ${showPair(name, value)}`, reason, element.line);
   }
 }
 
@@ -82,17 +83,14 @@ function readNode(reading: FileReading, element: XmlElement): OldNode {
   else if (votes !== null) {
     lines.change(`${subject} votes="${votes}"`, ONE_VOTE, element.line);
   }
-  dropOthers(reading, element, { known: ["name", "nodeid", "votes"], reason: NO_EQUIVALENT });
+  dropOthers(reading, element, ["name", "nodeid", "votes"], NO_EQUIVALENT);
   const addresses = name === null ? [] : [name];
   for (const child of element.children) {
     const altname = child.name === "altname" ? attributeOf(child, "name") : null;
     if (altname !== null && addresses.length < LINKS_MAX) {
       addresses.push(altname);
       lines.carry(`${subject} altname="${altname}"`, "link 1", child.line);
-      dropOthers(reading, child, {
-        known: ["name"],
-        reason: "is the same on all links, as for link 0",
-      });
+      dropOthers(reading, child, ["name"], "is the same on all links, as for link 0");
     } else if (child.name === "fence") dropFencing(reading, child, subject);
     else lines.drop(`${subject} ${child.name}`, NO_EQUIVALENT, child.line);
   }
@@ -139,7 +137,7 @@ function readCman(
   if (votes !== null) lines.carry(`cman expected_votes="${votes}"`, "quorum.expected_votes", line);
   if (cman !== null) {
     const known = ["two_node", "expected_votes", "transport", "broadcast", "port"];
-    dropOthers(reading, cman, { known, reason: NO_EQUIVALENT });
+    dropOthers(reading, cman, known, NO_EQUIVALENT);
   }
   const place = (text: string) => ({ value: text, line: line ?? 1 });
   if (port !== null) lines.change(`cman port="${port}"`, renderPort(port), line);

@@ -2,7 +2,6 @@
 import { CLUSTER_LIMITS } from "../../agent/wire/index.ts";
 import { badOldConfig, type FileReading } from "./old-cluster.ts";
 
-/** A value with its line number. */
 interface PlacedValue {
   readonly value: string;
   readonly line: number;

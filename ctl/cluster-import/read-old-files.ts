@@ -10,7 +10,6 @@ import {
 import { badOldConfig, type FileReading, ImportLines, type OldCluster } from "./old-cluster.ts";
 import { NOTHING_KNOWN } from "./plan-cluster.ts";
 import { readClusterConf } from "./read-cluster-conf.ts";
-import { readCmanSettings } from "./read-cman-settings.ts";
 import { readCorosync } from "./read-corosync.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";
 
@@ -45,6 +44,12 @@ export type ReadOldFiles =
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
 type Known = Exclude<OldFile, { readonly kind: "refused" }>;
+
+/** The one variable that has a meaning here. */
+const QUORUM_TIMEOUT = "CMAN_QUORUM_TIMEOUT";
+
+/** Most lines that are read. */
+const LINES_MAX = 2000;
 
 /** Reads the files, whatever their order. `clockMs` is the wall clock for rules on dates. */
 export function readOldFiles(given: readonly GivenFile[], clockMs: number): ReadOldFiles {
@@ -125,4 +130,31 @@ function checkKinds(
 /** Prefixes each problem with the file name, because several files are read at once. */
 export function inFile(file: string, problems: readonly Problem[]): readonly Problem[] {
   return problems.map((each) => ({ ...each, path: `${file}: ${each.path}` }));
+}
+
+/**
+ * Returns how long a node that starts alone waits for its peer, in milliseconds; null: use the
+ * default. With two_node cman has quorum at once, so only 0 (do not wait) keeps its meaning.
+ */
+function readCmanSettings(text: string, lines: ImportLines): number | null {
+  let aloneAfterMs: number | null = null;
+  for (const [index, given] of text.split("\n", LINES_MAX).entries()) {
+    const [, name, quoted = ""] = /^\s*([A-Za-z_]\w{0,63})=(.{0,200})/.exec(given) ?? [];
+    if (name === undefined) continue;
+    const value = quoted.trim().replace(/^(["'])(.*)\1$/, "$2");
+    const subject = `${name}="${value}"`;
+    if (name !== QUORUM_TIMEOUT) {
+      lines.drop(subject, "only concerns the init script of cman", index + 1);
+      continue;
+    }
+    aloneAfterMs = value === "0" ? 0 : null;
+    if (value === "0") lines.carry(subject, "quorum.quorum_timeout_ms 0", index + 1);
+    else {
+      const text =
+        "with two_node cman is quorate at once and does not wait; here a node that starts alone " +
+        "waits for quorum.quorum_timeout_ms";
+      lines.change(subject, text, index + 1);
+    }
+  }
+  return aloneAfterMs;
 }

@@ -12,7 +12,6 @@ export type OldFile =
   | { readonly kind: "cmanSettings"; readonly text: string }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
-/** Names of the kinds, for people. */
 export const KIND_NAMES: Readonly<Record<Exclude<OldFile["kind"], "refused">, string>> = {
   cib: "Pacemaker CIB",
   clusterConf: "cluster.conf of cman",

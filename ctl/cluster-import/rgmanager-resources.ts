@@ -63,7 +63,6 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["smb", "systemd:smb"],
 ]);
 
-/** Translates one resource of rgmanager. */
 export function translateResource(resource: OldResource): Translation {
   switch (resource.type) {
     case "ip":

@@ -183,7 +183,6 @@ function findMoved(family: Command, [word = "", next = ""]: readonly string[]): 
     .slice(0, MOVED_MAX);
 }
 
-/** The command of a family that has this name or alias. */
 export function findCommand(family: Command, name: string): Command | undefined {
   return family.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
 }
@@ -192,7 +191,6 @@ function knownCommands(family: Command): string {
   return `known: ${family.commands.map((each) => each.name()).join(", ")}`;
 }
 
-/** True when the flag was given. */
 export function isGiven(options: Options, name: string): boolean {
   return options[name] !== undefined && options[name] !== false;
 }
@@ -338,7 +336,8 @@ export async function applyAndReport(
 export function runAndReport(
   session: Session,
   agent: AgentClient,
-  { command, options }: { readonly command: ClusterCommand; readonly options: Options },
+  command: ClusterCommand,
+  options: Options,
 ): Promise<void> {
   const act = async (): Promise<void> => printNotes(session, await agent.runCommand(command));
   return doAndWait(session, agent, { options, act });

@@ -39,7 +39,6 @@ const SWITCHES = [
   ["unmaintenance", "let the cluster manage a node again", { maintenance: "" }],
 ] as const;
 
-/** Adds `node` and its commands. */
 export function addNodeCommands(program: Command, session: Session): void {
   const node = addFamily(program, {
     name: "node",
@@ -50,7 +49,7 @@ export function addNodeCommands(program: Command, session: Session): void {
       name: `${verb} [NODE...]`,
       summary: `${summary}; by default this node`,
       options: [["--all", "both nodes"], WAIT],
-      run: (words, options) => switchNodes(session, words, { values, options }),
+      run: (words, options) => switchNodes(session, words, values, options),
     });
   }
   addCommand(node, {
@@ -71,7 +70,8 @@ export function addNodeCommands(program: Command, session: Session): void {
 function switchNodes(
   session: Session,
   words: readonly string[],
-  { values, options }: { readonly values: NameValues; readonly options: Options },
+  values: NameValues,
+  options: Options,
 ): Promise<void> {
   const isForAll = isGiven(options, "all");
   if (isForAll && words.length > 0) throw refused("name nodes or use --all, not both");
@@ -133,7 +133,7 @@ function attribute(session: Session, words: readonly string[], options: Options)
       const values = parseValues(pairs);
       if (isGiven(options, "transient")) {
         const command = { kind: "setTransientAttributes", node, values } as const;
-        return runAndReport(session, agent, { command, options });
+        return runAndReport(session, agent, command, options);
       }
       const changes = [{ kind: "setNodeAttributes", node, values }] as const;
       await applyAndReport(session, agent, { changes, options });

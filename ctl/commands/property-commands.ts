@@ -21,7 +21,6 @@ import {
   WAIT,
 } from "./command-kit.ts";
 
-/** Adds `property` and its commands. */
 export function addPropertyCommands(program: Command, session: Session): void {
   const all = ["--all", "also show unset properties, with their defaults"] as const;
   const shown = ["--defaults", "show the defaults"] as const;
@@ -58,9 +57,7 @@ export function addPropertyCommands(program: Command, session: Session): void {
     options: [IGNORED_FORCE, WAIT],
     run: (words, given) => {
       const values = parseValues(someWords(words, "property set NAME=[VALUE]..."));
-      return session.withAgent((agent) =>
-        setProperties(session, agent, { values, options: given }),
-      );
+      return session.withAgent((agent) => setProperties(session, agent, values, given));
     },
   });
   addCommand(property, {
@@ -103,14 +100,15 @@ function unsetProperties(
       throw refused(...missing.map((name) => `cannot remove property '${name}', it is not set`));
     }
     const values = Object.fromEntries(names.map((name) => [name, ""]));
-    await setProperties(session, agent, { values, options });
+    await setProperties(session, agent, values, options);
   });
 }
 
 async function setProperties(
   session: Session,
   agent: AgentClient,
-  { values, options }: { readonly values: NameValues; readonly options: Options },
+  values: NameValues,
+  options: Options,
 ): Promise<void> {
   const changes: readonly Change[] = [{ kind: "setProperties", values }];
   await applyAndReport(session, agent, { changes, options });

@@ -1,12 +1,12 @@
 /** Asks the network whether the cluster's virtual addresses are already in use. */
 
+import { hostname } from "node:os";
 import type { Finding } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import { askTool } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 import { asList, parseJson } from "./parse-json.ts";
-import { hostname } from "node:os";
 
 const ARPING_MAX_MS = 5000;
 const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;

@@ -1,10 +1,10 @@
 /** Checks of one host: each is a function from its facts to findings. */
 
+import { BlockList, isIPv4 } from "node:net";
 import type { Finding, FixStep, NameValues } from "../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
-import { BlockList, isIPv4 } from "node:net";
 
 /** File of kernel settings that survive a reboot. */
 const SYSCTL_FILE = "/etc/sysctl.d/90-lb-cluster.conf";

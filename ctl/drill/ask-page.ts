@@ -17,7 +17,6 @@ export interface Asking {
   readonly onCounted?: (counted: Counted, before: Counted) => void;
 }
 
-/** A page that is being requested repeatedly. */
 export interface AskedPage {
   readonly counted: () => Counted;
   /** Stops sending, and resolves when the last request has ended. */

@@ -48,7 +48,6 @@ export function renderChange(
   return `${renderTime(back, true)}  served again ${how}`;
 }
 
-/** The summary of a probe in one line. */
 export function renderProbe(summary: ProbeSummary): string {
   const { fromWallMs, untilWallMs, requests, lostRequests, interruptions } = summary;
   const during = `In ${renderSeconds(untilWallMs - fromWallMs)}`;

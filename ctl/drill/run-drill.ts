@@ -88,7 +88,7 @@ async function strikeAndMeasure(
   try {
     await order(node, { kind: "strike", id, scenario });
     tell(`Started: ${scenario} of ${node}`);
-    problem = await untilOver(agent, { run, page, goOn });
+    problem = await untilOver(agent, run, page, goOn);
     // The way back begins with the order to end, which may be answered much later.
     struck = closeGap(page.counted());
     result = resultOf(struck, problem);
@@ -133,14 +133,13 @@ function ignoreRefusal(error: unknown): void {
   if (!(error instanceof CtlError)) throw error;
 }
 
-interface Watched {
-  readonly run: DrillRun;
-  readonly page: AskedPage;
-  readonly goOn: () => Promise<unknown>;
-}
-
 /** Waits until the cluster settles and the page is served; returns why it gave up, or "". */
-async function untilOver(agent: DrillAgent, { run, page, goOn }: Watched): Promise<string> {
+async function untilOver(
+  agent: DrillAgent,
+  run: DrillRun,
+  page: AskedPage,
+  goOn: () => Promise<unknown>,
+): Promise<string> {
   const { plan, stop } = run;
   const { tokenTimeoutMs } = await agent.getStatus();
   const leastMs = leastTimes(tokenTimeoutMs)[plan.scenario];

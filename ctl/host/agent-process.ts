@@ -28,7 +28,6 @@ export function hasUnit(): boolean {
   return hasSystemd() && runHost("systemctl", ["cat", UNIT]).isDone;
 }
 
-/** True when systemd runs this host. */
 export function hasSystemd(): boolean {
   return existsSync("/run/systemd/system");
 }
@@ -117,7 +116,6 @@ export function readAgentPid({ pidFile }: Paths): number | null {
   return Number.isInteger(pid) && pid > 1 && isAlive(pid) ? pid : null;
 }
 
-/** True while the process is there. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);

@@ -44,7 +44,6 @@ const AUTHKEY_WAY =
 export const WAY_INTO_CLUSTER =
   'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other';
 
-/** Paths of the two files below a folder. */
 export function clusterFilePaths(folder: string): ClusterTexts {
   return {
     config: join(folder, CLUSTER_FILE_NAMES.config),
@@ -52,7 +51,6 @@ export function clusterFilePaths(folder: string): ClusterTexts {
   };
 }
 
-/** True when this host has a cluster.yaml. */
 export function hasCluster(folder: string): boolean {
   return existsSync(clusterFilePaths(folder).config);
 }
@@ -76,7 +74,6 @@ export function findClusterTexts(folder: string): ClusterTexts | null {
   return parseAuthkeys(texts.authkey) === null ? null : texts;
 }
 
-/** The refusal of a command that needs a cluster. */
 export function notInCluster(folder: string): Error {
   return refused(
     `this host is not in a cluster: ${clusterFilePaths(folder).config} does not exist; ` +
@@ -220,7 +217,6 @@ export function notWritten(path: string, error: unknown): unknown {
   return systemFailure(code, `${path}: not written: ${why}`);
 }
 
-/** Removes both files. */
 export function removeClusterTexts(folder: string): void {
   const { config, authkey } = clusterFilePaths(folder);
   rmSync(config, { force: true });
@@ -235,7 +231,6 @@ export function removeState(folder: string, isKept = (_name: string) => false): 
   }
 }
 
-/** Name and addresses of this host. */
 export function readHost(): HostIdentity {
   const addresses = Object.values(networkInterfaces())
     .flatMap((entries) => entries ?? [])

@@ -4,7 +4,6 @@ import { execa, execaSync } from "execa";
 /** A failure is a result, not an exception; a tool that prompts gets no input. */
 const OPTIONS = { reject: false, stdin: "ignore" } as const;
 
-/** Result of a command of the host. */
 interface HostCommand {
   readonly isDone: boolean;
   /** Null where it could not be run, or was ended by a signal. */
@@ -14,7 +13,6 @@ interface HostCommand {
   readonly said: string;
 }
 
-/** Runs a command to its end. */
 export function runHost(command: string, args: readonly string[]): HostCommand {
   return describeEnd(execaSync(command, args, OPTIONS));
 }

@@ -27,7 +27,6 @@ export interface HandResult {
   readonly lines: readonly string[];
 }
 
-/** Everything that an operation runs with. */
 interface HandCall {
   readonly agent: ResourceAgent;
   readonly operation: HandOperation;

@@ -1,6 +1,5 @@
 import { refused } from "../ctl-error.ts";
 
-/** A command line for another host. */
 export interface ThereLine {
   /** The destination for ssh: a host name, alias or address, optionally with a user. */
   readonly host: string;

@@ -27,12 +27,12 @@ const FORMS: Readonly<Record<string, Form>> = {
   "constraint colocation": (rest) => [
     "constraint",
     "colocation",
-    ...sideWords(rest, { between: "with", names: ["rsc-role", "with-rsc-role"] }),
+    ...sideWords(rest, "with", ["rsc-role", "with-rsc-role"]),
   ],
   "constraint order": (rest) => [
     "constraint",
     "order",
-    ...sideWords(rest, { between: "then", names: ["first-action", "then-action"] }),
+    ...sideWords(rest, "then", ["first-action", "then-action"]),
   ],
   "property set": (rest) => propertyWords("set", rest),
   "property unset": (rest) => propertyWords("unset", rest),
@@ -161,7 +161,8 @@ function groupOptions(words: readonly string[]): readonly string[] {
 /** Turns options such as `with-rsc-role=Master` into a role or action before the resource. */
 function sideWords(
   rest: readonly string[],
-  { between, names }: { readonly between: string; readonly names: readonly [string, string] },
+  between: string,
+  names: readonly [string, string],
 ): readonly string[] {
   const optionsOf = (name: string): readonly string[] =>
     rest.filter((word) => word.startsWith(`${name}=`));

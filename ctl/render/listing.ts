@@ -5,7 +5,6 @@ export function titled(title: string, lines: readonly string[]): readonly string
   return lines.length === 0 ? [] : [title, ...lines];
 }
 
-/** The text as an item of a list. */
 export function bullet(text: string): string {
   return `  * ${text}`;
 }

@@ -9,15 +9,12 @@ import type {
 } from "../local-agents/index.ts";
 import { joinSections, titled } from "./listing.ts";
 
-/** Actions that are not operations of a resource. */
 const NOT_OPERATIONS: ReadonlySet<string> = new Set(["meta-data", "validate-all", "repair"]);
 
-/** One agent a line, with its short description when it has one. */
 export function renderResourceAgentLine({ name, shortDescription }: ResourceAgentSummary): string {
   return shortDescription === "" ? name : `${name} - ${oneLine(shortDescription)}`;
 }
 
-/** The description of an agent, its parameters and the operations that it recommends. */
 export function renderResourceAgentDescription(
   name: string,
   metadata: ResourceAgentMetadata,

@@ -3,7 +3,6 @@
 import type { ClusterStatus, ResourcePlace, ResourceStatus } from "../../agent/core/model/index.ts";
 import { inParentheses } from "./listing.ts";
 
-/** Which nodes to show, and whether to name them. */
 export interface PlaceOptions {
   readonly withNode: boolean;
   /** Only this node; absent: all nodes. */

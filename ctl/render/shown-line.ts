@@ -3,7 +3,6 @@
 /** The colour of a line on a screen. The words must say the same without it. */
 export type Tone = "bad" | "warning" | "good";
 
-/** One line of a page. */
 export interface ShownLine {
   readonly text: string;
   readonly tone?: Tone;

@@ -38,7 +38,9 @@ suite("what a host has for a report", () => {
           LB_CLUSTER_LOG: join(folder, "log"),
         }),
       },
-      { folder: join(folder, "to"), period: { sinceMs, untilMs }, run: async () => {} },
+      join(folder, "to"),
+      { sinceMs, untilMs },
+      async () => {},
     );
   const textOf = (name: string): string => readFileSync(join(folder, "to", name), "utf8");
 

@@ -40,17 +40,12 @@ const COMMANDS: Outputs = {
   "journal.txt": ["journalctl", "--unit=lb-agent", "--lines=5000", "--no-pager"],
 };
 
-/** The folder for the files, their period, and the function that runs commands for them. */
-interface Collecting {
-  readonly folder: string;
-  readonly period: Period;
-  readonly run: typeof runForReport;
-}
-
 /** Writes the files; the agent may be down. Returns what could not be read, one line each. */
 export async function collectHost(
   { paths }: Pick<Session, "paths">,
-  { folder, period, run }: Collecting,
+  folder: string,
+  period: Period,
+  run: typeof runForReport,
 ): Promise<readonly string[]> {
   mkdirSync(folder, { recursive: true });
   const kept = [

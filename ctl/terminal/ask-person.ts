@@ -3,10 +3,8 @@ import { createInterface } from "node:readline";
 /** Asks on standard error and reads one line: true for `y` or `yes`. Closing the input means no. */
 export function askPerson(
   question: string,
-  {
-    input,
-    output,
-  }: { readonly input: NodeJS.ReadableStream; readonly output: NodeJS.WritableStream },
+  input: NodeJS.ReadableStream,
+  output: NodeJS.WritableStream,
 ): Promise<boolean> {
   const lines = createInterface({ input, output, terminal: false });
   return new Promise((resolve) => {

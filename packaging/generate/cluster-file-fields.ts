@@ -20,7 +20,6 @@ export interface FieldsOfPart {
   readonly fields: readonly { readonly name: string; readonly text: string }[];
 }
 
-/** All parts, in the order of the file. */
 export function listClusterFileFields(): readonly FieldsOfPart[] {
   const { file, node, quorum, device, watchdog } = CLUSTER_FILE_FIELDS;
   return [

@@ -17,7 +17,6 @@ export interface TreeOption {
   readonly value: ValueKind | null;
 }
 
-/** One command with its subcommands. */
 export interface TreeCommand {
   readonly name: string;
   readonly aliases: readonly string[];

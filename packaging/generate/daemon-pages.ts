@@ -1,4 +1,6 @@
-/** lb-agent(8) and lb-cluster.yaml(5). */
+/** lb-agent(8), lb-cluster.yaml(5) and lb-properties(7). */
+
+import { PROPERTIES } from "../../agent/core/configuration/index.ts";
 import { exampleClusterFile, listClusterFileFields } from "./cluster-file-fields.ts";
 import {
   type Edition,
@@ -108,6 +110,31 @@ export function renderClusterFilePage(about: Edition): string {
     ),
     ...section("EXAMPLE", verbatim(exampleClusterFile())),
     ...seeAlso(["lbctl", 8], ["lb-agent", 8]),
+    "",
+  ].join("\n");
+}
+
+/** The page: every property with its default. */
+export function renderPropertiesPage(about: Edition): string {
+  const summary = "settings of a whole lb-cluster";
+  return [
+    ...pageHead({ name: "lb-properties", section: 7, summary, ...about }),
+    ...section("SYNOPSIS", ["\\fBlbctl property set\\fR \\fINAME\\fR=[\\fIVALUE\\fR]..."]),
+    ...section(
+      "DESCRIPTION",
+      paragraphs(
+        "Properties apply to both nodes and all resources. Their names, types and defaults are " +
+          "those of Pacemaker. An empty value removes one, so that its default applies again.",
+      ),
+    ),
+    ...section(
+      "PROPERTIES",
+      PROPERTIES.flatMap(({ name, default: value, description }) => {
+        const text = `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
+        return entry(name, value === "" ? text : `${text} Default: ${value}.`);
+      }),
+    ),
+    ...seeAlso(["lbctl", 8], ["lb-cluster.yaml", 5]),
     "",
   ].join("\n");
 }

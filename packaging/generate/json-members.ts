@@ -29,7 +29,6 @@ export interface PrintedObject {
   readonly members: Readonly<Record<string, string>>;
 }
 
-/** All objects that are described. */
 export function listPrintedObjects(): readonly PrintedObject[] {
   return [
     { of: "lbctl simulate", members: withEntries(SIMULATION, "steps", STEP) },

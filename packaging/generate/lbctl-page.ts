@@ -14,7 +14,6 @@ const EXIT_TEXTS: Readonly<Record<keyof typeof EXIT, string>> = {
     "something endangers the service or a failover (doctor), or requests were lost (drill).",
 };
 
-/** The page, with every command and option that lbctl has. */
 export function renderLbctlPage(tree: TreeCommand, about: Edition): string {
   const exitTexts = new Map(Object.entries(EXIT_TEXTS));
   const summary = "control a two-node lb-cluster";

@@ -12,9 +12,12 @@ import { renderBashCompletion } from "./completion/bash-completion.ts";
 import { listCompleted } from "./completion/completed-words.ts";
 import { renderFishCompletion } from "./completion/fish-completion.ts";
 import { renderZshCompletion } from "./completion/zsh-completion.ts";
-import { renderAgentDaemonPage, renderClusterFilePage } from "./daemon-pages.ts";
+import {
+  renderAgentDaemonPage,
+  renderClusterFilePage,
+  renderPropertiesPage,
+} from "./daemon-pages.ts";
 import { renderLbctlPage } from "./lbctl-page.ts";
-import { renderPropertiesPage } from "./properties-page.ts";
 
 const [, , folder = "", day = ""] = process.argv;
 if (folder === "" || !/^\d{4}-\d\d-\d\d$/.test(day)) {

@@ -14,7 +14,6 @@ interface PcsCommand {
   readonly instead: string | null;
 }
 
-/** The commands of pcs by their families. */
 export function renderPcsPage(): string {
   const tree = readCommandTree();
   const lines = readFileSync(COMMANDS, "utf8").trimEnd().split("\n");

@@ -19,7 +19,6 @@ const SHORT_TYPES_NOTE = [
   `- *score*: ${renderValueType({ kind: "score" })}`,
 ];
 
-/** The fields of cluster.yaml. */
 export function renderClusterFileFields(): string {
   const parts = listClusterFileFields().flatMap(({ of, fields }) => [
     ...(of === null ? ["## Fields", ""] : [`## Fields of ${of}`, ""]),
@@ -43,7 +42,6 @@ export function renderClusterFileFields(): string {
   ]);
 }
 
-/** The properties of the whole cluster. */
 export function renderPropertyList(): string {
   return page([
     "# Cluster properties",
@@ -83,7 +81,6 @@ export function renderOptionsPage(): string {
   ]);
 }
 
-/** The codes of refused input with their meanings. */
 export function renderCodesPage(): string {
   return page([
     "# Error codes of refused commands",
@@ -128,7 +125,6 @@ const STATUS_MEMBERS = [
   ["`eventsKept`", "changes whenever `lbctl timeline` has something new"],
 ];
 
-/** The members of JSON output. */
 export function renderJsonPage(): string {
   return page([
     "# JSON output",

@@ -23,12 +23,10 @@ export function pageHead({ name, section, summary, day, release }: PageHead): re
   ];
 }
 
-/** A section with its lines. */
 export function section(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [`.SH ${title}`, ...lines];
 }
 
-/** Paragraphs of plain text, one for each argument. */
 export function paragraphs(...texts: readonly string[]): readonly string[] {
   return texts.flatMap((text, index) => [...(index === 0 ? [] : [".PP"]), escapeText(text)]);
 }

@@ -80,7 +80,7 @@ suite("directives of httpd", () => {
       { modules: MODULES, defines: new Map(), environment: {} },
     );
     const vhost = { address: "127.0.0.1:8081", serverName: null, isTls: false };
-    const found = findConfigFacts(directives, { serverRoot: "/r", modules: MODULES });
+    const found = findConfigFacts(directives, "/r", MODULES);
     assert.deepEqual(found.statusPages, [{ path: "/st", vhost }]);
   });
 
@@ -242,7 +242,7 @@ suite("directives of httpd", () => {
     ]);
     const surroundings = { modules: MODULES, defines, environment: { THERE: "82" } };
     const directives = readDirectives([{ path, depth: 0, line: 0 }], surroundings);
-    return findConfigFacts(directives, { serverRoot: "/r", modules: MODULES });
+    return findConfigFacts(directives, "/r", MODULES);
   }
 
   function file(name: string, lines: readonly string[]): string {

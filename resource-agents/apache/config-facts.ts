@@ -3,9 +3,14 @@
 import { dirname, isAbsolute, join } from "node:path";
 import { groupBy } from "../../base/index.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
-import type { MemberGroup } from "../web-checks/index.ts";
+import {
+  type FoundMember,
+  gatherGroups,
+  type Member,
+  type MemberGroup,
+  parseMember,
+} from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
-import { findMemberGroups } from "./member-groups.ts";
 
 /** One Listen directive. `host` is null when it listens on all addresses. */
 export interface Listen {
@@ -60,10 +65,25 @@ const MEMBER_DIRECTIVES: ReadonlySet<string> = new Set([
 ]);
 const MEMBER_URL = /^(?:https?|wss?|h2c?|ajp|s?cgi|fcgi|uwsgi):\/\/(\[[^\]]+\]|[^/:[\]$%]+)/i;
 
-/** Picks the facts out of the directives. */
+/** Default ports of proxy targets, by scheme. */
+const PORTS: ReadonlyMap<string, number> = new Map([
+  ["http", 80],
+  ["https", 443],
+  ["ws", 80],
+  ["wss", 443],
+  ["h2", 443],
+  ["h2c", 80],
+  ["ajp", 8009],
+  ["fcgi", 8000],
+  ["scgi", 4000],
+]);
+const BALANCER = /^balancer:\/\/([^/]+)/i;
+const PLACE = /^([a-z0-9]+):\/\/([^/]+)/i;
+
 export function findConfigFacts(
   directives: readonly Directive[],
-  { serverRoot, modules }: { readonly serverRoot: string; readonly modules: ReadonlySet<string> },
+  serverRoot: string,
+  modules: ReadonlySet<string>,
 ): ConfigFacts {
   const absolute = (path: string): string => (isAbsolute(path) ? path : join(serverRoot, path));
   const isFile = (word: string): boolean => word !== "" && !/^(?:-|[a-z0-9]+:)/i.test(word);
@@ -195,4 +215,32 @@ function unique(values: readonly string[]): string[] {
 
 function uniquePairs(pairs: readonly CertificatePair[]): CertificatePair[] {
   return [...new Map(pairs.map((pair) => [JSON.stringify(pair), pair])).values()];
+}
+
+/**
+ * The members of each balancer, and proxy targets outside of balancers. Targets in variables and
+ * unix sockets are left out.
+ */
+function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
+  return gatherGroups(directives.flatMap(membersOf));
+}
+
+function membersOf(directive: Directive): FoundMember[] {
+  const { name, args, sections } = directive;
+  if (name !== "balancermember" && name !== "proxypass") return [];
+  const member = firstMember(args);
+  if (member === null) return [];
+  if (name === "proxypass") return [{ ...member, group: null }];
+  const section = sections.findLast((each) => each.name === "proxy")?.args[0] ?? "";
+  const balancer = [...args, section].map((word) => BALANCER.exec(word)?.[1]).find(Boolean);
+  return balancer === undefined ? [] : [{ ...member, group: balancer.toLowerCase() }];
+}
+
+function firstMember(args: readonly string[]): Member | null {
+  for (const word of args) {
+    const [, scheme = "", place = ""] = PLACE.exec(word) ?? [];
+    const port = PORTS.get(scheme.toLowerCase());
+    if (port !== undefined) return parseMember(place, port);
+  }
+  return null;
 }

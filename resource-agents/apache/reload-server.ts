@@ -47,20 +47,15 @@ export async function reloadServer(
   const before = new Set(workersOf(server, parent));
   const log = markLog(server.config?.errorLog ?? null);
   signalAll([parent], "SIGUSR1");
-  return untilReloaded(server, { parent, before, log });
-}
-
-/** A reload under way: the workers and the log as they were before it. */
-interface Reload {
-  readonly parent: ServerProcess;
-  readonly before: ReadonlySet<number>;
-  readonly log: LogMark | null;
+  return untilReloaded(server, parent, before, log);
 }
 
 /** Waits for a new worker, which starts only after the new configuration has been loaded. */
 async function untilReloaded(
   server: Server,
-  { parent, before, log }: Reload,
+  parent: ServerProcess,
+  before: ReadonlySet<number>,
+  log: LogMark | null,
 ): Promise<ResourceAgentResult> {
   const { context } = server;
   const endsAt = performance.now() + Math.min(SETTLE_MAX_MS, context.timeoutMs / 2);

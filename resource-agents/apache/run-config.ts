@@ -100,7 +100,7 @@ export async function readRunConfig(
     const refused: RunConfigResult = { kind: "refused", reason };
     // A command that did not end in time says nothing about the files.
     if (ran.kind === "exited") {
-      keep(key, refused, { paths: [settings.binary, ...paths, ...named], before });
+      keep(key, refused, [settings.binary, ...paths, ...named], before);
     }
     return refused;
   }
@@ -108,7 +108,7 @@ export async function readRunConfig(
   const included = parseIncludes(ran.stdout, settings.configFile);
   const directives = readDirectives(included, { ...dump, environment: variables });
   const serverRoot = dump.serverRoot ?? dirname(settings.configFile);
-  const facts = findConfigFacts(directives, { serverRoot, modules: dump.modules });
+  const facts = findConfigFacts(directives, serverRoot, dump.modules);
   const files = included.map(({ path }) => path);
   const config = { ...dump, files, facts };
   const keyFiles = facts.certificatePairs.flatMap((pair) => [
@@ -116,19 +116,18 @@ export async function readRunConfig(
     pair.keyFile ?? pair.certificateFile,
   ]);
   const watched = [settings.binary, ...files, ...keyFiles, ...facts.includedFolders];
-  keep(key, { kind: "config", config }, { paths: watched, before });
+  keep(key, { kind: "config", config }, watched, before);
   lastKnown.set(serverKey(settings), config);
   return { kind: "config", config };
 }
 
-/** The files that an answer is about, and what was known of them before the server read them. */
-interface ReadFiles {
-  readonly paths: readonly string[];
-  readonly before: { readonly stamps: FileStamps; readonly atMs: number };
-}
-
 /** Caches an answer of the server until one of its files changes. */
-function keep(key: string, result: RunConfigResult, { paths, before }: ReadFiles): void {
+function keep(
+  key: string,
+  result: RunConfigResult,
+  paths: readonly string[],
+  before: { readonly stamps: FileStamps; readonly atMs: number },
+): void {
   if (cached.size >= CACHED_MAX) {
     cached.clear();
     lastKnown.clear();

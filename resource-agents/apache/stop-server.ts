@@ -3,9 +3,8 @@ import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentResult } from "../contract.ts";
 import { signalAll, untilGone } from "../server-process/processes/end-processes.ts";
 import { endServer, type Family } from "../server-process/processes/end-server.ts";
-import { allOf } from "../server-process/processes/find-processes.ts";
+import { allOf, isStopped } from "../server-process/processes/find-processes.ts";
 import { readPidFile } from "../server-process/processes/run-files.ts";
-import { isStopped } from "../server-process/processes/stopped-processes.ts";
 import { findServerProcesses } from "./processes.ts";
 import type { Server } from "./server.ts";
 

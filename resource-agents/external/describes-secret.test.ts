@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { describesSecret } from "./describes-secret.ts";
+import { describesSecret } from "./parse-metadata.ts";
 
 const SECRETS = [
   "Password",

@@ -12,7 +12,6 @@ export type ExternalResourceAgent =
   | { readonly kind: "loaded"; readonly agent: ResourceAgent }
   | { readonly kind: "unavailable"; readonly reason: string };
 
-/** The result for an agent that this host does not have. */
 export function unavailable(reason: string): ExternalResourceAgent {
   return { kind: "unavailable", reason };
 }

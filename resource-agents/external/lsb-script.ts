@@ -18,7 +18,6 @@ import type { ExternalResourceAgent } from "./load-result.ts";
 import { unavailable } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
 
-/** Default folder of init scripts. */
 export const INIT_FOLDER_DEFAULT = "/etc/init.d";
 
 const SCRIPT_MAX_BYTES = 256 * 1024;
@@ -29,7 +28,6 @@ const START_SETTLES_MS = 5000;
 /** Exit statuses of the action `status`. */
 const STATUS = { running: 0, deadWithPidFile: 1, deadWithLock: 2, notRunning: 3 } as const;
 
-/** True for what may be the name of an init script. */
 export function isScriptName(name: string): boolean {
   return /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/.test(name);
 }

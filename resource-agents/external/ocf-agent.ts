@@ -56,7 +56,6 @@ const TRACE_PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
 ];
 
-/** The executable of an agent. */
 interface Executable {
   readonly path: string;
   readonly root: string;

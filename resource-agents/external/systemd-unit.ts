@@ -1,24 +1,30 @@
-import { lstat } from "node:fs/promises";
-import { join } from "node:path";
-import { OCF_STATUS } from "../../base/index.ts";
-import type {
-  ComparedItem,
-  ReadinessFinding,
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentMetadata,
-  ResourceAgentResult,
-  Watch,
+import { existsSync } from "node:fs";
+import { lstat, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { messageOf, OCF_STATUS } from "../../base/index.ts";
+import {
+  blocks,
+  type ComparedItem,
+  failed,
+  ONLY_SHOWS,
+  type ReadinessFinding,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentMetadata,
+  type ResourceAgentResult,
+  SUCCEEDED,
+  type Watch,
+  warns,
 } from "../contract.ts";
-import { blocks, failed, ONLY_SHOWS, SUCCEEDED, warns } from "../contract.ts";
+import { overridePath, readText } from "../host-checks/index.ts";
 import {
   SYSTEMD_RUNS,
+  type SystemctlContext,
   showUnit,
   tellSystemd,
   type UnitAnswer,
   type UnitState,
 } from "./systemctl.ts";
-import { CLUSTER_UNIT, putOverride, removeOverride } from "./unit-override.ts";
 
 const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;
@@ -27,6 +33,9 @@ const POLL_MAX_MS = 500;
  * whatever kind of unit it is: a watch that needs no bus and no child.
  */
 const ACTIVE_UNITS_FOLDER = "/run/systemd/units";
+
+/** The cluster's own unit, as its package names it. */
+const CLUSTER_UNIT = "lb-agent.service";
 
 /** True for what may be the name of a unit; a template needs its instance. */
 export function isUnitName(name: string): boolean {
@@ -226,4 +235,42 @@ function unitMetadata(name: string, standard: "systemd" | "service"): ResourceAg
       { name: "monitor", timeoutMs: 100_000, intervalMs: 60_000, depth: 0 },
     ],
   };
+}
+
+// The settings under which the cluster runs a unit: systemd must not restart it by itself, because
+// the cluster would never hear of the failure, and must not stop it before the cluster's agent when
+// the host shuts down, because the address would still be there. A drop-in in /run says so while
+// the cluster runs the unit, and is gone after a boot.
+
+export function overrideText(unit: string): string {
+  const lines = ["# Run by lb-cluster.", "[Unit]", `Before=${CLUSTER_UNIT}`];
+  if (unit.endsWith(".service")) lines.push("[Service]", "Restart=no");
+  return `${lines.join("\n")}\n`;
+}
+
+/** Puts the drop-in in place; null on success, also when it was there already. */
+async function putOverride(context: SystemctlContext, unit: string): Promise<string | null> {
+  const path = overridePath(unit);
+  const text = overrideText(unit);
+  try {
+    if (readText(path) === text) return null;
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, text);
+  } catch (error) {
+    return `drop-in "${path}": ${messageOf(error)}`;
+  }
+  return tellSystemd(context, ["daemon-reload"]);
+}
+
+/** Removes the drop-in, which returns the unit to systemd's control; null on success. */
+async function removeOverride(context: SystemctlContext, unit: string): Promise<string | null> {
+  const path = overridePath(unit);
+  if (!existsSync(path)) return null;
+  try {
+    await rm(path);
+    await rmdir(dirname(path)).catch(() => {}); // Others may have drop-ins there.
+  } catch (error) {
+    return `drop-in "${path}": ${messageOf(error)}`;
+  }
+  return tellSystemd(context, ["daemon-reload"]);
 }

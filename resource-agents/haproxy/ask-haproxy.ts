@@ -8,11 +8,9 @@ const ANSWER_TIMEOUT_MAX_MS = 5000;
 const REFUSES_MAX_MS = 1000;
 const ASK_AGAIN_MS = 5;
 
-/** The processes that the master reports. */
 export interface ProcessList {
   readonly workers: readonly number[];
   readonly oldWorkers: readonly number[];
-  /** Number of reloads in a row that have failed. */
   readonly failedReloads: number;
 }
 
@@ -46,7 +44,6 @@ export async function listProcesses(server: HaproxyServer): Promise<ProcessList 
   return answer.kind === "answered" ? parseProcesses(answer.text) : null;
 }
 
-/** Parses what `show proc` prints. */
 export function parseProcesses(text: string): ProcessList {
   const workers: number[] = [];
   const oldWorkers: number[] = [];

@@ -1,18 +1,32 @@
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
-import { blocks, warns } from "../contract.ts";
+import {
+  blocks,
+  type ComparedItem,
+  NOT_KNOWN,
+  type ReadinessFinding,
+  type ResourceAgentContext,
+  warns,
+} from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
   checkUnitDisabled,
+  readText,
   shellWord,
 } from "../host-checks/index.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
+import { compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { verifyWith, withFile } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
+import { askBinary, parseServerVersion } from "../server-process/server-version.ts";
 import { findHaproxyProcesses } from "./processes.ts";
 import { describeHaproxy, type HaproxyServer, testHaproxyConfig } from "./server.ts";
 import { HAPROXY_UNIT, type HaproxySettings, neededFiles } from "./settings.ts";
+
+/** The name of this node among its peers: the one thing that must differ between the nodes. */
+const LOCAL_PEER = /(^\s*localpeer\s+|(?:^|[\s"'=])-L\s*)([^\s"']+)/gm;
 
 /** Finds what would make a start on this node fail. Runs `haproxy -c`, which changes nothing. */
 export async function checkHaproxyReadiness(
@@ -42,4 +56,42 @@ async function checkConfig(server: HaproxyServer): Promise<ReadinessFinding[]> {
   const files = server.settings.configPaths.flatMap((path) => ["-f", shellWord(path)]);
   const finding = refusal.isLate ? warns : blocks;
   return [finding(withFile("haproxy", refusal.reason), verifyWith(["haproxy", "-c", ...files]))];
+}
+
+/** Lists what should be the same on both nodes for this server. */
+export async function listHaproxyCompared(
+  context: ResourceAgentContext,
+  settings: HaproxySettings,
+): Promise<readonly ComparedItem[]> {
+  const { config } = describeHaproxy(context, settings);
+  const paths = [...config.files, ...config.namedFiles, ...settings.environmentFiles];
+  const files = [...new Set(paths)].filter((path) => existsSync(path));
+  const answer = (await askBinary(context, settings.binary, "-vv")) ?? "";
+  return [
+    ...files.map(compareFile),
+    ...comparePairs(config.certificates),
+    { kind: "version", name: "haproxy", value: parseServerVersion(answer)?.text ?? NOT_KNOWN },
+    ...parseFeatures(answer).map(
+      (name): ComparedItem => ({ kind: "modules", name, value: "there" }),
+    ),
+    ...compareHost([HAPROXY_UNIT]),
+  ];
+}
+
+/**
+ * The features that the binary was built with, sorted: the words with a plus sign of `haproxy -vv`.
+ */
+function parseFeatures(text: string): string[] {
+  const line = /^Feature list\s*:(.*)$/m.exec(text)?.[1] ?? "";
+  const words = line.split(/\s+/).filter((word) => word.startsWith("+"));
+  return words.sort();
+}
+
+/** A file that names the local peer is compared without that name. */
+function compareFile(name: string): ComparedItem {
+  const text = readText(name);
+  const blanked = text.replace(LOCAL_PEER, "$1");
+  if (blanked === text) return { kind: "file", name };
+  const value = createHash("sha256").update(blanked).digest("hex");
+  return { kind: "version", name: `${name} without the local peer`, value };
 }

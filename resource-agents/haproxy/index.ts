@@ -2,9 +2,8 @@
 
 import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
-import { checkHaproxyReadiness } from "./check-readiness.ts";
+import { checkHaproxyReadiness, listHaproxyCompared } from "./check-readiness.ts";
 import { checkDeep, explainServing, findHaproxyDeep } from "./check-server.ts";
-import { listHaproxyCompared } from "./list-compared.ts";
 import { HAPROXY_METADATA } from "./metadata.ts";
 import { findHaproxyProcesses, findMaster, findMasterOrLeft } from "./processes.ts";
 import { prepareReload } from "./reload-server.ts";

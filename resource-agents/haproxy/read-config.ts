@@ -15,7 +15,6 @@ import {
   originOf,
   parseMember,
 } from "../web-checks/index.ts";
-import { type ConfigLine, parseHaproxyConfig } from "./parse-config.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -53,6 +52,34 @@ export interface HaproxyConfig {
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: HaproxyConfig }>();
+
+/** One line of a configuration: its words, and the section that it is in. */
+interface ConfigLine {
+  readonly words: readonly string[];
+  /** The keyword of the section and its name, such as `frontend` and `web`. */
+  readonly section: string;
+  readonly name: string;
+}
+
+const SECTIONS: ReadonlySet<string> = new Set([
+  "global",
+  "defaults",
+  "frontend",
+  "backend",
+  "listen",
+  "peers",
+  "userlist",
+  "resolvers",
+  "mailers",
+  "program",
+  "cache",
+  "ring",
+  "http-errors",
+  "fcgi-app",
+  "log-forward",
+  "crt-store",
+  "traces",
+]);
 
 /** Reads the configuration; again only after a change. */
 export function readHaproxyConfig(settings: HaproxySettings): HaproxyConfig {
@@ -188,4 +215,59 @@ function valuesOf(words: readonly string[], names: readonly string[]): string[] 
     const value = names.includes(word) ? words[at + 1] : undefined;
     return value === undefined ? [] : [value];
   });
+}
+
+/** Parses one file. Files are read one after another, and each begins a section of its own. */
+export function parseHaproxyConfig(
+  text: string,
+  environment: Readonly<Record<string, string>>,
+): ConfigLine[] {
+  let section = "";
+  let name = "";
+  return text.split("\n").flatMap((line) => {
+    const words = splitLine(line, environment);
+    const [first = "", second = ""] = words;
+    if (first === "") return [];
+    if (SECTIONS.has(first)) {
+      section = first;
+      name = second;
+    }
+    return [{ words, section, name }];
+  });
+}
+
+/**
+ * The words of one line: quotes keep blanks, a backslash keeps the next character, `#` begins a
+ * comment, variables are expanded inside double quotes.
+ */
+function splitLine(line: string, environment: Readonly<Record<string, string>>): string[] {
+  const words: string[] = [];
+  let word: string | null = null;
+  let quote = "";
+  for (let at = 0; at < line.length; at++) {
+    const char = line.charAt(at);
+    if (quote === "'" ? char === "'" : char === '"' && quote !== "'") {
+      quote = quote === "" ? char : "";
+      word ??= "";
+    } else if (quote === "" && char === "'") {
+      quote = char;
+      word ??= "";
+    } else if (char === "\\" && quote !== "'") {
+      at += 1;
+      word = (word ?? "") + line.charAt(at);
+    } else if (char === "$" && quote === '"') {
+      const [whole, braced, plain] = /^\$(?:\{(\w+)[^}]*\}|(\w+))/.exec(line.slice(at)) ?? ["$"];
+      word = (word ?? "") + (environment[braced ?? plain ?? ""] ?? "");
+      at += whole.length - 1;
+    } else if (quote === "" && char === "#") {
+      break;
+    } else if (quote === "" && /\s/.test(char)) {
+      if (word !== null) words.push(word);
+      word = null;
+    } else {
+      word = (word ?? "") + char;
+    }
+  }
+  if (word !== null) words.push(word);
+  return words;
 }

@@ -22,14 +22,6 @@ import {
   withSettings,
 } from "../server-process/read-parameters.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
-import {
-  type Colour,
-  type CpuTime,
-  judgeLoad,
-  type LoadLimits,
-  type LoadState,
-  parseCpuTime,
-} from "./judge-load.ts";
 import { HEALTH_CPU_METADATA, HEALTH_CPU_RELOADABLE } from "./metadata.ts";
 
 const ATTRIBUTE = "#health-cpu";
@@ -45,6 +37,37 @@ export const HEALTH_CPU_AGENT: ResourceAgent = {
   reload: withSettings(readLimits, monitor),
   reloadableParameters: HEALTH_CPU_RELOADABLE,
 };
+
+/** Health of a node, as `node-health-strategy` reads it. */
+type Colour = "green" | "yellow" | "red";
+
+/** Ticks of all processors since the host started. */
+interface CpuTime {
+  readonly idle: number;
+  readonly total: number;
+}
+
+/** The state that one monitor leaves for the next. */
+export interface LoadState {
+  readonly time: CpuTime;
+  /** The colour that is recorded for the node. */
+  readonly colour: Colour;
+  /**
+   * Time since which each monitor has found another colour, in seconds since the host's start;
+   * null: the last one found the recorded colour.
+   */
+  readonly differsSinceSec: number | null;
+}
+
+/** Percentages of idle time below which the colours begin, and how long another one must last. */
+interface LoadLimits {
+  readonly yellowLimit: number;
+  readonly redLimit: number;
+  readonly dampeningMs: number;
+}
+
+/** Fewest ticks that give a meaningful load: half a second of one processor. */
+const TICKS_MIN = 50;
 
 function readLimits(context: ResourceAgentContext): SettingsResult<LoadLimits> {
   const reading: Reading = { context, problems: [] };
@@ -90,7 +113,7 @@ async function monitor(
   const time = await readCpuTime();
   if (typeof time === "string") return failed(OCF_STATUS.error, time);
   const before = parseState(known) ?? { time, colour: "green", differsSinceSec: null };
-  const after = judgeLoad(before, { time, atSec: uptime() }, limits);
+  const after = judgeLoad(before, time, uptime(), limits);
   if (after.colour !== before.colour) {
     context.log(`${ATTRIBUTE}: ${after.colour}, was ${before.colour}`);
   }
@@ -147,4 +170,38 @@ function isState(value: unknown): value is LoadState {
     isObject(time) && typeof time["idle"] === "number" && typeof time["total"] === "number";
   const isSince = differsSinceSec === null || typeof differsSinceSec === "number";
   return isTime && isSince && typeof colour === "string" && COLOURS.includes(colour);
+}
+
+/** Parses the first line of /proc/stat; null: it is not as Linux writes it. */
+export function parseCpuTime(text: string): CpuTime | null {
+  const [name, ...counts] = (text.split("\n", 1)[0] ?? "").trim().split(/ +/);
+  // Columns 9 and 10 (guest time) are already included in the first two.
+  const ticks = counts.slice(0, 8).map(Number);
+  const idle = ticks[3];
+  if (name !== "cpu" || idle === undefined || ticks.some(Number.isNaN)) return null;
+  return { idle, total: ticks.reduce((sum, each) => sum + each, 0) };
+}
+
+/** The state after another sample of the processor times. */
+export function judgeLoad(
+  before: LoadState,
+  time: CpuTime,
+  atSec: number,
+  limits: LoadLimits,
+): LoadState {
+  const total = time.total - before.time.total;
+  if (total < TICKS_MIN) return before;
+  const idlePercent = ((time.idle - before.time.idle) * 100) / total;
+  const found = colourOf(idlePercent, limits);
+  if (found === before.colour) return { time, colour: found, differsSinceSec: null };
+  const differsSinceSec = before.differsSinceSec ?? atSec;
+  const isLasting = (atSec - differsSinceSec) * 1000 >= limits.dampeningMs;
+  return isLasting
+    ? { time, colour: found, differsSinceSec: null }
+    : { time, colour: before.colour, differsSinceSec };
+}
+
+function colourOf(idlePercent: number, { yellowLimit, redLimit }: LoadLimits): Colour {
+  if (idlePercent < redLimit) return "red";
+  return idlePercent < yellowLimit ? "yellow" : "green";
 }

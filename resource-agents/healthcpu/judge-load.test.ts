@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { judgeLoad, type LoadState, parseCpuTime } from "./judge-load.ts";
+import { judgeLoad, type LoadState, parseCpuTime } from "./index.ts";
 
 const LIMITS = { yellowLimit: 50, redLimit: 10, dampeningMs: 30_000 };
 const GREEN: LoadState = { time: { idle: 0, total: 0 }, colour: "green", differsSinceSec: null };
@@ -10,7 +10,7 @@ function colours(idlePercents: readonly number[], limits = LIMITS): readonly str
   let state = GREEN;
   return idlePercents.map((percent, index) => {
     const time = { idle: state.time.idle + percent * 10, total: state.time.total + 1000 };
-    state = judgeLoad(state, { time, atSec: index * 10 }, limits);
+    state = judgeLoad(state, time, index * 10, limits);
     return state.colour;
   });
 }
@@ -36,7 +36,7 @@ suite("health of the processors", () => {
 
   test("two looks right after each other say nothing", () => {
     const time = { idle: 0, total: 20 };
-    assert.equal(judgeLoad(GREEN, { time, atSec: 0 }, { ...LIMITS, dampeningMs: 0 }), GREEN);
+    assert.equal(judgeLoad(GREEN, time, 0, { ...LIMITS, dampeningMs: 0 }), GREEN);
   });
 
   test("times of the kernel; those of guests are in others already", () => {

@@ -1,9 +1,9 @@
+import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { codeOf, messageOf } from "../../base/index.ts";
-import { ONLY_SHOWS, blocks, type ReadinessFinding, warns } from "../contract.ts";
+import { blocks, ONLY_SHOWS, type ReadinessFinding, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
 import { shellWord } from "./shell-word.ts";
-import { X509Certificate, createHash, createPrivateKey, createPublicKey } from "node:crypto";
-import { readFileSync } from "node:fs";
 
 const EXPIRY_WARNED_DAYS = 14;
 const DAY_MS = 86_400_000;

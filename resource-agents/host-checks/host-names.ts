@@ -57,7 +57,6 @@ export function readHostsLines(): HostsLine[] {
   return parseHostsLines(readText(HOSTS_FILE));
 }
 
-/** Parses a hosts file. */
 export function parseHostsLines(text: string): HostsLine[] {
   return text.split("\n").flatMap((line) => {
     const [ip = "", ...names] = line.replace(/#.*/, "").trim().toLowerCase().split(/\s+/);

@@ -9,7 +9,6 @@ export {
   readCertificates,
   readKey,
 } from "./certificates.ts";
-export { overridePath } from "./cluster-units.ts";
 export { checkFolders, type DiskSpace, readDiskSpace } from "./disk-space.ts";
 export { areUnchanged, type FileStamps, isOlder, stampFile, stampFiles } from "./file-stamps.ts";
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
@@ -20,6 +19,8 @@ export {
   isPortTaken,
   type ListeningSocket,
   readListening,
+  readListenRows,
+  socketsOf,
   type WantedPort,
 } from "./listening.ts";
 export {
@@ -34,11 +35,10 @@ export { readMemory } from "./memory.ts";
 export { plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
 export { listFolder, readLink, readText, statOf } from "./read-files.ts";
 export { shellWord } from "./shell-word.ts";
-export { readListenRows, socketsOf } from "./socket-tables.ts";
 export {
   checkUnitDisabled,
   isMask,
+  overridePath,
   readUnitState,
   UNIT_FOLDERS,
-  type UnitState,
 } from "./systemd-units.ts";

@@ -1,12 +1,20 @@
-import { closeSync, existsSync, openSync, readdirSync, readlinkSync } from "node:fs";
+import {
+  closeSync,
+  type Dir,
+  existsSync,
+  opendirSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  readSync,
+} from "node:fs";
 import { endianness } from "node:os";
 import { codeOf } from "../../base/index.ts";
 import { blocks, type ReadinessFinding } from "../contract.ts";
-import { overridePath } from "./cluster-units.ts";
 import { plainAddress, showHostPort } from "./plain-address.ts";
-import { readText } from "./read-files.ts";
+import { readLink, readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
-import { readListenRows, socketsOf } from "./socket-tables.ts";
+import { overridePath } from "./systemd-units.ts";
 
 const STATE_LISTEN = "0A";
 const TABLES = [
@@ -29,11 +37,18 @@ export interface WantedPort {
   readonly isIpv6Only?: boolean;
 }
 
-/** A process that has a socket. */
 export interface SocketOwner {
   readonly pid: number;
   readonly name: string;
 }
+
+const CHUNK_BYTES = 4096;
+/** A remote port, and a state that is not 0A, LISTEN. */
+const CONNECTION = /:[0-9A-F]{4} (?!0A)[0-9A-F]{2} /;
+/**
+ * Only this many open files of a process are read: a server opens its ports before clients come.
+ */
+const FILES_MAX = 4096;
 
 /** The listening TCP sockets of this network namespace, from the kernel's own tables. */
 export function readListening(): ListeningSocket[] {
@@ -170,4 +185,44 @@ function parseHexAddress(text: string): string | null {
 function hasSocket(pid: number, inode: string): boolean {
   for (const each of socketsOf(pid)) if (each === inode) return true;
   return false;
+}
+
+// Reads what /proc says of sockets, and no more of it than is needed: a load balancer has so many
+// connections that reading all of them would hold up this process for seconds.
+
+/**
+ * Reads /proc/net/tcp or tcp6 from its beginning, where the sockets that listen are, until the
+ * connections begin or `limitBytes` are read. The text may end within a row.
+ */
+export function readListenRows(file: number, limitBytes = Number.POSITIVE_INFINITY): string {
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  let text = "";
+  while (text.length < limitBytes) {
+    const wanted = Math.min(CHUNK_BYTES, limitBytes - text.length);
+    const part = chunk.toString("latin1", 0, readSync(file, chunk, 0, wanted, text.length));
+    text += part;
+    if (part === "" || CONNECTION.test(part)) break;
+  }
+  return text;
+}
+
+/** Inodes of the sockets of a process, by the numbers of its files; none once it has ended. */
+export function* socketsOf(pid: number): Generator<string> {
+  const path = `/proc/${pid}/fd`;
+  let folder: Dir | null = null;
+  try {
+    // `readdirSync` would read all names, and put 10000 before 3.
+    folder = opendirSync(path);
+    for (let count = 0; count < FILES_MAX; count++) {
+      const entry = folder.readSync();
+      if (entry === null) return;
+      const target = readLink(`${path}/${entry.name}`) ?? "";
+      const inode = /^socket:\[([0-9]+)\]$/.exec(target)?.[1];
+      if (inode !== undefined) yield inode;
+    }
+  } catch {
+    // It has ended meanwhile.
+  } finally {
+    folder?.closeSync();
+  }
 }

@@ -1,7 +1,6 @@
 import { isIP, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import type { ReadinessFinding } from "../contract.ts";
-import { blocks, warns } from "../contract.ts";
+import { blocks, type ReadinessFinding, warns } from "../contract.ts";
 import { plainAddress } from "./plain-address.ts";
 import { readText } from "./read-files.ts";
 
@@ -18,6 +17,10 @@ export interface ListenAddress {
   /** Addresses that the cluster puts on this node before the server starts; null: not known. */
   readonly comingAddresses: readonly string[] | null;
 }
+
+/** Virtual links to containers: they come and go, and lead to no other host. */
+const OF_CONTAINERS = /^veth/;
+const MACS_MAX = 256;
 
 /** A setting of the kernel, such as `net.ipv4.ip_nonlocal_bind`; null when there is none. */
 export function readSysctl(name: string): string | null {
@@ -78,4 +81,17 @@ function findAbsence(ip: string, port: number) {
   const problem = `address ${wanted} of port ${port}: not on this host`;
   const all = isIPv4(wanted) ? "*" : "[::]";
   return { problem, ways: `set ${sysctl}=1 on both hosts or listen on ${all}:${port}`, sysctl };
+}
+
+/**
+ * The hardware addresses of this host in lower case, sorted. All of them, because Linux answers for
+ * an address on whichever interface the request arrives.
+ */
+export function listOwnMacs(): readonly string[] {
+  const nics = Object.entries(networkInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));
+  const macs = nics.flatMap(
+    ([, addresses]) => addresses?.map(({ mac }) => mac.toLowerCase()) ?? [],
+  );
+  const real = macs.filter((mac) => mac !== "00:00:00:00:00:00");
+  return [...new Set(real)].sort().slice(0, MACS_MAX);
 }

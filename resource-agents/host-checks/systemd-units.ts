@@ -18,6 +18,9 @@ const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
 /** `enabled`: it starts at boot. `absent`: this host has no such unit. */
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";
 
+const FOLDER = "/run/systemd/system";
+const FILE_NAME = "50-lb-cluster.conf";
+
 /**
  * Finds out from files alone whether a unit starts at boot. `root` prefixes all paths, for tests.
  */
@@ -66,4 +69,9 @@ export function isMask(path: string): boolean {
 
 function isThere(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}
+
+/** The path of the drop-in that a unit has while the cluster runs it. */
+export function overridePath(unit: string): string {
+  return join(FOLDER, `${unit}.d`, FILE_NAME);
 }

@@ -1,15 +1,18 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
 
 import { OCF_STATUS } from "../../base/index.ts";
-import type {
-  AddressRequest,
-  KernelAddress,
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentResult,
-  Watch,
+import {
+  type AddressRequest,
+  blocks,
+  failed,
+  type KernelAddress,
+  type ResourceAgent,
+  type ResourceAgentAction,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+  type Watch,
 } from "../contract.ts";
-import { blocks, failed, type ResourceAgentAction, SUCCEEDED } from "../contract.ts";
 import { type WithSettings, withSettings } from "../server-process/read-parameters.ts";
 import {
   clearHandover,
@@ -21,7 +24,6 @@ import {
   takeHandoverMark,
   wasStopCutShort,
 } from "./handover.ts";
-import { readLinkRoutes } from "./link-routes.ts";
 import { IPADDR2_METADATA } from "./metadata.ts";
 import {
   findLastOwner,
@@ -30,7 +32,7 @@ import {
   listAnswering,
   type Patience,
 } from "./other-owners.ts";
-import { findPlace, type Place } from "./place.ts";
+import { findPlace, type Place, readLinkRoutes } from "./place.ts";
 import { checkReadiness, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseLinkRoutes } from "./link-routes.ts";
+import { parseLinkRoutes } from "./place.ts";
 
 suite("routes to a subnet that contains an address", () => {
   const rows = [

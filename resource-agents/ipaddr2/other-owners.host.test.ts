@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { AddressTable, KernelAddress, ResourceAgentContext } from "../contract.ts";
-import { askTogether } from "./ask-by-arp.ts";
 import { IPADDR2_AGENT } from "./index.ts";
+import { askTogether } from "./other-owners.ts";
 
 const PEER = "02:00:00:00:00:02";
 const STRANGER = "02:00:00:00:00:99";

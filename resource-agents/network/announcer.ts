@@ -10,7 +10,6 @@ import { makeUrgent } from "./urgent.ts";
  */
 export type PacketKind = "request" | "reply" | "advertisement";
 
-/** One packet to be sent. */
 export interface AnnouncedPacket {
   readonly kind: PacketKind;
   readonly ip: string;

@@ -95,7 +95,7 @@ export async function whoHas(
     const askedAt = performance.now();
     const leastMs = turn < count ? Math.min(gapMs, ANSWER_LEAST_MS) : gapMs;
     const untilAt = Math.max(askedAt + leastMs, beganAt + turn * gapMs);
-    const mac = await awaitAnswer(question, { neighbours, own, untilAt });
+    const mac = await awaitAnswer(question, neighbours, own, untilAt);
     if (mac !== null || turn >= count) return mac;
   }
 }
@@ -116,15 +116,11 @@ function sendQuestion({ ip, nic }: WhoHasQuestion): Promise<void> {
   return sendEmptyDatagram({ to: ip.startsWith("fe80:") ? `${ip}%${nic}` : ip, from: null });
 }
 
-interface Waiting {
-  readonly neighbours: NeighbourTable;
-  readonly own: ReadonlySet<string>;
-  readonly untilAt: number;
-}
-
 async function awaitAnswer(
   question: WhoHasQuestion,
-  { neighbours, own, untilAt }: Waiting,
+  neighbours: NeighbourTable,
+  own: ReadonlySet<string>,
+  untilAt: number,
 ): Promise<string | null> {
   const askedAt = performance.now();
   const pollMs = Math.max(POLL_MIN_MS, Math.floor(question.waitMs / POLLS));

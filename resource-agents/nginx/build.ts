@@ -1,7 +1,6 @@
 import { resolve } from "node:path";
 import type { ResourceAgentContext } from "../contract.ts";
-import { askBinary, knownAnswer } from "../server-process/ask-binary.ts";
-import { parseServerVersion } from "../server-process/server-version.ts";
+import { askBinary, knownAnswer, parseServerVersion } from "../server-process/server-version.ts";
 
 /** Build settings of a binary: where it looks for its files. */
 export interface NginxBuild {

@@ -1,6 +1,13 @@
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
-import { blocks, warns } from "../contract.ts";
+import {
+  blocks,
+  type ComparedItem,
+  NOT_KNOWN,
+  type ReadinessFinding,
+  type ResourceAgentContext,
+  warns,
+} from "../contract.ts";
 import {
   checkCertificatePair,
   checkFolders,
@@ -9,8 +16,10 @@ import {
 } from "../host-checks/index.ts";
 import { checkLogs } from "../server-process/check-logs.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
+import { compareFiles, compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { verifyWith } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
+import { readBuild } from "./build.ts";
 import { isConfigTest } from "./processes.ts";
 import { tcpListens } from "./read-config.ts";
 import { describeNginx, type NginxServer, processesOf, testNginxConfig } from "./server.ts";
@@ -59,4 +68,27 @@ async function checkConfig(server: NginxServer): Promise<ReadinessFinding[]> {
   // A missing address may come with the service; `checkPlaces` reports it.
   if (refusal === null || refusal.isAddressMissing) return [];
   return [(refusal.isLate ? warns : blocks)(refusal.reason, remedy)];
+}
+
+/** Lists what should be the same on both nodes for this server. */
+export async function listNginxCompared(
+  context: ResourceAgentContext,
+  settings: NginxSettings,
+): Promise<readonly ComparedItem[]> {
+  const build = await readBuild(context, settings.binary);
+  const { config } = await describeNginx(context, settings);
+  const paths = [...config.files, ...config.namedFiles, ...settings.unitFiles];
+  const files = paths.filter((path) => existsSync(path));
+  const modules = [
+    ...build.options.filter((word) => /_module|^--with-(?:stream|mail|threads)/.test(word)),
+    ...config.modules,
+  ];
+  return [
+    ...compareFiles(files),
+    ...comparePairs(config.certificates),
+    { kind: "version", name: "nginx", value: build.version || NOT_KNOWN },
+    // One by one: a single item for all modules would not say which one differs.
+    ...modules.sort().map((name): ComparedItem => ({ kind: "modules", name, value: "there" })),
+    ...compareHost([NGINX_UNIT]),
+  ];
 }

@@ -1,15 +1,13 @@
 /** ocf:heartbeat:nginx, see README.md of this folder. */
 
 import { OCF_STATUS } from "../../base/index.ts";
-import type { ResourceAgent } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
+import { failed, type ResourceAgent, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { masterAgent, type ReloadLook } from "../server-process/master-agent.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
-import { checkNginxReadiness } from "./check-readiness.ts";
+import { checkNginxReadiness, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
-import { listNginxCompared } from "./list-compared.ts";
 import { NGINX_METADATA } from "./metadata.ts";
 import { findMaster, findMasterOrLeft, findServingWorkers } from "./processes.ts";
 import {

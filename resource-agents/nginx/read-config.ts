@@ -8,10 +8,8 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
-import type { MemberGroup } from "../web-checks/index.ts";
-import { originOf } from "../web-checks/index.ts";
+import { gatherGroups, type MemberGroup, originOf, parseMember } from "../web-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
-import { findMemberGroups } from "./member-groups.ts";
 import { type Directive, parseNginxConfig } from "./parse-config.ts";
 import type { NginxSettings } from "./settings.ts";
 
@@ -76,6 +74,10 @@ interface Reader {
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: NginxConfig }>();
+
+const PASSES = /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/;
+const PORT_DEFAULT = 80;
+const PORT_TLS = 443;
 
 /**
  * Reads the configuration without asking nginx, which would not print one that cannot start now
@@ -265,4 +267,28 @@ function optionValue(options: readonly string[], option: string): string | null 
   const at = options.indexOf(option);
   if (at >= 0) return options[at + 1] ?? null;
   return options.find((each) => each.startsWith(option))?.slice(option.length) ?? null;
+}
+
+/**
+ * Members that requests are passed on to: the servers of each upstream that are not marked as down,
+ * and targets outside of upstreams. Targets in variables and unix sockets are left out.
+ */
+function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
+  const upstreams = directives.filter(({ name, block }) => name === "upstream" && block !== null);
+  const names = new Set(upstreams.map(({ args }) => args[0] ?? ""));
+  const ofUpstreams = upstreams.flatMap(({ args, block }) =>
+    (block ?? []).flatMap((line) => {
+      const isUsed = line.name === "server" && !line.args.includes("down");
+      const member = isUsed ? parseMember(line.args[0] ?? "", PORT_DEFAULT) : null;
+      return member === null ? [] : [{ ...member, group: args[0] ?? "" }];
+    }),
+  );
+  const direct = directives.flatMap(({ name, args }) => {
+    if (!PASSES.test(name)) return [];
+    const [, scheme = "", place = ""] = /^(?:(\w+):\/\/)?([^/]*)/.exec(args[0] ?? "") ?? [];
+    if (names.has(place)) return [];
+    const member = parseMember(place, /s$/.test(scheme) ? PORT_TLS : PORT_DEFAULT);
+    return member === null ? [] : [{ ...member, group: null }];
+  });
+  return gatherGroups([...ofUpstreams, ...direct]);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ResourceAgentContext } from "../contract.ts";
-import { readPingSettings } from "./settings.ts";
+import { readPingSettings } from "./index.ts";
 
 suite("parameters of ping", () => {
   for (const [parameters, expected] of [

@@ -47,7 +47,6 @@ interface DeepCheckWords {
   readonly testname?: string;
 }
 
-/** The metadata of the parameters that `readDeepChecks` reads. */
 export function describeDeepChecks({
   relativeTo,
   hasShellAgent,

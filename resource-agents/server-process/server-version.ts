@@ -1,5 +1,5 @@
-import type { ResourceAgentContext } from "../contract.ts";
-import { askBinary } from "./ask-binary.ts";
+import { isDone, type ResourceAgentContext } from "../contract.ts";
+import { stampFile } from "../host-checks/index.ts";
 
 /** The text that each server prints before its version. HAProxy was HA-Proxy up to 2.3. */
 const VERSION = /^(?:Server version: |nginx version: |(?=HA-?Proxy version ))(.+)$/m;
@@ -11,6 +11,12 @@ export interface ServerVersion {
   readonly major: number;
   readonly minor: number;
 }
+
+const ANSWER_TIMEOUT_MS = 5000;
+const CACHED_MAX = 32;
+
+/** Answers by binary, option and the file's stamp. */
+const answers = new Map<string, string>();
 
 /**
  * Asks a server's binary for its version with this option, once for each file. Null when it prints
@@ -25,7 +31,6 @@ export async function readServerVersion(
   return answer === null ? null : parseServerVersion(answer);
 }
 
-/** Parses the version out of a binary's output. */
 export function parseServerVersion(answer: string): ServerVersion | null {
   const text = VERSION.exec(answer)?.[1]?.trim();
   const [, major, minor] = /([0-9]+)\.([0-9]+)/.exec(text ?? "") ?? [];
@@ -36,4 +41,37 @@ export function parseServerVersion(answer: string): ServerVersion | null {
 /** True when the version is that one or a later one. */
 export function isAtLeast(version: ServerVersion, major: number, minor: number): boolean {
   return version.major > major || (version.major === major && version.minor >= minor);
+}
+
+/**
+ * The answer of a server's binary to an option such as -V: its standard output, then its standard
+ * error. Cached until the file changes. Null when the binary fails or prints nothing.
+ */
+export async function askBinary(
+  context: ResourceAgentContext,
+  binary: string,
+  option: string,
+): Promise<string | null> {
+  const key = answerKey(binary, option);
+  if (key === null) return null;
+  const known = answers.get(key);
+  if (known !== undefined) return known;
+  const result = await context.run(binary, [option], { timeoutMs: ANSWER_TIMEOUT_MS });
+  if (!isDone(result)) return null;
+  const answer = `${result.stdout}\n${result.stderr}`.trim();
+  if (answer === "") return null;
+  if (answers.size >= CACHED_MAX) answers.clear();
+  answers.set(key, answer);
+  return answer;
+}
+
+/** The cached answer of the binary; null when it has not been asked yet. */
+export function knownAnswer(binary: string, option: string): string | null {
+  const key = answerKey(binary, option);
+  return key === null ? null : (answers.get(key) ?? null);
+}
+
+function answerKey(binary: string, option: string): string | null {
+  const stamp = stampFile(binary);
+  return stamp === null ? null : JSON.stringify([binary, option, stamp]);
 }

@@ -19,7 +19,6 @@ const ABSENT_POLLS = 10;
 /** Interval at which `isInVain` is asked while the server does not serve. */
 const VAIN_AFTER_MS = 2000;
 
-/** A server that is to run when an action ends. */
 export interface StartableServer {
   readonly context: ResourceAgentContext;
   /** For messages, such as `nginx`. */

@@ -37,7 +37,7 @@ export function readSysInfoSettings(context: ParameterSource): SettingsResult<Sy
   const settings = {
     disks: readDisks(textParameter(context, "disks") ?? "", problems),
     unitBytes,
-    minFreeBytes: readMinFree(textParameter(context, "min_disk_free"), { unitBytes, problems }),
+    minFreeBytes: readMinFree(textParameter(context, "min_disk_free"), unitBytes, problems),
   };
   return settingsUnlessRefused(settings, reading);
 }
@@ -65,10 +65,7 @@ function describeDisk(path: string): WantedDisk {
   return { path, attribute: `${name}_free` };
 }
 
-function readMinFree(
-  text: string | null,
-  { unitBytes, problems }: { readonly unitBytes: number; readonly problems: string[] },
-): number | null {
+function readMinFree(text: string | null, unitBytes: number, problems: string[]): number | null {
   if (text === null) return null;
   const [, number, unit = ""] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?) *([a-z]?)$/i.exec(text) ?? [];
   const bytes = unit === "" ? unitBytes : UNIT_BYTES.get(unit.toUpperCase());

@@ -13,10 +13,8 @@ const RESERVE_MS = 200;
 const LOOKUP_MAX_MS = 1000;
 const NOT_KNOWN: DeepFinding = { checks: null, groups: null };
 
-/** The part of an action's context that is needed. */
 type DeepContext = Pick<ResourceAgentContext, "timeoutMs" | "signal">;
 
-/** A server as far as its deep checks are concerned. */
 export interface DeepServer {
   readonly isRunning: boolean;
   readonly checks: readonly WebCheck[];
@@ -63,7 +61,7 @@ async function findDown(
   if (groups === null) return null;
   const signal = AbortSignal.any([context.signal]);
   setMaxListeners(0, signal); // One for each member; Node.js would take that for a leak.
-  return findGroupsDown(groups, { timeoutMs: Math.floor(endsAt - performance.now()), signal });
+  return findGroupsDown(groups, Math.floor(endsAt - performance.now()), signal);
 }
 
 async function areAllHere(checks: readonly WebCheck[]): Promise<boolean> {

@@ -56,7 +56,7 @@ suite("members that accept connections", () => {
       { name: "none", members: [1, 2, 3, 4, 5].map(down) },
       { name: "127.0.0.1:1", members: [down(1)] },
     ];
-    assert.deepEqual(await findGroupsDown(groups, { timeoutMs: 1000, signal }), [
+    assert.deepEqual(await findGroupsDown(groups, 1000, signal), [
       "none (127.0.0.1:1, 127.0.0.2:1, 127.0.0.3:1, 2 more)",
       "127.0.0.1:1",
     ]);
@@ -64,10 +64,10 @@ suite("members that accept connections", () => {
 
   test("without the time to tell, or with too many, nothing is known", async () => {
     const one = [{ name: "a", members: [down(1)] }];
-    assert.equal(await findGroupsDown(one, { timeoutMs: 499, signal }), null);
+    assert.equal(await findGroupsDown(one, 499, signal), null);
     const members = Array.from({ length: 101 }, (_, at) => ({ host: "127.0.0.1", port: at + 1 }));
-    assert.equal(await findGroupsDown([{ name: "a", members }], { timeoutMs: 999, signal }), null);
+    assert.equal(await findGroupsDown([{ name: "a", members }], 999, signal), null);
     const aborted = AbortSignal.abort();
-    assert.equal(await findGroupsDown(one, { timeoutMs: 999, signal: aborted }), null);
+    assert.equal(await findGroupsDown(one, 999, aborted), null);
   });
 });

@@ -18,12 +18,6 @@ export interface FoundMember extends Member {
   readonly group: string | null;
 }
 
-/** Longest wait for members, in milliseconds, and the signal that ends it early. */
-export interface ReachOptions {
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-}
-
 /** More members than this are not asked, because all of them would be asked at once. */
 const MEMBERS_MAX = 100;
 const MEMBERS_SHOWN = 3;
@@ -65,7 +59,8 @@ export function parseMember(text: string, portDefault: number | null): Member | 
  */
 export async function findGroupsDown(
   groups: readonly MemberGroup[],
-  { timeoutMs, signal }: ReachOptions,
+  timeoutMs: number,
+  signal: AbortSignal,
 ): Promise<readonly string[] | null> {
   const members = new Map(
     groups.flatMap((group) => group.members).map((each) => [showMember(each), each]),

@@ -34,7 +34,6 @@ export interface FetchOptions {
   readonly tlsName?: string | null;
 }
 
-/** The requirements for a page. */
 export interface Expectation {
   /** Null: status 200. */
   readonly statuses: StatusRanges | null;
@@ -61,7 +60,6 @@ export function parseStatuses(text: string): StatusRanges | null {
     : { ranges, shown: words.join(", ") };
 }
 
-/** True when the status is one of the expected. */
 export function isStatusExpected(status: number, { statuses }: Expectation): boolean {
   if (statuses === null) return status === 200;
   return statuses.ranges.some(([first, last]) => status >= first && status <= last);

@@ -1,9 +1,12 @@
 import { isIP } from "node:net";
 import type { ResourceAgentContext } from "../contract.ts";
 import { isAddressHere, listFolder, readText, withoutBrackets } from "../host-checks/index.ts";
-import type { ServerProcesses } from "../server-process/processes/find-processes.ts";
-import { allOf } from "../server-process/processes/find-processes.ts";
-import { isStopped, readState } from "../server-process/processes/stopped-processes.ts";
+import {
+  allOf,
+  isStopped,
+  readState,
+  type ServerProcesses,
+} from "../server-process/processes/find-processes.ts";
 import { tryConnect } from "./page.ts";
 
 /** Time before the first sample of the processes: most answers come earlier. */
@@ -21,7 +24,6 @@ const WAKING = { timeoutMs: SAMPLE_MS, isIpv6First: false };
 /** With more threads than this, sampling them would take longer than it saves. */
 const THREADS_MAX = 4000;
 
-/** A server that is being asked for something. */
 export interface AskedServer {
   readonly context: Pick<ResourceAgentContext, "wait" | "signal">;
   readonly find: () => ServerProcesses;

@@ -19,12 +19,8 @@ export {
   noteSuspicion,
   noteTargets,
   noteVoice,
-  type PeerPresence,
-  type ProbeOrder,
-  probeWaitMs,
-  SILENT_PROBES_NEEDED,
   STILL_ASKING,
   stepArbitration,
   type Veto,
 } from "./arbitration.ts";
-export { type CoverageFacts, describeCoverage } from "./describe-coverage.ts";
+export { describeCoverage } from "./describe-coverage.ts";

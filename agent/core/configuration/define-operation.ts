@@ -29,7 +29,6 @@ export function operationId(resource: ResourceId, name: string, intervalMs: numb
   return idText(`${resource}-${name}-interval-${renderDuration(intervalMs)}`);
 }
 
-/** Name of a resource's operation in messages. */
 export function operationPath(resource: ResourceId, name: string): string {
   return `resource ${quote(resource)} operation ${quote(name)}`;
 }

@@ -13,12 +13,11 @@ export {
   NOTHING_CHANGED,
 } from "./change/apply-changes.ts";
 export { resourcesNamedIn } from "./change/named-in-constraint.ts";
-export { checkCib } from "./check/check-cib.ts";
+export { checkCib, checkSize } from "./check/check-cib.ts";
 export { CONSTRAINTS_MAX } from "./check/check-constraints.ts";
 export { renderLevelTarget } from "./check/check-fencing.ts";
 export { PRIMITIVES_MAX } from "./check/check-resources.ts";
 export { checkCount } from "./check/check-scores.ts";
-export { CIB_SIZE_MAX, checkSize } from "./check/check-size.ts";
 export { descendsFrom, hasSameContent, listAncestors, nextVersion, stampOf } from "./cib-stamp.ts";
 export { PROPERTIES } from "./cluster-properties.ts";
 export { firstCib } from "./first-cib.ts";
@@ -32,7 +31,7 @@ export {
   parseOptions,
   renderOptionUsage,
 } from "./named-members.ts";
-export { type NamedKind, RESOURCES, renderNearNames, suggestNames } from "./near-names.ts";
+export { type NamedKind, RESOURCES, suggestNames } from "./near-names.ts";
 export { OPERATION_NAMES } from "./operation-names.ts";
 export { parseCib } from "./parse-cib.ts";
 export {
@@ -47,14 +46,11 @@ export {
   isCloneAttribute,
   META_ATTRIBUTES,
   OPERATION_DEFAULTS,
-  OPERATION_OPTIONS,
 } from "./value-tables.ts";
 export {
   DURATION_MAX_MS,
   normalValue,
   parseDuration,
-  parseInteger,
-  parseScore,
   readBoolean,
   readDurationMs,
   readInteger,
@@ -63,5 +59,4 @@ export {
   renderDuration,
   renderValueType,
   type ValueDefinition,
-  type ValueType,
 } from "./value-types.ts";

@@ -26,7 +26,6 @@ type Bearer = Kind | Resource["kind"] | "set" | "agent" | "template";
 export interface WrongOption {
   readonly name: string;
   readonly text: string;
-  /** The expected form. */
   readonly expected: string;
 }
 

@@ -124,7 +124,6 @@ export function checkUtilization(path: string, values: NameValues | undefined): 
   return [...checkFreeValues(path, values), ...odd];
 }
 
-/** The problem of a text that cannot be the name of a node attribute. */
 export function checkAttributeName(path: string, name: string): readonly Problem[] {
   if (isAttributeName(name)) return [];
   const expected = "is not the name of a node attribute";

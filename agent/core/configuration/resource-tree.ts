@@ -51,12 +51,10 @@ export function findGroupOf(cib: Cib, id: ResourceId): Group | null {
   return listGroups(cib).find((group) => isMember(group, id)) ?? null;
 }
 
-/** True when the group has a member with this id. */
 export function isMember(group: Group, id: ResourceId): boolean {
   return group.members.some((member) => member.id === id);
 }
 
-/** All clones in definition order. */
 export function listClones(cib: Cib): readonly Clone[] {
   return cib.resources.filter((resource) => resource.kind === "clone");
 }
@@ -99,7 +97,6 @@ export function withoutResources(cib: Cib, ids: readonly ResourceId[]): Cib {
   return { ...cib, resources };
 }
 
-/** Rewrites the group with this id, in its place. */
 export function mapGroup(cib: Cib, id: ResourceId, change: (group: Group) => Group): Cib {
   const inner = <Kind extends Primitive | Group>(resource: Kind): Kind | Group =>
     resource.kind === "group" && resource.id === id ? change(resource) : resource;
@@ -109,7 +106,6 @@ export function mapGroup(cib: Cib, id: ResourceId, change: (group: Group) => Gro
   return { ...cib, resources };
 }
 
-/** Rewrites the clone with this id, in its place. */
 export function mapClone(cib: Cib, id: ResourceId, change: (clone: Clone) => Clone): Cib {
   const resources = cib.resources.map((resource) =>
     resource.kind === "clone" && resource.id === id ? change(resource) : resource,

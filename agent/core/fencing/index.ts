@@ -7,12 +7,10 @@ export {
   type FencingFacts,
   type FencingLevel,
   type FencingStep,
-  type FencingWish,
   fencingDeadline,
   mergeRecords,
   NO_FENCING,
   noteFenceEnd,
-  type OpenFencing,
   stepFencing,
 } from "./fencing-steps.ts";
 export { listDevices, listLevels } from "./list-devices.ts";

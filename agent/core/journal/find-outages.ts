@@ -231,25 +231,21 @@ function noteUp(picture: Picture, { resource, node, atWallMs }: Change, by: Clus
   const nodes = picture.active.get(resource) ?? new Set();
   picture.active.set(resource, nodes.add(node));
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
-  close(picture, keyOf(top, resource, node), { atWallMs, by });
+  close(picture, keyOf(top, resource, node), atWallMs, by);
   if (top.isClone) return;
   // Clients follow the resource to this node, so they no longer miss clones' copies elsewhere.
   for (const [key, outage] of picture.open) {
     const isCopy = key.endsWith(` ${outage.node}`) && outage.node !== node;
-    if (isCopy && !hasOthers(picture, outage.node)) close(picture, key, { atWallMs, by });
+    if (isCopy && !hasOthers(picture, outage.node)) close(picture, key, atWallMs, by);
   }
 }
 
-function close(
-  picture: Picture,
-  key: string,
-  end: { readonly atWallMs: number; readonly by: ClusterEvent },
-): void {
+function close(picture: Picture, key: string, atWallMs: number, by: ClusterEvent): void {
   const open = picture.open.get(key);
   if (open === undefined) return;
   picture.open.delete(key);
-  const untilWallMs = Math.max(end.atWallMs, open.fromWallMs);
-  picture.outages.push({ ...open, untilWallMs, endedBy: end.by.id });
+  const untilWallMs = Math.max(atWallMs, open.fromWallMs);
+  picture.outages.push({ ...open, untilWallMs, endedBy: by.id });
 }
 
 function keyOf({ isClone }: TopLevel, resource: ResourceId, node: NodeName): string {

@@ -8,7 +8,6 @@ export type {
   MembershipSettings,
   MembershipStep,
 } from "./membership.ts";
-export { isCalm, tokenIntervalMs } from "./membership.ts";
 export {
   initialMembership,
   nextDeadline,

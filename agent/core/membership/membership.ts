@@ -208,7 +208,6 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
 /** A state with the effects so far. */
 export type MembershipStep = Step<Membership, MembershipEffect>;
 
-/** A step that only reports. */
 export function reporting(state: Membership, report: MembershipReport): MembershipStep {
   return { state, effects: [{ kind: "report", report }] };
 }

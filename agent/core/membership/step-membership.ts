@@ -7,7 +7,7 @@
 // Only a node whose standing is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
-import { leaseLifetimeSec } from "../model/index.ts";
+import { leaseLifetimeSec, type Token, type TokenEcho, type TokenFacts } from "../model/index.ts";
 import { acceptToken } from "./accept-token.ts";
 import { standAlone } from "./change-ring.ts";
 import { listen, silenceDueAt } from "./hear-peer.ts";
@@ -18,15 +18,18 @@ import {
   hurryToken,
   isPaired,
   isSameFacts,
+  type LinkLife,
   latenessMs,
   type Membership,
+  type MembershipEffect,
   type MembershipEvent,
   type MembershipSettings,
   type MembershipStep,
   reporting,
   suspicionMs,
+  TOKEN_GAP_MIN_MS,
+  tokenIntervalMs,
 } from "./membership.ts";
-import { sendDueTokens } from "./send-tokens.ts";
 
 /** The first state, alone, with the report of that ring. Its first tokens are due at once. */
 export function initialMembership(settings: MembershipSettings, now: Instant): MembershipStep {
@@ -164,4 +167,57 @@ function takeStanding(
 function withdraw(state: Membership, now: Instant): MembershipStep {
   if (!isPaired(state)) return unchanged(state);
   return standAlone(state, { reason: "evicted", hasPeerReleased: false }, now);
+}
+
+/** Sends the round of tokens that is due, one on each link, and plans the next one. */
+function sendDueTokens(state: Membership, now: Instant): MembershipStep {
+  if (now < state.nextTokenAt || state.farewellsLeft === 0) return unchanged(state);
+  const { tokenTimeoutMs } = state.settings;
+  const sequence = state.sequence + 1;
+  const farewellsLeft = state.farewellsLeft === null ? null : state.farewellsLeft - 1;
+  const waitMs = farewellsLeft === null ? tokenIntervalMs(state, now) : TOKEN_GAP_MIN_MS;
+  const next: Membership = {
+    ...state,
+    sequence,
+    // A round older than the timeout proves nothing when it is echoed.
+    sent: [...state.sent.filter(({ at }) => now - at < tokenTimeoutMs), { sequence, at: now }],
+    farewellsLeft,
+    nextTokenAt: now + waitMs,
+  };
+  const tokens = next.links.map((life, link): MembershipEffect => {
+    return { kind: "sendToken", token: tokenOf(next, { link, life }, now) };
+  });
+  return { state: next, effects: farewellsLeft === 0 ? [...tokens, { kind: "finished" }] : tokens };
+}
+
+function tokenOf(
+  state: Membership,
+  { link, life }: { readonly link: number; readonly life: LinkLife },
+  now: Instant,
+): Token {
+  const { settings, sequence, ring, memberIds, hasWithdrawn, proposal, claims } = state;
+  return {
+    from: settings.localId,
+    link,
+    incarnation: settings.incarnation,
+    sequence,
+    echoes: echoesOf(state, life, now),
+    ring,
+    memberIds,
+    hasWithdrawn,
+    proposal,
+    claims,
+    facts: factsOf(state),
+  };
+}
+
+function echoesOf(state: Membership, life: LinkLife, now: Instant): readonly TokenEcho[] {
+  return life.heard
+    .filter(({ at }) => now - at < state.settings.tokenTimeoutMs)
+    .map(({ incarnation, sequence, at }) => ({ incarnation, sequence, agoMs: now - at }));
+}
+
+function factsOf({ facts, standing, holds }: Membership): TokenFacts {
+  if (standing === "well") return facts;
+  return { ...facts, state: standing, holds };
 }

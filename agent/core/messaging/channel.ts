@@ -43,7 +43,6 @@ export interface Fragment {
   readonly bytes: Uint8Array;
 }
 
-/** A fragment that is not acknowledged. */
 export interface InFlight {
   readonly fragment: Fragment;
   readonly tries: number;

@@ -122,7 +122,6 @@ export interface Failcount {
   readonly last?: FailedRun;
 }
 
-/** One failed run of an operation. */
 export type FailedRun = Pick<
   OperationRecord,
   "outcome" | "callId" | "ranForMs" | "reason" | "definition"

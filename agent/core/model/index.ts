@@ -47,7 +47,6 @@ export {
   NO_NOTES,
   type Unconfirmed,
 } from "./configuration/cib-notes.ts";
-export { mayClone } from "./configuration/clone-changes.ts";
 export {
   type ClusterConfig,
   type ClusterNode,
@@ -80,7 +79,7 @@ export {
   SET_ORDERINGS,
 } from "./configuration/constraint.ts";
 export { KEPT_BY } from "./configuration/kept-by.ts";
-export { isForResourceAgents, MONITOR_CHANGES } from "./configuration/monitor-changes.ts";
+export { isForResourceAgents, MONITOR_CHANGES, mayClone } from "./configuration/monitor-changes.ts";
 export { joinNewer, type NewerMembers, splitNewer } from "./configuration/newer-members.ts";
 export {
   explainOwnConstraints,
@@ -227,7 +226,6 @@ export type {
   Forecast,
   MonitorTrial,
 } from "./request.ts";
-export type { LogEventName } from "./status/cluster-event.ts";
 export {
   type ClusterEvent,
   type EventCode,
@@ -235,6 +233,7 @@ export {
   eventNumber,
   eventsFileName,
   isEventCode,
+  type LogEventName,
   parseEventsFile,
 } from "./status/cluster-event.ts";
 export { type Coverage, WITHOUT_END_MS } from "./status/coverage.ts";

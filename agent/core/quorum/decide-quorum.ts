@@ -1,7 +1,6 @@
 import type { Instant } from "../../../base/index.ts";
 import type { QuorumConfig } from "../model/index.ts";
 
-/** Facts from which the votes are counted. */
 export interface QuorumEvidence {
   readonly config: QuorumConfig;
   /** Members of this ring, this node included: 1 or 2. */

@@ -1,10 +1,4 @@
-export {
-  areStrangers,
-  decideOwnership,
-  electDc,
-  type Ownership,
-  type Side,
-} from "./choose.ts";
+export { areStrangers, decideOwnership, electDc, type Side } from "./choose.ts";
 export type { ActiveResource, Hello, PeerMessage } from "./peer-message.ts";
 export {
   packFailcounts,

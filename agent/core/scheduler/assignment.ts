@@ -6,7 +6,6 @@ import { highestRole, ROLE, type Role } from "./role.ts";
 
 // The value of the second phase, and questions about it. Only `assign/` makes it.
 
-/** A node and a role for each resource. */
 export interface Assignment {
   readonly of: (resource: Resource) => Place;
   readonly roomOn: (node: Node) => Room;
@@ -37,7 +36,6 @@ export interface Room {
 /** The nodes that are candidates for a resource, in the order of the nodes. */
 export type Scores = readonly Candidate[];
 
-/** The score of one node for a resource. */
 export interface Candidate {
   readonly node: Node;
   readonly score: number;

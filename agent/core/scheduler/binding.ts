@@ -34,7 +34,6 @@ export interface Binding {
   readonly replaces?: "first";
 }
 
-/** Order alone. */
 export const ORDER: Binding = {};
 /** `next` cannot happen without `first`. */
 export const NEEDS: Binding = { blocks: "next" };

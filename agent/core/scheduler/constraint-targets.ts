@@ -15,7 +15,6 @@ export interface Targets {
   expand(ids: readonly ResourceId[]): readonly Resource[];
 }
 
-/** Builds the index of one run. */
 export function indexTargets({ cib, resources, byId }: Facts): Targets {
   const cloned = new Map<string, Resource>();
   for (const clone of resources.filter(({ kind }) => kind === "clone")) {

@@ -27,7 +27,6 @@ export function isPartOf(inner: Resource, outer: Resource): boolean {
   return inner === outer || (inner.parent !== null && isPartOf(inner.parent, outer));
 }
 
-/** All primitives at or below a resource. */
 export function primitivesIn(resource: Resource): readonly Resource[] {
   if (resource.kind === "primitive") return [resource];
   return resource.kind === "group" ? resource.children : resource.children.flatMap(primitivesIn);
@@ -107,7 +106,6 @@ export function quorumPolicy({ isQuorate, options }: Facts): Options["noQuorumPo
   return isQuorate ? "ignore" : options.noQuorumPolicy;
 }
 
-/** The names of some nodes. */
 export function namesOf(nodes: Iterable<Node>): readonly NodeName[] {
   return [...nodes].map(({ name }) => name);
 }

@@ -47,7 +47,6 @@ export interface Facts {
   readonly rechecks: readonly Instant[];
 }
 
-/** Facts about one node. */
 export interface Node {
   readonly name: NodeName;
   /** A member whose agent answers. */
@@ -158,7 +157,6 @@ export interface Observed {
   readonly pinnedTo: readonly Node[];
 }
 
-/** Constraints that apply to a resource. */
 export interface Constrained {
   /** Its own; those of its parents count too. */
   readonly locations: readonly Location[];
@@ -169,7 +167,6 @@ export interface Constrained {
   readonly asPrimary: readonly Colocation[];
 }
 
-/** A resource as it is configured. */
 export type Definition = Primitive | Group | Clone;
 
 /** A primitive on one node. */
@@ -206,7 +203,6 @@ export interface Entry {
   readonly isExpiredFailure: boolean;
 }
 
-/** A failed operation. */
 export interface Failure {
   readonly node: Node;
   readonly isIgnored: boolean;
@@ -250,7 +246,6 @@ export interface Location {
   readonly description: string;
 }
 
-/** One colocation between two resources. */
 export interface Colocation {
   readonly id: string;
   readonly dependent: Resource;

@@ -22,7 +22,6 @@ export interface Operations extends Assigned {
   readonly futile: readonly ActionRequest[];
 }
 
-/** An action as it is asked for. */
 export interface ActionRequest {
   readonly resource: Resource | null;
   /** Null: a point, or an action that has no node yet. */
@@ -35,7 +34,6 @@ export interface ActionRequest {
   readonly about?: string;
 }
 
-/** One action while the plan is made. */
 export interface Action extends Draft<Required<ActionRequest>> {
   readonly id: number;
   /** True while nothing requires it. */

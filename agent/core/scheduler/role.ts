@@ -1,7 +1,6 @@
 /** Roles by rank: a resource in a higher role has all that the lower ones have. */
 export const ROLE = { unknown: 0, stopped: 1, started: 2, unpromoted: 3, promoted: 4 } as const;
 
-/** One of the ranks of `ROLE`. */
 export type Role = (typeof ROLE)[keyof typeof ROLE];
 
 const BY_NAME: ReadonlyMap<string, Role> = new Map(
@@ -35,7 +34,6 @@ export function stepsBetween(from: Role, to: Role): readonly RoleStep[] {
   return steps;
 }
 
-/** True for a task that raises the role of a resource. */
 export function goesUp(task: string): task is "start" | "promote" {
   return task === "start" || task === "promote";
 }

@@ -10,11 +10,8 @@ export {
   notePeerWord,
   noteTogether,
   overrule,
-  type PeerGone,
   peerPassesAt,
-  type Separation,
   type Witness,
   type WitnessFacts,
-  type WitnessOrder,
 } from "./witness.ts";
-export { takeoverMaxMs, type WitnessTimes, witnessTimes } from "./witness-times.ts";
+export { takeoverMaxMs, witnessTimes } from "./witness-times.ts";

@@ -33,7 +33,7 @@ export function stepWitness(
   const write = (right: WitnessRight): WitnessRecord => {
     return { by: state.node, life, count, ring: facts.ringSeq, right };
   };
-  const question = decideQuestion(state, facts, { write, now });
+  const question = decideQuestion(state, facts, write, now);
   const askId = state.nextAskId;
   const apartSince = state.separation?.beganAt ?? null;
   const open = { askId, sentAt: now, question, apartSince };
@@ -151,7 +151,8 @@ function askDueAt(state: Witness, facts: WitnessFacts): Instant | null {
 function decideQuestion(
   state: Witness,
   facts: WitnessFacts,
-  { write, now }: { readonly write: (right: WitnessRight) => WitnessRecord; readonly now: Instant },
+  write: (right: WitnessRight) => WitnessRecord,
+  now: Instant,
 ): WitnessQuestion {
   const { records } = state;
   // Read first: a write has to name the record that it replaces.

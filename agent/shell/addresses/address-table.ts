@@ -8,10 +8,8 @@ import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
 import { IpBatch } from "./ip-batch.ts";
-import { shareReadings } from "./share-readings.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
 
-/** Ports that the daemon's address table needs. */
 export interface AddressTablePorts {
   /** Has the heartbeat process hold and renew the address; null, or why it does not. */
   readonly holdLease: (request: AddressRequest) => Promise<string | null>;
@@ -157,4 +155,33 @@ async function settled(run: () => Promise<string | null>): Promise<string | null
   } catch (error) {
     return messageOf(error);
   }
+}
+
+/**
+ * Lets many callers share few readings. No caller gets a reading that began before something it
+ * already knows. Callers in the same tick share one reading, because no news can arrive between
+ * them. Callers that come while it is under way share the next one.
+ */
+export function shareReadings<Value>(read: () => Promise<Value>): () => Promise<Value> {
+  let current: { readonly reading: Promise<Value>; isFresh: boolean } | null = null;
+  let next: Promise<Value> | null = null;
+  const begin = (): Promise<Value> => {
+    const begun = { reading: read(), isFresh: true };
+    current = begun;
+    next = null;
+    process.nextTick(() => {
+      begun.isFresh = false;
+    });
+    const end = (): void => {
+      if (next === null) current = null;
+    };
+    begun.reading.then(end, end);
+    return begun.reading;
+  };
+  return () => {
+    if (current === null) return begin();
+    if (current.isFresh) return current.reading;
+    next ??= current.reading.then(begin, begin);
+    return next;
+  };
 }

@@ -1,19 +1,21 @@
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
-
+import { performance } from "node:perf_hooks";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import {
   announceAddress,
   type Neighbour,
+  type NeighbourTable,
   openAnnouncer,
   parseNeighbours,
   runCommand,
+  waitMs,
   whoHas,
 } from "../../../resource-agents/index.ts";
 import { questionsOfStart } from "../../core/model/index.ts";
+import { canonicalIp } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { Place } from "./address-place.ts";
-import { type AskableNeighbours, type Asking, askAlone } from "./ask-alone.ts";
 import { ExpectedAddresses } from "./expected-addresses.ts";
 import { IpBatch } from "./ip-batch.ts";
 import { RecentSilences } from "./recent-silences.ts";
@@ -55,6 +57,19 @@ export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce">
   readonly close: () => void;
 }
 
+const POLL_MS = 3;
+
+interface AskableNeighbours extends NeighbourTable {
+  /** Has the kernel ask the machine with this hardware address, and no other. */
+  readonly ask: (place: Place, mac: string) => Promise<void>;
+}
+
+/** Time to wait for an answer, and number of questions. */
+export interface Asking {
+  readonly waitMs: number;
+  readonly questions: number;
+}
+
 /** Starts the long-lived children that probe and announce addresses without a fork. */
 export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions {
   const batch = new IpBatch(log);
@@ -72,7 +87,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
     const mac = await whoHas({ ...place, ...how }, neighbours);
     const owner = mac === null ? null : thirdMachines.ownerBeside(place, mac);
     if (owner === null) return mac;
-    return (await askAlone(place, owner, { how, neighbours })) ? owner : null;
+    return (await askAlone(place, owner, how, neighbours)) ? owner : null;
   };
   let asking = 0;
   const askBeforeStart = async (place: Place, waitMs: number): Promise<string | null> => {
@@ -191,4 +206,41 @@ function together(carryOut: (lines: readonly string[]) => Promise<unknown>) {
     });
     await isDone;
   };
+}
+
+/** True when the machine with this hardware address has the address, whoever else has it. */
+async function askAlone(
+  place: Place,
+  mac: string,
+  how: Asking,
+  neighbours: AskableNeighbours,
+): Promise<boolean> {
+  const gapMs = how.waitMs / how.questions;
+  let hasAnswered = false;
+  for (let left = how.questions; left > 0 && !hasAnswered; left--) {
+    // The kernel sends a request at once only if it has no cached entry.
+    await neighbours.forget(place.ip, place.nic);
+    await neighbours.ask(place, mac);
+    hasAnswered = await isConfirmed(place, mac, gapMs, neighbours);
+  }
+  // Packets from here must not keep going to a silent machine.
+  if (!hasAnswered) await neighbours.forget(place.ip, place.nic);
+  return hasAnswered;
+}
+
+async function isConfirmed(
+  { ip, nic }: Place,
+  mac: string,
+  gapMs: number,
+  neighbours: NeighbourTable,
+): Promise<boolean> {
+  const askedAt = performance.now();
+  for (;;) {
+    const isLast = performance.now() >= askedAt + gapMs;
+    const known = await neighbours.list(nic, askedAt);
+    const found = known.find((one) => canonicalIp(one.ip) === canonicalIp(ip));
+    if (found?.mac === mac && found.isReachable) return true;
+    if (isLast) return false;
+    await waitMs(POLL_MS);
+  }
 }

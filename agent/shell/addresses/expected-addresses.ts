@@ -6,7 +6,6 @@ import { type Place, placeKey } from "./address-place.ts";
 const ASK_AGAIN_AFTER_MS = 500;
 const EXPECTED_MAX = 64;
 
-/** Ports that the list reads. */
 export interface ExpectedPorts {
   /** A monotonic clock in milliseconds. */
   readonly now: () => number;

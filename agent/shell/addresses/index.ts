@@ -1,4 +1,3 @@
 export { type OpenAddressTable, openAddressTable } from "./address-table.ts";
-export type { Asking } from "./ask-alone.ts";
-export { type LinkQuestions, openLinkQuestions } from "./ask-link.ts";
+export { type Asking, type LinkQuestions, openLinkQuestions } from "./ask-link.ts";
 export { StrayAddresses } from "./stray-addresses.ts";

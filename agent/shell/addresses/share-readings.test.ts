@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setImmediate as nextCallback } from "node:timers/promises";
 import { suite, test } from "mocha";
-import { shareReadings } from "./share-readings.ts";
+import { shareReadings } from "./address-table.ts";
 
 /** A reading whose results are given by hand; `begun` has one entry for each time it was begun. */
 function readingByHand() {

@@ -7,7 +7,6 @@ import type { ShownAddress } from "../hints/index.ts";
 /** A NIC's name or a label in a line for `ip -batch`: no space, quote, comment or line end. */
 export const NIC_NAME = /^[A-Za-z0-9_.:@-]{1,15}$/;
 
-/** The kernel's NICs and addresses at one moment. */
 export interface Shown {
   readonly nics: readonly { readonly name: string; readonly isUp: boolean }[];
   readonly addresses: readonly KernelAddress[];

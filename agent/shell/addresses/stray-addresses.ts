@@ -10,7 +10,6 @@ export interface SeenAddress extends ShownAddress {
   readonly resource: ResourceId;
 }
 
-/** Ports that the search works with. */
 export interface StrayPorts {
   readonly addresses: Pick<AddressTable, "list">;
   /** True for an address that this agent itself has leased. */

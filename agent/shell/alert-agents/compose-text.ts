@@ -1,7 +1,6 @@
 import type { News, NewsLetter } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock/index.ts";
 
-/** The words of a message for people. */
 export interface MessageText {
   readonly title: string;
   readonly text: string;

@@ -18,7 +18,6 @@ const CALL_AGENT =
 /** Certificates that the host trusts, on Enterprise Linux and on Debian. */
 const TRUSTED = ["/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/certs/ca-certificates.crt"];
 
-/** The result of a call. */
 export interface AlertEnd {
   readonly isOk: boolean;
   /** One line without secrets: the agent's output, or what went wrong. */

@@ -71,7 +71,6 @@ type Served = ApiServerParts & {
 type Call = ServerUnaryCall<ApiMessage, ApiMessage>;
 type Handler = (message: ApiMessage, parts: Served) => Promise<Answer> | Answer;
 
-/** The implementation of the service. */
 export function apiHandlers(
   parts: Served,
   problemList: MessageCodec,

@@ -13,7 +13,6 @@ export interface AlertTest {
   readonly said: string;
 }
 
-/** The parts that only the socket for readers needs. */
 export interface ReaderParts {
   /** Like the server's `handle`, with secrets removed. */
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;
@@ -21,7 +20,6 @@ export interface ReaderParts {
   readonly log: WriteLog;
 }
 
-/** Parts that the server is made of. */
 export interface ApiServerParts {
   /** The socket for full access. The socket for readers is beside it. */
   readonly socketPath: string;

@@ -66,7 +66,6 @@ export async function openApiServer(parts: ApiServerParts): Promise<ApiServer | 
   return { close: closeAll };
 }
 
-/** A socket, and the answers that are given on it. */
 interface Endpoint {
   readonly path: string;
   readonly group: string;

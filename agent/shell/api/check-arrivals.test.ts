@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { OperationRequest } from "../../core/model/index.ts";
-import { checkArrivals } from "./check-arrivals.ts";
+import { checkArrivals } from "./check-with-agents.ts";
 
 const ORDER: OperationRequest = {
   resource: "web",

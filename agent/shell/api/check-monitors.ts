@@ -26,7 +26,6 @@ const TRIALS_MAX = 16;
 /** Time for an answer on top of the monitor's timeout, in ms: an agent may have to be killed. */
 const ANSWER_MAX_MS = 3000;
 
-/** Ports that the check needs. */
 export interface MonitorCheckPorts {
   readonly agents: ResourceAgentCatalogue;
   readonly handle: (request: ApiRequest) => Promise<ApiReply>;

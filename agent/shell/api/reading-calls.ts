@@ -37,7 +37,6 @@ function asksNoResourceAgent(message: unknown): boolean {
   return change !== null && !isForResourceAgents(change);
 }
 
-/** True when this request only reads. */
 export function isReading(call: string, request: ApiMessage): boolean {
   const access = Object.hasOwn(ACCESS_BY_CALL, call) ? ACCESS_BY_CALL[call] : undefined;
   return (typeof access === "function" ? access(request) : access) === "read";

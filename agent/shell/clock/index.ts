@@ -1,4 +1,3 @@
-export { untilBeatMs } from "./beat.ts";
 export { renderLocalTime } from "./local-time.ts";
-export { openClock } from "./monotonic-clock.ts";
+export { openClock, untilBeatMs } from "./monotonic-clock.ts";
 export { untilAborted, withinMs, withTimeLimit } from "./time-limits.ts";

@@ -12,7 +12,6 @@ import { type ActionPorts, questionContext, reasonLine } from "../executor/index
 /** Most names of one kind in a finding, which goes to the peer in one message. */
 const NAMES_MAX = 200;
 
-/** Ports that the deep checks need. */
 export interface DeepLookPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** Called once for each check, from a later turn; null: the result is unknown. */

@@ -12,6 +12,7 @@ import {
 import type { Disk, LostCib, NotedCib } from "../../ports/index.ts";
 import {
   CIB_FILE,
+  decodeUnshared,
   GENERATIONS_MAX,
   generationName,
   openRecord,
@@ -21,11 +22,11 @@ import {
   sealCib,
   sealCopy,
   sealRecord,
+  UNSHARED_KIND,
 } from "../../wire/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { createFile, replaceFile, TEMPORARY_SUFFIX } from "./durable-files.ts";
 import { type CibOnDisk, moveAside, readCibFiles } from "./read-cib.ts";
-import { readUnshared, sealUnshared, UNSHARED_FILE } from "./unshared-record.ts";
 import { WriteQueue } from "./write-queue.ts";
 
 const RING_FILE = "ring-seq.json";
@@ -41,7 +42,6 @@ export type RingSeqOnDisk =
   | { readonly kind: "found"; readonly seq: number }
   | { readonly kind: "damaged"; readonly problem: string };
 
-/** Ports that the disk needs. */
 export interface DiskPorts {
   readonly folder: string;
   readonly log: WriteLog;
@@ -63,6 +63,9 @@ export interface OpenDisk extends Disk {
   /** Resolves when all writes asked for have ended; later ones are refused. */
   readonly close: () => Promise<void>;
 }
+
+/** The file of changes that may still reach the other node. */
+const UNSHARED_FILE = "unshared-changes.json";
 
 /**
  * Opens the folder (made when missing), reads what is there, and removes unfinished files of a
@@ -287,4 +290,19 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   const { seq } = asObject(opened.content);
   if (typeof seq === "number" && Number.isSafeInteger(seq)) return { kind: "found", seq };
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
+}
+
+/** The text of that file. */
+function sealUnshared(changes: readonly UnsharedChange[]): string {
+  return sealRecord(UNSHARED_KIND, changes);
+}
+
+/** Reads the changes in that file; none if it cannot be read, because they are only informative. */
+function readUnshared(folder: string): readonly UnsharedChange[] {
+  try {
+    const opened = openRecord(UNSHARED_KIND, readFileSync(join(folder, UNSHARED_FILE), "utf8"));
+    return opened.kind === "good" ? decodeUnshared(opened.content) : [];
+  } catch {
+    return [];
+  }
 }

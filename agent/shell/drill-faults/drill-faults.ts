@@ -7,7 +7,6 @@ import { childrenOf } from "../host/index.ts";
 const LAST_WORDS_MS = 500;
 const RESET_MAX_MS = 60_000;
 
-/** Ports that the faults need. */
 export interface DrillFaultPorts {
   /** Knows the processes of servers, without their workers; null: not yet. */
   readonly hints: () => { readonly processesOf: (resource: string) => readonly number[] } | null;

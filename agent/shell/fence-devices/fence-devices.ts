@@ -5,7 +5,6 @@ import type { FenceDevices } from "../../ports/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
-/** The parts of the agent that the devices need. */
 export interface FenceDeviceParts {
   readonly log: WriteLog;
   readonly onEnded: (callId: number, outcome: FenceOutcome) => void;

@@ -16,7 +16,6 @@ import { encodeHeartbeatLine, HEARTBEAT_LINE_MAX, parseHeartbeatReport } from ".
 import { untilBeatMs } from "../clock/index.ts";
 import { hostMonotonicMs, splitLines } from "../heartbeat/index.ts";
 
-/** Options for the start of the heartbeat process. */
 export interface HeartbeatOptions {
   /** The built `lb-heartbeat.cjs`. */
   readonly scriptPath: string;

@@ -1,6 +1,5 @@
 import { isIPv6 } from "node:net";
 import { canonicalAddress } from "../../../base/index.ts";
-
 import type {
   AddressPlace,
   KernelAnswer,
@@ -89,4 +88,10 @@ function replaceLine(request: LeaseRequest, lifetimeSec: number): string {
   const preferredSec = isV6 && request.isPreferredSource === false ? 0 : lifetimeSec;
   const lifetime = `valid_lft ${lifetimeSec} preferred_lft ${preferredSec}`;
   return ["addr replace", `${ip}/${prefixLength}`, "dev", nic, lifetime, ...more].join(" ");
+}
+
+/** An address on an interface, under one name however the address is spelled. */
+export function placeOf(ip: string, nic: string): AddressPlace {
+  const address = canonicalAddress(ip);
+  return { name: `${address} ${nic}`, address, ip, nic };
 }

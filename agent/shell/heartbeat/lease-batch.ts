@@ -4,7 +4,6 @@ import type { KernelAddress } from "../../../resource-agents/contract.ts";
 import { parseShownNics } from "../../../resource-agents/network/shown-nics.ts";
 import { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
 
-/** The answer of `ip` to one run of lines. */
 export type IpAnswer =
   /** `problem` is the reason of the first line that failed; null: none did. */
   | {
@@ -17,7 +16,6 @@ export type IpAnswer =
   /** Not one of the lines was carried out. */
   | { readonly kind: "refused"; readonly reason: string };
 
-/** Options for a run of lines. */
 export interface RunOptions {
   readonly refuse?: RefuseRun;
   /** Carried out by a new child: an old one may have cached outdated interfaces. */
@@ -40,7 +38,6 @@ interface Run {
   readonly resolve: (answer: IpAnswer) => void;
 }
 
-/** A run that was written. */
 interface WrittenRun {
   /** Number of its last line, among all lines that this child was given. */
   lastLine: number;

@@ -1,6 +1,5 @@
 import { Socket } from "node:net";
 
-/** Handlers for the lines of a pipe. */
 export interface LinePipeEvents {
   onLine(line: string): void;
   /** A line longer than allowed: nothing after it can be trusted. */

@@ -1,8 +1,7 @@
-import { socketsOf } from "../../../resource-agents/host-checks/index.ts";
+import { closeSync, openSync, readSync } from "node:fs";
+import { readListenRows, socketsOf } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 import { childrenOf } from "../host/index.ts";
-import { ConnectionCount } from "./connection-count.ts";
-import { ListenTable } from "./listen-table.ts";
 
 /** Interval of the polls of the queues, in step with the agent's other timers. */
 const LOOK_MS = 1000;
@@ -21,6 +20,15 @@ interface Server {
   emptyAtMs: number;
   isTold: boolean;
 }
+
+/** The names of the counters of TCP, and in the next line their values. */
+const COUNTERS = /^Tcp: (.*)\nTcp: (.*)$/m;
+const FILE_BYTES_MAX = 8192;
+
+/** Local and remote address, state LISTEN, two queues, two timers, two counters, the inode. */
+const ROW = /: \S+ \S+ 0A [0-9A-F]{8}:([0-9A-F]{8}) \S+ \S+ +[0-9]+ +[0-9]+ ([0-9]+) /;
+/** A listening socket with connections that have not been accepted yet. */
+const ANY_WAITING = / 0A [0-9A-F]{8}:0*[1-9A-F]/;
 
 /**
  * Watches the accept queues of servers. Connections wait there when a server hangs, and briefly
@@ -140,5 +148,89 @@ export class AcceptQueues {
     for (const [owner, { isTold, emptyAtMs }] of waiting) {
       if (isTold) this.#tell(owner, Math.round(performance.now() - emptyAtMs));
     }
+  }
+}
+
+/**
+ * Number of client connections that the kernel has completed, over IPv4 and IPv6 together. Reading
+ * it takes a small part of the time that a table of sockets takes. The file stays open.
+ */
+export class ConnectionCount {
+  readonly #file: number | null;
+  readonly #bytes = Buffer.allocUnsafe(FILE_BYTES_MAX);
+
+  constructor() {
+    try {
+      this.#file = openSync("/proc/net/snmp", "r");
+    } catch {
+      this.#file = null;
+    }
+  }
+
+  /** The counter as text; null if the kernel does not provide it. */
+  read(): string | null {
+    if (this.#file === null) return null;
+    const length = readSync(this.#file, this.#bytes, 0, FILE_BYTES_MAX, 0);
+    const [, names = "", values = ""] =
+      COUNTERS.exec(this.#bytes.toString("latin1", 0, length)) ?? [];
+    return values.split(" ")[names.split(" ").indexOf("PassiveOpens")] ?? null;
+  }
+
+  close(): void {
+    if (this.#file !== null) closeSync(this.#file);
+  }
+}
+
+/** The sockets that listen, by /proc/net/tcp or tcp6. The file stays open. */
+class ListenTable {
+  readonly #file: number | null;
+  #wantedBytes = 0;
+
+  constructor(path: string) {
+    this.#file = openOrNull(path);
+  }
+
+  /** Selects the sockets to poll; returns the given inodes that are in this table. */
+  choose(inodes: ReadonlySet<string>): readonly string[] {
+    const text = this.#read();
+    const found: string[] = [];
+    this.#wantedBytes = 0;
+    let end = 0;
+    for (const line of text.split("\n")) {
+      end += line.length + 1;
+      const inode = ROW.exec(line)?.[2];
+      if (inode === undefined || !inodes.has(inode)) continue;
+      found.push(inode);
+      this.#wantedBytes = end;
+    }
+    return found;
+  }
+
+  /** Inodes of sockets whose connections wait to be accepted. */
+  findWaiting(): readonly string[] {
+    if (this.#wantedBytes === 0) return [];
+    const text = this.#read(this.#wantedBytes);
+    if (!ANY_WAITING.test(text)) return [];
+    return text.split("\n").flatMap((line) => {
+      const [, queue = "0", inode = ""] = ROW.exec(line) ?? [];
+      return Number.parseInt(queue, 16) > 0 ? [inode] : [];
+    });
+  }
+
+  close(): void {
+    if (this.#file !== null) closeSync(this.#file);
+  }
+
+  /** Reads up to the first row that is not listening, or up to `limitBytes`. */
+  #read(limitBytes?: number): string {
+    return this.#file === null ? "" : readListenRows(this.#file, limitBytes);
+  }
+}
+
+function openOrNull(path: string): number | null {
+  try {
+    return openSync(path, "r");
+  } catch {
+    return null; // A kernel without that family.
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { suite, test } from "mocha";
-import { ConnectionCount } from "./connection-count.ts";
+import { ConnectionCount } from "./accept-queues.ts";
 
 suite("the kernel's count of connections", () => {
   test("grows with a client", async () => {

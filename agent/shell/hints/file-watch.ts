@@ -6,7 +6,6 @@ const FOLDERS_MAX = 64;
 
 interface WatchedFolder {
   readonly watcher: FSWatcher;
-  /** Listeners by the name of the file. */
   readonly listeners: Map<string, Set<() => void>>;
 }
 
@@ -37,7 +36,6 @@ export class FileWatch {
     };
   }
 
-  /** Ends all watches. */
   close(): void {
     for (const [path, folder] of this.#folders) this.#close(path, folder);
   }

@@ -3,14 +3,17 @@ import type { AddressTable, Watch } from "../../../resource-agents/contract.ts";
 import type { WriteLog } from "../log/index.ts";
 import { AcceptQueues } from "./accept-queues.ts";
 import { FileWatch } from "./file-watch.ts";
-import { type AddedAddress, canonicalIp, parseKernelLine } from "./kernel-lines.ts";
-import { KernelMonitor } from "./kernel-monitor.ts";
+import {
+  type AddedAddress,
+  canonicalIp,
+  KernelMonitor,
+  parseKernelLine,
+} from "./kernel-monitor.ts";
 import { ProcessWatch } from "./process-watch.ts";
 
 /** Most watches of one owner; more are refused with a line in the log. */
 const WATCHES_OF_OWNER_MAX = 64;
 
-/** Ports that the hints need, and their listeners. */
 export interface HintsPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
   /** Something that `owner` watches may have gone: check at once. A hint is never proof. */
@@ -28,7 +31,6 @@ export interface HintsPorts {
 export interface Hints {
   /** Replaces all watches of `owner`. An address that is missing already is reported soon. */
   readonly watch: (owner: string, watches: readonly Watch[]) => void;
-  /** Processes that are watched for `owner`. */
   readonly processesOf: (owner: string) => readonly number[];
   /** Ends all watches and the child; nothing is reported afterwards. */
   readonly close: () => void;

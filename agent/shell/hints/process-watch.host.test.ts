@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 
-import { ProcessWaiter } from "./process-waiter.ts";
-import { ProcessWatch } from "./process-watch.ts";
+import { ProcessWaiter, ProcessWatch } from "./process-watch.ts";
 
 /** Far more than anything here takes, on a busy machine too. */
 const PATIENCE_MS = 15_000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type FolderLook, FolderLooks } from "./folder-looks.ts";
+import { type FolderLook, FolderLooks } from "./inspect-host.ts";
 
 const WELL: FolderLook = { trouble: "", space: null };
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { suite, test } from "mocha";
-import type { FolderLook } from "./folder-looks.ts";
-import { openHostLooks, readNames } from "./inspect-host.ts";
+import { type FolderLook, openHostLooks, readNames } from "./inspect-host.ts";
 
 const PLAN = { stateFolder: tmpdir(), logFolder: tmpdir(), nodes: [], ownAddresses: [] };
 

@@ -1,11 +1,19 @@
 /** Checks what every node needs of its host: a state folder, and node names that resolve. */
-import type { AddressTable } from "../../../resource-agents/contract.ts";
-import { type HostsLine, readHostsLines } from "../../../resource-agents/host-checks/index.ts";
-import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
-import { listOwnAddresses } from "../host/index.ts";
-import { type FolderLook, type FolderLookPorts, FolderLooks } from "./folder-looks.ts";
 
-/** The parts of a host that are checked. */
+import { constants } from "node:fs";
+import { access } from "node:fs/promises";
+import type { AddressTable } from "../../../resource-agents/contract.ts";
+import {
+  checkFolders,
+  type DiskSpace,
+  type HostsLine,
+  readDiskSpace,
+  readHostsLines,
+} from "../../../resource-agents/host-checks/index.ts";
+import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
+import { withinMs } from "../clock/index.ts";
+import { listOwnAddresses } from "../host/index.ts";
+
 export interface HostPlan {
   /** The folder that the configuration is kept in. */
   readonly stateFolder: string;
@@ -13,7 +21,6 @@ export interface HostPlan {
   readonly logFolder: string;
   /** Says what is wrong with the files that the agent starts from. */
   readonly checkFiles?: () => Pick<HostInspection, "clusterFiles" | "cibFile">;
-  /** The nodes of the cluster, by name. */
   readonly nodes: readonly NodeName[];
   /** The addresses of this node that tokens are sent from. */
   readonly ownAddresses: readonly string[];
@@ -23,6 +30,27 @@ export interface HostPlan {
 export interface HostLook {
   readonly host: HostInspection;
   readonly disks: readonly DiskFacts[];
+}
+
+/** A disk that answers later than this hangs: a busy one takes milliseconds. */
+const ANSWER_MAX_MS = 5000;
+
+export interface FolderLook {
+  /** Reason why the folder is not writable; "": it is. */
+  readonly trouble: string;
+  /** Null: unknown, or the file system is read-only. */
+  readonly space: DiskSpace | null;
+}
+
+/** Ports of the checks; each has a default. */
+interface FolderLookPorts {
+  readonly ask?: (folder: string) => Promise<FolderLook>;
+  readonly answerMaxMs?: number;
+}
+
+interface Round {
+  readonly done: FolderLook[];
+  readonly end: Promise<void>;
 }
 
 /** Returns a function that checks the host. It waits at most a few seconds for a disk. */
@@ -90,4 +118,71 @@ export function readNames(
     const line = lines.find(({ names }) => names.includes(node.toLowerCase()));
     return line === undefined ? [] : [{ node, ip: line.ip }];
   });
+}
+
+/**
+ * Checks folders one after the other. If a disk hangs, as on an unreachable file server, its folder
+ * is reported and waited for only once. That folder and those after it are skipped until it
+ * answers, so that it blocks only one thread of this process.
+ */
+export class FolderLooks {
+  readonly #folders: readonly string[];
+  readonly #ask: (folder: string) => Promise<FolderLook>;
+  readonly #answerMaxMs: number;
+  #round: Round | null = null;
+
+  constructor(folders: readonly string[], ports: FolderLookPorts = {}) {
+    this.#folders = folders;
+    this.#ask = ports.ask ?? lookAt;
+    this.#answerMaxMs = ports.answerMaxMs ?? ANSWER_MAX_MS;
+  }
+
+  /** False while a disk hangs. */
+  get hasAnswered(): boolean {
+    return this.#round === null;
+  }
+
+  /** Returns one result for each folder, in their order. */
+  async look(): Promise<readonly FolderLook[]> {
+    const isNew = this.#round === null;
+    const round = this.#round ?? this.#begin();
+    if (isNew) await withinMs(round.end, this.#answerMaxMs);
+    const { done } = round;
+    const [hanging, unknown] = [this.#describeHanging(done.length), { trouble: "", space: null }];
+    return this.#folders.map(
+      (_folder, index) => done[index] ?? (index === done.length ? hanging : unknown),
+    );
+  }
+
+  #begin(): Round {
+    const done: FolderLook[] = [];
+    const askAll = async (): Promise<void> => {
+      for (const folder of this.#folders) done.push(await this.#ask(folder));
+      this.#round = null;
+    };
+    const round = { done, end: askAll() };
+    this.#round = round;
+    return round;
+  }
+
+  #describeHanging(index: number): FolderLook {
+    const trouble = `folder "${this.#folders[index]}": its disk does not answer`;
+    return { trouble, space: null };
+  }
+}
+
+async function lookAt(folder: string): Promise<FolderLook> {
+  const [finding] = await checkFolders([folder]);
+  const space = (await isWritable(folder)) ? await readDiskSpace(folder) : null;
+  return { trouble: finding?.problem ?? "", space };
+}
+
+/** A system that is read-only by design is full all the time, which is no problem. */
+async function isWritable(folder: string): Promise<boolean> {
+  try {
+    await access(folder, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -4,25 +4,26 @@
  * stops as soon as the node is busy, so that it never disturbs running resources. A check that
  * hangs is abandoned.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, compareText, messageOf, type Obstacle } from "../../../base/index.ts";
 import { blocks, type ResourceAgent, warns } from "../../../resource-agents/contract.ts";
 import { listOwnMacs } from "../../../resource-agents/index.ts";
-import type {
-  HostFacts,
-  HostInspection,
-  Inspection,
-  OperationRequest,
-  ResourceId,
-  ResourceInspection,
+import {
+  type HostFacts,
+  type HostInspection,
+  type Inspection,
+  isAddressAgent,
+  type OperationRequest,
+  type ResourceId,
+  type ResourceInspection,
+  renderResourceAgentName,
 } from "../../core/model/index.ts";
-import { renderResourceAgentName } from "../../core/model/index.ts";
 import { untilAborted, untilBeatMs, withTimeLimit } from "../clock/index.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
 import { inspectResource, type Look } from "./inspect-resource.ts";
-import { planTurns } from "./look-turns.ts";
 import { readHostFacts } from "./read-host-facts.ts";
 
 /** Time between two inspections. The core calls a result that is four times as old unknown. */
@@ -71,6 +72,25 @@ export interface Inspector {
   /** Inspects everything again as soon as the node is not busy; ids grow. */
   readonly inspectNow: (askId: number) => void;
   readonly close: () => void;
+}
+
+/** Most addresses that are inspected together, or in one routine pass. Each costs a process. */
+const ADDRESSES_OF_TURN_MAX = 32;
+
+/** The resources of one inspection. */
+interface LookTurns {
+  /** One after the other; the resources of a turn are inspected together. */
+  readonly turns: readonly (readonly OperationRequest[])[];
+  /** Resources that are skipped: their last results stand. */
+  readonly resting: readonly OperationRequest[];
+}
+
+/** The facts that are known before an inspection. */
+interface LookHistory {
+  /** Number of inspections before this one. */
+  readonly pass: number;
+  /** False for a resource that has to be inspected even out of turn. */
+  readonly mayRest: (order: OperationRequest) => boolean;
 }
 
 /** Starts inspecting, a moment after it is called: the start of the agent must not wait for it. */
@@ -330,4 +350,31 @@ function withinLimit(resources: readonly ResourceInspection[]): readonly Resourc
     );
     return { ...one, facts, findings: [...one.findings, finding] };
   });
+}
+
+/**
+ * Puts addresses last: to ask who else has one takes a second. If they came first, a takeover right
+ * after the agent's start would find the servers' configuration unread, and read it during the
+ * outage.
+ */
+export function planTurns(
+  orders: readonly OperationRequest[],
+  { pass, mayRest }: LookHistory,
+): LookTurns {
+  const isAddress = ({ agent }: OperationRequest): boolean => isAddressAgent(agent);
+  const hasIp = ({ parameters }: OperationRequest): boolean => Boolean(parameters["ip"]);
+  const others = orders.filter((order) => !isAddress(order));
+  const alone = [...others.filter((order) => !hasIp(order)), ...others.filter(hasIp)];
+  const groups = inTurns(orders.filter(isAddress));
+  const resting = groups.filter((_, index) => index !== pass % groups.length).flat();
+  const left = new Set(resting.filter(mayRest));
+  const together = inTurns(groups.flat().filter((order) => !left.has(order)));
+  return { turns: [...alone.map((order) => [order]), ...together], resting: [...left] };
+}
+
+function inTurns(orders: readonly OperationRequest[]): readonly (readonly OperationRequest[])[] {
+  const length = Math.ceil(orders.length / ADDRESSES_OF_TURN_MAX);
+  return Array.from({ length }, (_, index) =>
+    orders.slice(index * ADDRESSES_OF_TURN_MAX, (index + 1) * ADDRESSES_OF_TURN_MAX),
+  );
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
 import type { OperationRequest } from "../../core/model/index.ts";
-import { planTurns } from "./look-turns.ts";
+import { planTurns } from "./inspector.ts";
 
 function orderOf(resource: string, type: string): OperationRequest {
   return { ...EXAMPLE_ORDER, resource, agent: { standard: "ocf", provider: "heartbeat", type } };

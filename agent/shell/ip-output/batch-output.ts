@@ -8,6 +8,12 @@ export type BatchOutputLine =
 const FAILED = /^Command failed .*:(\d+)$/;
 
 /**
+ * Lines after which a child is replaced: some releases of `ip` (6.1) leak 4 KiB for each change,
+ * which would be gigabytes in a few days.
+ */
+export const LINES_OF_CHILD_MAX = 4096;
+
+/**
  * Reads the merged stdout and stderr of one `ip -json -force -batch -`. The lag between the two
  * streams differs between releases, so an error belongs to the line whose number it names, wherever
  * it appears. A message without a failure, such as a warning that a list changed while it was read,

@@ -1,2 +1,1 @@
-export { BatchOutput, type BatchOutputLine } from "./batch-output.ts";
-export { LINES_OF_CHILD_MAX } from "./lines-of-child.ts";
+export { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "./batch-output.ts";

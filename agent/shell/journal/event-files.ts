@@ -36,7 +36,6 @@ export interface EventPage {
   readonly hasMore: boolean;
 }
 
-/** A file of events. */
 interface Segment {
   readonly path: string;
   /** Number of the first event in it. */

@@ -49,7 +49,6 @@ export interface Journal {
   close(): Promise<void>;
 }
 
-/** The parts of the host that a journal needs. */
 export interface JournalPorts {
   readonly folder: string;
   readonly node: NodeName;

@@ -16,9 +16,8 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 
-import { openLog } from "./event-log.ts";
+import { LINES_IN_WINDOW_MAX, openLog, RateLimit, WINDOW_MS } from "./event-log.ts";
 import type { EventName } from "./event-names.ts";
-import { LINES_IN_WINDOW_MAX, RateLimit, WINDOW_MS } from "./rate-limit.ts";
 import { redactFields } from "./redact-fields.ts";
 
 suite("event log, with real files", () => {

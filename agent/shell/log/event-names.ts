@@ -23,7 +23,6 @@ export type ShellEventName =
   | "rehearsalFailed"
   | "watchRefused";
 
-/** All names that may appear in the log. */
 export type EventName = LogEventName | ShellEventName;
 
 /** Urgency of a line; the same words as in the core's `log` effect. */

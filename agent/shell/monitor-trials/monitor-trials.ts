@@ -19,7 +19,6 @@ export const READINESS_MAX_MS = 1000;
 /** Statuses of a resource that works, if not fully: a server behind it may be down. */
 const WORKING: readonly number[] = [OCF_STATUS.degraded, OCF_STATUS.degradedPromoted];
 
-/** Ports that the trials need. */
 export interface MonitorTrialPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** Called once for each trial, from a later turn. */

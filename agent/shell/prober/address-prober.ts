@@ -1,12 +1,11 @@
 /** Asks the service network who has the addresses that the peer may still hold. */
 import { BlockList, isIPv6 } from "node:net";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
+import { runCommand } from "../../../resource-agents/index.ts";
 import type { ProbeAnswer, ProbeTarget } from "../../core/model/index.ts";
 import type { AddressProber } from "../../ports/index.ts";
 import type { Asking } from "../addresses/index.ts";
-import { askHost } from "./ask-host.ts";
 
-/** Ports that the prober needs. */
 export interface ProberPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
   /**
@@ -16,6 +15,11 @@ export interface ProberPorts {
   readonly ask: (place: ProbeTarget, how: Asking) => Promise<string | null>;
   readonly onProbed: (probeId: number, answers: readonly ProbeAnswer[]) => void;
 }
+
+const QUESTIONS = 3;
+const GAP_MS = 20;
+/** Time that `ping` may take to start and to end, beyond the time for the answer. */
+const SLACK_MS = 500;
 
 /** Makes the prober; all targets of one probe are asked at once. */
 export function openProber(ports: ProberPorts): AddressProber {
@@ -57,4 +61,20 @@ async function findNic(ports: ProberPorts, ip: string): Promise<string | null> {
     return subnet.check(ip, family);
   });
   return near?.nic ?? null;
+}
+
+/**
+ * Asks a host by `ping`: its kernel answers whatever its processes do. Null: no answer within
+ * `waitMs`. ARP is of no use here: the heartbeat process keeps the hardware address of the peer by
+ * itself.
+ */
+async function askHost(ip: string, waitMs: number): Promise<string | null> {
+  const answerMs = Math.max(GAP_MS, waitMs - QUESTIONS * GAP_MS);
+  const seconds = (ms: number): string => (ms / 1000).toFixed(3);
+  const words = ["-n", "-q", "-c", String(QUESTIONS), "-i", seconds(GAP_MS)];
+  const result = await runCommand("ping", [...words, "-W", seconds(answerMs), ip], {
+    timeoutMs: waitMs + SLACK_MS,
+  });
+  if (result.kind === "notSpawned") throw new Error(result.reason);
+  return result.kind === "exited" && result.status === 0 ? ip : null;
 }

@@ -37,7 +37,6 @@ export function openRecordingFiles(ports: RecordingPorts): RecordingFiles {
   return new Files(ports);
 }
 
-/** Lines for one file. */
 interface Batch {
   readonly isNew: boolean;
   readonly lines: string[];

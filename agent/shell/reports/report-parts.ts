@@ -15,7 +15,6 @@ const LINE_MAX_CHARACTERS = 300;
  */
 export type ReadReportPart = (name: string, part: ReportPart | null) => Promise<ShownFile>;
 
-/** Ports that a report needs. */
 export interface ReportPorts {
   /** The archive stays there until it was read to its end, or another one is made. */
   readonly runFolder: string;

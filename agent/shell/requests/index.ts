@@ -1,2 +1,1 @@
-export { openAttributeWriter } from "./attribute-writer.ts";
-export { type OpenRequests, openRequests } from "./open-requests.ts";
+export { type OpenRequests, openAttributeWriter, openRequests } from "./open-requests.ts";

@@ -1,4 +1,10 @@
-import type { AgentEvent, ApiReply, ApiRequest } from "../../core/model/index.ts";
+import {
+  type AgentEvent,
+  type ApiReply,
+  type ApiRequest,
+  type NodeName,
+  renderProblem,
+} from "../../core/model/index.ts";
 import type { Replies } from "../../ports/index.ts";
 
 /** Requests that may be open at once; more are refused. */
@@ -31,5 +37,23 @@ export function openRequests(post: (event: AgentEvent) => void): OpenRequests {
       open.get(requestId)?.(reply);
       open.delete(requestId);
     },
+  };
+}
+
+/**
+ * Sets attributes of this node for its resource agents, as `lbctl node attribute --transient` does
+ * and without a program. Resolves to null, or to the reason why they were not set.
+ */
+export function openAttributeWriter(
+  handle: OpenRequests["handle"],
+  node: NodeName,
+): (values: Readonly<Record<string, string>>) => Promise<string | null> {
+  return async (values) => {
+    const command = { kind: "setTransientAttributes", node, values } as const;
+    const by = "a resource agent";
+    const reply = await handle({ kind: "command", command, by, atWallMs: Date.now() });
+    if (reply.kind === "done") return null;
+    if (reply.kind === "failed") return reply.text;
+    return reply.kind === "refused" ? reply.problems.map(renderProblem).join("; ") : reply.kind;
   };
 }

@@ -10,7 +10,6 @@ const MESSAGES_WAITING_MAX = 8;
 /** The environment as systemd sets it for a unit of `Type=notify`. */
 export type SupervisorEnvironment = Readonly<Record<string, string | undefined>>;
 
-/** Ports that the supervisor needs. */
 export interface SupervisorPorts {
   readonly environment: SupervisorEnvironment;
   /** Asked before each sign of life: false when the heartbeat process has not answered lately. */

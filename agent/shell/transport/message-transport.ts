@@ -13,7 +13,6 @@ import {
 /** An address that is not there yet, or went away, is tried again after this time. */
 const BIND_RETRY_MS = 1000;
 
-/** Settings of the transport, and its listeners. */
 export interface TransportSettings {
   readonly config: ClusterConfig;
   readonly local: ClusterNode;

@@ -16,7 +16,6 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 const STATUS_OK = 200;
 const FILE_MAX_BYTES = 64 * 1024;
 
-/** Ports that the witness needs. */
 export interface WitnessPorts {
   readonly config: WitnessConfig;
   readonly keys: WitnessKeys;

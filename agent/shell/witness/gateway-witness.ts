@@ -10,7 +10,6 @@ const PING_AGAIN_MS = 1000;
 const LINE_MAX = 4096;
 const REPLY = / bytes from /;
 
-/** Ports that the gateway witness needs. */
 export interface GatewayPorts {
   readonly hosts: WitnessConfig["hosts"];
   readonly peer: string;

@@ -124,7 +124,6 @@ export function parseClusterFile(document: unknown): ClusterFile {
   };
 }
 
-/** The result of parsing a text as YAML. */
 export interface YamlDocument {
   readonly errors: readonly { readonly message: string }[];
   /** Throws a ReferenceError for an alias that names nothing. */

@@ -1,9 +1,7 @@
 /** The file of a configuration that lost against the peer's after a split. */
-import type { Cib, UnsharedChange } from "../../core/model/index.ts";
-import { decodeUnshared } from "./decode-unshared.ts";
+import { CHANGE, type Cib, hasShape, type UnsharedChange } from "../../core/model/index.ts";
 import { openEnclosed, openRecord, sealRecord } from "./sealed-record.ts";
 
-/** Kind of a CIB's record. */
 export const CIB_KIND = "lb-cluster-cib";
 /** Kind of the record of changes that no other node has. */
 export const UNSHARED_KIND = "lb-cluster-unshared";
@@ -27,4 +25,13 @@ export function readLost(text: string): readonly UnsharedChange[] {
 export function readCopiedCib(text: string): unknown {
   const opened = openRecord(CIB_KIND, text);
   return opened.kind === "good" ? opened.content : null;
+}
+
+/** The changes of a record that was written by `sealRecord`, of this release or another one. */
+export function decodeUnshared(content: unknown): readonly UnsharedChange[] {
+  if (!Array.isArray(content)) return [];
+  const changes = content as readonly UnsharedChange[];
+  // An entry with a change that this release does not know stays listed, without its changes.
+  const isKnown = (change: unknown): boolean => hasShape(CHANGE, change);
+  return changes.map((one) => (one.changes.every(isKnown) ? one : { ...one, changes: [] }));
 }

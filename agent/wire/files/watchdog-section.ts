@@ -2,7 +2,6 @@
 import type { Problem, WatchdogConfig } from "../../core/model/index.ts";
 import { FileCheck } from "./file-check.ts";
 
-/** The allowed fields of `watchdog`. */
 export const WATCHDOG_FIELDS = ["device", "timeout_s"] as const;
 
 /** Bounds of the timeout, in seconds: an agent that is restarted has to be back before it ends. */
@@ -31,7 +30,6 @@ export function parseWatchdog(check: FileCheck, value: unknown): WatchdogConfig 
   return { device, timeoutMs: timeoutS === null ? null : timeoutS * 1000 };
 }
 
-/** The lines of the section. */
 export function renderWatchdog({ device, timeoutMs }: WatchdogConfig): readonly string[] {
   return [
     "# What resets a host that cannot stop its resources, where stonith-watchdog-timeout is set.",

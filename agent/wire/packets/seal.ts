@@ -1,10 +1,8 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync } from "node:crypto";
-
 import { assert } from "../../../base/index.ts";
 import type { ProtocolVersions } from "../../core/model/index.ts";
 import type { Authkeys } from "../files/authkey-file.ts";
 import { asBuffer } from "./byte-fields.ts";
-import { createReplayWindow, markCounter, type ReplayWindow } from "./replay-window.ts";
 
 // A packet: header of 32 bytes in clear (and vouched for by the seal), sealed body, tag of 16.
 //   0 magic "LB"   2 kind   3 oldest version   4 newest version   5 node id   6 link   7 zero
@@ -59,7 +57,6 @@ export type RefusalCause =
   | "replayed"
   | "stale";
 
-/** A packet that was not accepted. */
 export interface RefusedPacket {
   readonly kind: "refused";
   readonly cause: RefusalCause;
@@ -81,6 +78,14 @@ export type Sealer = (link: number, body: Uint8Array) => Uint8Array;
 
 /** Checks and opens one packet; never throws on what the network brings. */
 export type Opener = (packet: Uint8Array) => OpenedPacket | RefusedPacket;
+
+const WINDOW_BITS = 1024;
+
+/** The recently accepted counters of one sender on one link. Changed in place. */
+interface ReplayWindow {
+  highest: number;
+  readonly bits: Uint32Array;
+}
 
 /**
  * Makes the sealer for the lifetime of one process. The key is derived for its incarnation alone
@@ -145,7 +150,7 @@ export function createOpener(settings: SealSettings): Opener {
     const packet = asBuffer(bytes);
     const refused = checkHeader(packet, settings.packetKind, cluster);
     if (refused !== null) return refused;
-    const possible = isFrom(packet, latest) ? [latest] : findSenders(packet, { senders, settings });
+    const possible = isFrom(packet, latest) ? [latest] : findSenders(packet, senders, settings);
     const found = openAsOneOf(packet, possible, nonce);
     if (found === null) return { kind: "refused", cause: "wrongKey" };
     const { sender, body } = found;
@@ -174,13 +179,14 @@ function isFrom(packet: Buffer, sender: Sender | null): sender is Sender {
 /** The known sender with this incarnation, or else one candidate for each secret. */
 function findSenders(
   packet: Buffer,
-  known: { readonly senders: ReadonlyMap<string, Sender>; readonly settings: SealSettings },
+  senders: ReadonlyMap<string, Sender>,
+  settings: SealSettings,
 ): readonly Sender[] {
   const incarnation = packet.toString("hex", 16, 24);
-  const sender = known.senders.get(incarnation);
+  const sender = senders.get(incarnation);
   // A process seals all its packets with one secret.
   if (sender !== undefined) return [sender];
-  const { authkeyHex, otherAuthkeyHex, packetKind } = known.settings;
+  const { authkeyHex, otherAuthkeyHex, packetKind } = settings;
   const secrets = otherAuthkeyHex === null ? [authkeyHex] : [authkeyHex, otherAuthkeyHex];
   return secrets.map((secret) => ({
     incarnation,
@@ -254,4 +260,38 @@ function remember<T>(senders: Map<string, T>, name: string, value: T): void {
     if (senders.size <= SENDERS_MAX) return;
     senders.delete(oldest);
   }
+}
+
+/** A window that has seen nothing; counters start at 1. */
+function createReplayWindow(): ReplayWindow {
+  return { highest: 0, bits: new Uint32Array(WINDOW_BITS / 32) };
+}
+
+/**
+ * Marks a counter as seen. `replayed`: it was seen before. `stale`: it is too old to tell. Call it
+ * only with counters of packets whose seal was good.
+ */
+function markCounter(window: ReplayWindow, counter: number): "fresh" | "replayed" | "stale" {
+  if (counter <= window.highest - WINDOW_BITS || counter < 1) return "stale";
+  if (counter > window.highest) {
+    const skipped = Math.min(counter - window.highest - 1, WINDOW_BITS);
+    for (let i = 1; i <= skipped; i++) setBit(window.bits, counter - i, false);
+    window.highest = counter;
+  } else if (hasBit(window.bits, counter)) {
+    return "replayed";
+  }
+  setBit(window.bits, counter, true);
+  return "fresh";
+}
+
+function hasBit(bits: Uint32Array, counter: number): boolean {
+  const index = counter % WINDOW_BITS;
+  return (((bits[index >>> 5] ?? 0) >>> (index & 31)) & 1) === 1;
+}
+
+function setBit(bits: Uint32Array, counter: number, isSet: boolean): void {
+  const index = counter % WINDOW_BITS;
+  const word = bits[index >>> 5] ?? 0;
+  const mask = 1 << (index & 31);
+  bits[index >>> 5] = isSet ? word | mask : word & ~mask;
 }

@@ -6,18 +6,25 @@ import {
   renderLevelTarget,
   resourcesNamedIn,
 } from "../../../agent/core/configuration/index.ts";
-import type { Cib, CibNode, FencingLevel, Problem, Tag } from "../../../agent/core/model/index.ts";
+import type {
+  Alert,
+  AlertRecipient,
+  Cib,
+  CibNode,
+  FencingLevel,
+  Problem,
+  Tag,
+} from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { commandLine } from "../../command-line.ts";
 import { OWN_PROPERTIES } from "../read/old-names.ts";
 import { REQUIRED_SECTIONS, writeSections } from "../write/write-cib.ts";
 import { checkWritable } from "../write/write-constraints.ts";
 import { renderXml, type XmlText, type XmlTree, xml } from "../xml-text.ts";
-import { alertCommands } from "./pcs-alerts.ts";
 import { constraintCommands } from "./pcs-constraints.ts";
 import { findLostValues, withSingleRules } from "./pcs-readable.ts";
 import { type Commands, resourceCommands } from "./pcs-resources.ts";
-import { assignments } from "./pcs-words.ts";
+import { allOrNull, assignments } from "./pcs-words.ts";
 
 const HEAD = `#!/usr/bin/env bash
 # Recreates this configuration on a cluster of Pacemaker 2.1 or 3, with pcs 0.11 or 0.12.
@@ -236,4 +243,36 @@ class Script {
   #resourceIds(): ReadonlySet<string> {
     return new Set(listResources(this.#cib).map(({ id }) => id));
   }
+}
+
+/** The commands that create an alert; null when pcs cannot express something in it. */
+function alertCommands(alert: Alert): Commands | null {
+  if (alert.select !== undefined) return null;
+  const own = settingWords(alert);
+  const recipients = alert.recipients.map((recipient) => {
+    const words = settingWords(recipient);
+    const { value } = recipient;
+    return words === null
+      ? null
+      : ["alert", "recipient", "add", alert.id, `value=${value}`, ...words, "--force"];
+  });
+  const others = allOrNull(recipients);
+  if (own === null || others === null) return null;
+  return [["alert", "create", `path=${alert.path}`, ...own], ...others];
+}
+
+function settingWords({
+  id,
+  description = "",
+  options,
+  meta,
+}: Alert | AlertRecipient): readonly string[] | null {
+  const [given, more] = [assignments(options), assignments(meta)];
+  if (given === null || more === null) return null;
+  return [
+    `id=${id}`,
+    ...(description === "" ? [] : [`description=${description}`]),
+    ...(given.length === 0 ? [] : ["options", ...given]),
+    ...(more.length === 0 ? [] : ["meta", ...more]),
+  ];
 }

@@ -113,7 +113,8 @@ export function readTruth(reading: Reading, element: XmlElement, name: string): 
 export function readWord<Word extends string>(
   reading: Reading,
   element: XmlElement,
-  { name, words }: { readonly name: string; readonly words: readonly Word[] },
+  name: string,
+  words: readonly Word[],
 ): Word | null {
   const parse = (text: string) => words.find((each) => each === text.toLowerCase());
   const mistake = `is not one of ${words.join(", ")}`;
@@ -156,7 +157,7 @@ export function readSets(reading: Reading, constraint: XmlElement): readonly Res
         action: readAction(reading, element, "action"),
         role: readRole(reading, element, "role"),
         score: readScore(reading, element, "score"),
-        ordering: readWord(reading, element, { name: "ordering", words: SET_ORDERINGS }),
+        ordering: readWord(reading, element, "ordering", SET_ORDERINGS),
         strength: kind === null ? null : readStrength(reading, element, kind),
       },
     ];

@@ -55,7 +55,7 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
   const quorum = attributeOf(root, "have-quorum");
   const hasQuorum = parseBoolean(quorum ?? "") ?? false;
   const rules = readPresenceRules(cib.properties, { root, isQuorate: hasQuorum, nowMs });
-  const status = readStatus(reading, root, { configuration, rules });
+  const status = readStatus(reading, root, configuration, rules);
   noteSections(reading, root);
   const leader = attributeOf(root, "dc-uuid");
   const dc = configuration.nodes.find(({ id, node }) => id === leader || node.name === leader);

@@ -1,12 +1,16 @@
 /** Reads the configuration section. */
 
-import type {
-  Cib,
-  CibNode,
-  FencingLevel,
-  NameValues,
-  Tag,
-  ValueSet,
+import { ALERT_META } from "../../../agent/core/configuration/index.ts";
+import {
+  ALERT_SUBJECTS,
+  type Alert,
+  type AlertRecipient,
+  type Cib,
+  type CibNode,
+  type FencingLevel,
+  type NameValues,
+  type Tag,
+  type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
@@ -18,15 +22,16 @@ import {
   type Renamings,
   renameValue,
 } from "./old-names.ts";
-import { readAlerts } from "./read-alerts.ts";
 import { readConstraints } from "./read-constraints.ts";
 import { readResources } from "./read-resources.ts";
 import { readWholeNumber } from "./read-scalars.ts";
 import {
+  byName,
   META_DEFINITIONS,
   normalText,
   OPERATION_DEFINITIONS,
   PROPERTY_DEFINITIONS,
+  readPlainValues,
   readValues,
   type ValueReading,
   type Values,
@@ -90,7 +95,21 @@ const FIRST_PROPERTIES = "cib-bootstrap-options";
 /** Node attributes that are either `on` or absent in the model. */
 const SWITCHES = ["standby", "maintenance"] as const;
 
-/** Reads the configuration of a whole document. */
+const VALUE_SETS = ["instance_attributes", "meta_attributes"];
+const ALERT = {
+  attributes: ["id", "description", "path"],
+  children: [...VALUE_SETS, "select", "recipient"],
+};
+const RECIPIENT = {
+  attributes: ["id", "description", "value"],
+  children: VALUE_SETS,
+};
+const SELECT = {
+  attributes: [],
+  children: ALERT_SUBJECTS.map((subject) => `select_${subject}`),
+};
+const META = byName(ALERT_META);
+
 export function readConfiguration(reading: Reading, root: XmlElement): Configuration {
   const section = childOf(root, "configuration");
   noteSections(reading, section);
@@ -297,4 +316,48 @@ function readLevelTarget(element: XmlElement): FencingLevel["target"] | null {
 function readChangeTime(text: string | null): number {
   const time = text === null ? Number.NaN : Date.parse(`${text} UTC`);
   return Number.isNaN(time) ? 0 : time;
+}
+
+function readAlerts(reading: Reading, section: XmlElement | null): readonly Alert[] {
+  return childrenOf(section, "alert").map((element) => {
+    noteUnread(reading, element, ALERT);
+    return {
+      ...readSettings(reading, element),
+      path: attributeOf(element, "path") ?? "",
+      ...readSelect(reading, childOf(element, "select")),
+      recipients: childrenOf(element, "recipient").map((each) => {
+        noteUnread(reading, each, RECIPIENT);
+        return { ...readSettings(reading, each), value: attributeOf(each, "value") ?? "" };
+      }),
+    };
+  });
+}
+
+function readSettings(reading: Reading, element: XmlElement): Omit<AlertRecipient, "value"> {
+  const description = attributeOf(element, "description");
+  const given = readPlainValues(reading, element, { name: "meta_attributes", definitions: META });
+  const meta = Object.entries(given).filter(([name]) => {
+    const text = `${name} is not a meta attribute of alerts`;
+    if (!META.has(name)) noteDropped(reading, element, text);
+    return META.has(name);
+  });
+  return {
+    id: idOf(element),
+    ...(description === null ? {} : { description }),
+    options: readPlainValues(reading, element, { name: "instance_attributes" }),
+    meta: Object.fromEntries(meta),
+  };
+}
+
+function readSelect(
+  reading: Reading,
+  element: XmlElement | null,
+): Pick<Alert, "select" | "attributes"> {
+  if (element === null || element.children.length === 0) return {};
+  noteUnread(reading, element, SELECT);
+  const select = ALERT_SUBJECTS.filter((subject) => childOf(element, `select_${subject}`) !== null);
+  const attributes = childrenOf(childOf(element, "select_attributes"), "attribute").map(
+    (each) => attributeOf(each, "name") ?? "",
+  );
+  return { select, ...withoutEmpty({ attributes }) };
 }

@@ -22,7 +22,6 @@ export interface PresenceRules {
   readonly nowMs: number;
 }
 
-/** Facts about one node. */
 export interface NodeFacts {
   readonly name: string;
   /** Its entry in the status section; null when it has none. */
@@ -68,7 +67,6 @@ export function readPresenceRules(
   };
 }
 
-/** Reads the state of one node. */
 export function readPresence(rules: PresenceRules, facts: NodeFacts): NodeState {
   const { name, state } = facts;
   if (state === null) {

@@ -49,7 +49,7 @@ export function readRule(
   const element = resolve(reading, given);
   if (element === null) return null;
   noteUnread(reading, element, RULE);
-  const combine = readWord(reading, element, { name: "boolean-op", words: COMBINATIONS });
+  const combine = readWord(reading, element, "boolean-op", COMBINATIONS);
   return {
     kind: "rule",
     id: idOf(element),
@@ -96,9 +96,8 @@ function readExpression(reading: Reading, element: XmlElement): Condition {
     attribute: attributeOf(element, "attribute") ?? "",
     operation: known ?? "eq",
     value: attributeOf(element, "value"),
-    type: readWord(reading, element, { name: "type", words: VALUE_TYPES }),
-    valueSource:
-      readWord(reading, element, { name: "value-source", words: VALUE_SOURCES }) ?? "literal",
+    type: readWord(reading, element, "type", VALUE_TYPES),
+    valueSource: readWord(reading, element, "value-source", VALUE_SOURCES) ?? "literal",
   };
 }
 

@@ -4,17 +4,17 @@ import type {
   NameValues,
   NodeHistory,
   NodeState,
+  OperationOutcome,
+  OperationRecord,
   ResourceHistory,
 } from "../../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import type { Configuration, ConfiguredNode } from "./read-configuration.ts";
-import { readOperationRecord } from "./read-history-entry.ts";
 import { type PresenceRules, readPresence } from "./read-presence.ts";
 import { resourceAgentOf } from "./read-resources.ts";
 import { readScoreText, readSecondsAsMs, readWholeNumber } from "./read-scalars.ts";
 import { idOf, noteDropped, type Reading, scoreOf, withoutEmpty } from "./reading.ts";
 
-/** Contents of the status section. */
 export interface Status {
   readonly nodes: readonly NodeState[];
   readonly histories: readonly NodeHistory[];
@@ -26,13 +26,23 @@ const LAST_FAILURE = "last-failure-";
 /** From this feature set on, failures are counted per operation and other counters are ignored. */
 const PER_OPERATION_SINCE: readonly number[] = [3, 0, 13];
 
+const PENDING = -1;
+const TIMED_OUT = 2;
+
+/** Ids of entries that keep a failure beside the last result of the same operation. */
+const KEPT_FAILURE = /_last_failure_0$/;
+
+/** `ACTION:TRANSITION:EXPECTED:UUID`. */
+const TRANSITION_KEY = /^-?\d+:-?\d+:(-?\d+):.+$/;
+
 /** Reads the status of every configured node. Entries of other nodes get a note. */
 export function readStatus(
   reading: Reading,
   root: XmlElement,
-  given: { readonly configuration: Configuration; readonly rules: PresenceRules },
+  configuration: Configuration,
+  rules: PresenceRules,
 ): Status {
-  const { nodes: configured } = given.configuration;
+  const { nodes: configured } = configuration;
   const states = childrenOf(childOf(root, "status"), "node_state");
   const byNode = assignStates(reading, states, configured);
   const countsPerOperation = hasFailcountsPerOperation(attributeOf(root, "crm_feature_set"));
@@ -40,7 +50,7 @@ export function readStatus(
     const { name, attributes: permanent } = each.node;
     const state = byNode.get(each) ?? null;
     const attributes = { ...permanent, ...readTransientAttributes(state) };
-    return readPresence(given.rules, { name, state, attributes });
+    return readPresence(rules, { name, state, attributes });
   });
   // Document order is kept, because it breaks ties between entries with the same time.
   const histories = states.flatMap((state): readonly NodeHistory[] => {
@@ -152,4 +162,63 @@ function hasFailcountsPerOperation(featureSet: string | null): boolean {
     if (part !== least) return part > least;
   }
   return true;
+}
+
+/** One entry as a record. An entry without an operation is dropped with a note. */
+function readOperationRecord(reading: Reading, entry: XmlElement): readonly OperationRecord[] {
+  const operation = attributeOf(entry, "operation");
+  if (operation === null) {
+    noteDropped(reading, entry, "names no operation");
+    return [];
+  }
+  const [execStatus, exitStatus, transitionKey] = readResult(entry);
+  const changedAt = readSecondsAsMs(attributeOf(entry, "last-rc-change"));
+  const source = attributeOf(entry, "migrate_source");
+  const target = attributeOf(entry, "migrate_target");
+  const expected = TRANSITION_KEY.exec(transitionKey ?? "")?.[1];
+  return [
+    {
+      operation,
+      intervalMs: readWholeNumber(attributeOf(entry, "interval")),
+      callId: readWholeNumber(attributeOf(entry, "call-id")),
+      outcome: outcomeOf(execStatus, exitStatus),
+      expectedStatus: expected === undefined ? null : Number(expected),
+      digest: "",
+      changedAt,
+      changedAtWallMs: changedAt,
+      ranForMs: readWholeNumber(attributeOf(entry, "exec-time")),
+      reason: attributeOf(entry, "exit-reason") ?? "",
+      ...(source === null || target === null ? {} : { migration: { source, target } }),
+      ...(KEPT_FAILURE.test(idOf(entry)) ? { isKeptFailure: true } : {}),
+      pacemaker: {
+        execStatus,
+        exitStatus,
+        digest: attributeOf(entry, "op-digest"),
+        restartDigest: attributeOf(entry, "op-restart-digest"),
+        forceRestart: attributeOf(entry, "op-force-restart"),
+        secureDigest: attributeOf(entry, "op-secure-digest"),
+        secureParameters: attributeOf(entry, "op-secure-params"),
+        featureSet: attributeOf(entry, "crm_feature_set"),
+        transitionKey,
+      },
+    },
+  ];
+}
+
+/** Execution status, exit status and transition key; `transition-magic` supplies missing ones. */
+function readResult(
+  entry: XmlElement,
+): readonly [execStatus: number, exitStatus: number, transitionKey: string | null] {
+  const magic = /^(-?\d+):(-?\d+);(.*)$/.exec(attributeOf(entry, "transition-magic") ?? "");
+  return [
+    readWholeNumber(attributeOf(entry, "op-status") ?? magic?.[1] ?? null),
+    readWholeNumber(attributeOf(entry, "rc-code") ?? magic?.[2] ?? null),
+    attributeOf(entry, "transition-key") ?? magic?.[3] ?? null,
+  ];
+}
+
+function outcomeOf(execStatus: number, exitStatus: number): OperationOutcome {
+  if (execStatus === PENDING) return { kind: "pending" };
+  if (execStatus === TIMED_OUT) return { kind: "timedOut" };
+  return { kind: "exited", status: exitStatus };
 }

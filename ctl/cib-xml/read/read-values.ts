@@ -63,10 +63,8 @@ interface DocumentSet extends Omit<ValueSet, "values"> {
 /** Cluster properties by name. */
 export const PROPERTY_DEFINITIONS = byName(PROPERTIES);
 
-/** Meta attributes by name. */
 export const META_DEFINITIONS = byName(META_ATTRIBUTES);
 
-/** Options of operations by name. */
 export const OPERATION_DEFINITIONS = byName(OPERATION_DEFAULTS);
 
 const SET = { attributes: ["id", "id-ref", "score"], children: ["nvpair", "rule", "attributes"] };
@@ -213,7 +211,6 @@ function modernRole(text: string): string {
   return text === "Slave" ? "Unpromoted" : text;
 }
 
-/** The definitions by their names. */
 export function byName(
   definitions: readonly ValueDefinition[],
 ): ReadonlyMap<string, ValueDefinition> {

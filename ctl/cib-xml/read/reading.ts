@@ -56,12 +56,10 @@ export function note(reading: Reading, element: XmlElement, what: Omit<Note, "li
   reading.notes.push({ kind, subject, text, line: element.line });
 }
 
-/** Notes that the element, or a part of it, is left out. */
 export function noteDropped(reading: Reading, element: XmlElement, text: string): void {
   note(reading, element, { kind: "dropped", subject: subjectOf(element), text });
 }
 
-/** Notes that the element is imported in another form. */
 export function noteChanged(reading: Reading, element: XmlElement, text: string): void {
   note(reading, element, { kind: "changed", subject: subjectOf(element), text });
 }

@@ -1,13 +1,27 @@
 /** Writes a configuration as a CIB document of Pacemaker. */
 
-import type { Cib, CibNode, FencingLevel } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
-import { renderXml, type XmlText, type XmlTree, xml } from "../xml-text.ts";
+import { attributesOf } from "../../../agent/core/configuration/index.ts";
+import {
+  type Alert,
+  type AlertRecipient,
+  type Cib,
+  type CibNode,
+  type Clone,
+  type FencingLevel,
+  type Group,
+  type NameValues,
+  type OperationDefinition,
+  type Primitive,
+  type Resource,
+  type ResourceTemplate,
+  renderScore,
+  type ValueSet,
+} from "../../../agent/core/model/index.ts";
+import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
+import { renderXml, type XmlText, type XmlTree, xml, xmlUnlessEmpty } from "../xml-text.ts";
 import { type IdPool, idPool } from "./id-pool.ts";
-import { writeAlert } from "./write-alerts.ts";
 import { checkWritable, writeConstraint } from "./write-constraints.ts";
-import { writeResources } from "./write-resources.ts";
-import { writeValues } from "./write-values.ts";
+import { writeInterval, writeValues } from "./write-values.ts";
 
 /** The schema that documents are written for: that of Pacemaker 2.1.5. */
 const SCHEMA = "pacemaker-3.9";
@@ -117,4 +131,125 @@ function writeChangeTime(atWallMs: number): string {
     .replace(",", "")
     .split(" ");
   return `${day} ${month} ${String(Number(date)).padStart(2, " ")} ${time} ${year}`;
+}
+
+function writeAlert(ids: IdPool, alert: Alert): XmlTree {
+  const { id, path, description = null, select, recipients } = alert;
+  return xml("alert", { id: ids.keep(id), description, path }, [
+    ...(select === undefined ? [] : [writeSelect(ids, alert)]),
+    ...writeSettings(ids, alert),
+    ...recipients.map((recipient) => {
+      const { value, description: note = null } = recipient;
+      const own = { id: ids.keep(recipient.id), description: note, value };
+      return xml("recipient", own, writeSettings(ids, recipient));
+    }),
+  ]);
+}
+
+function writeSettings(
+  ids: IdPool,
+  { id, options, meta }: Alert | AlertRecipient,
+): readonly XmlTree[] {
+  return [
+    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta }),
+    ...writeValues(ids, { name: "instance_attributes", owner: id, values: options }),
+  ];
+}
+
+function writeSelect(ids: IdPool, { id, select = [], attributes = [] }: Alert): XmlTree {
+  const children = select.map((subject) => {
+    const names = subject === "attributes" ? attributes : [];
+    return xml(
+      `select_${subject}`,
+      {},
+      names.map((name) => xml("attribute", { id: ids.take(id, name), name })),
+    );
+  });
+  return xml("select", {}, children);
+}
+
+/** Templates first, then the resources in their configured order. */
+function writeResources(
+  ids: IdPool,
+  templates: readonly ResourceTemplate[],
+  resources: readonly Resource[],
+): readonly XmlTree[] {
+  return [
+    ...templates.map((template) => writeTemplate(ids, template)),
+    ...resources.map((resource) => writeResource(ids, resource)),
+  ];
+}
+
+function writeTemplate(ids: IdPool, template: ResourceTemplate): XmlTree {
+  const own = { ...attributesOf("agent", template.agent), ...attributesOf("template", template) };
+  return xml("template", { id: ids.keep(template.id), ...own }, writeBody(ids, template));
+}
+
+function writeResource(ids: IdPool, resource: Resource): XmlTree {
+  switch (resource.kind) {
+    case "primitive":
+      return writePrimitive(ids, resource);
+    case "group":
+      return writeCollective(ids, resource, resource.members);
+    case "clone":
+      return writeCollective(ids, resource, [resource.child]);
+  }
+}
+
+function writePrimitive(ids: IdPool, primitive: Primitive): XmlTree {
+  const { id, agent, template } = primitive;
+  const source = template === undefined ? attributesOf("agent", agent) : {};
+  const attributes = { id: ids.keep(id), ...source, ...attributesOf("primitive", primitive) };
+  return xml("primitive", attributes, writeBody(ids, primitive));
+}
+
+function writeCollective(
+  ids: IdPool,
+  resource: Group | Clone,
+  children: readonly Resource[],
+): XmlTree {
+  const { kind, id, meta, metaSets, parameters } = resource;
+  return xml(kind, { id: ids.keep(id), ...attributesOf(kind, resource) }, [
+    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta, sets: metaSets }),
+    ...writeValues(ids, { name: "instance_attributes", owner: id, values: parameters }),
+    ...children.map((child) => writeResource(ids, child)),
+  ]);
+}
+
+function writeBody(ids: IdPool, body: Primitive | ResourceTemplate): readonly XmlTree[] {
+  const write = (name: string, values?: NameValues, sets?: readonly ValueSet[]) =>
+    writeValues(ids, { name, owner: body.id, values, sets });
+  return [
+    ...write("instance_attributes", body.parameters, body.parameterSets),
+    ...write("meta_attributes", body.meta, body.metaSets),
+    ...xmlUnlessEmpty(
+      "operations",
+      body.operations.map((each) => writeOperation(ids, each)),
+    ),
+    ...write("utilization", body.utilization, body.utilizationSets),
+  ];
+}
+
+function writeOperation(ids: IdPool, operation: OperationDefinition): XmlTree {
+  const { name, intervalMs, timeoutMs, optionSets = [], parameters = {} } = operation;
+  const id = ids.keep(operation.id);
+  const { [CHECK_LEVEL]: checkLevel, ...options } = operation.options;
+  const timeout = timeoutMs === null ? null : writeInterval(timeoutMs);
+  const all: NameValues = { ...(timeout === null ? {} : { timeout }), ...options };
+  // An XML attribute would override every set, even one whose score ranks it above this value.
+  const isOverridden = (option: string): boolean =>
+    optionSets.some(({ score, values }) => score > 0 && values[option] !== undefined);
+  const isAttribute = ([option]: readonly [string, string]): boolean =>
+    (option === "timeout" || OPERATION_ATTRIBUTES.includes(option)) && !isOverridden(option);
+  const entries = Object.entries(all);
+  const attributes = Object.fromEntries(entries.filter(isAttribute));
+  const meta = Object.fromEntries(entries.filter((entry) => !isAttribute(entry)));
+  const values = {
+    ...(checkLevel === undefined ? {} : { [CHECK_LEVEL]: checkLevel }),
+    ...parameters,
+  };
+  return xml("op", { id, name, interval: writeInterval(intervalMs), ...attributes }, [
+    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta, sets: optionSets }),
+    ...writeValues(ids, { name: "instance_attributes", owner: id, values }),
+  ]);
 }

@@ -29,7 +29,6 @@ const TAGS = {
   orderSets: "rsc_order",
 } as const;
 
-/** One constraint with its sets and rules. */
 export function writeConstraint(ids: IdPool, constraint: Constraint): XmlTree {
   const id = ids.keep(constraint.id);
   if (constraint.kind === "locationRules") return writeLocationRules(ids, id, constraint);

@@ -45,7 +45,6 @@ const UNUSABLE: ReadonlySet<string> = new Set([
   "hidden-value",
 ]);
 
-/** Adds `cib` and its commands. */
 export function addCibCommands(program: Command, session: Session): void {
   const cib = addFamily(program, {
     name: "cib",

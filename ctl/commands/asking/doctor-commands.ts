@@ -24,7 +24,6 @@ import {
 const PATIENCE_DEFAULT_S = 120;
 const PATIENCE_MAX_S = 3600;
 
-/** Adds `doctor`. */
 export function addDoctorCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "doctor",

@@ -16,7 +16,6 @@ const FILES_AT_ONCE = 8;
 const FILES_MAX = 40;
 const LINES_MAX = 200;
 
-/** Adds `drift`. */
 export function addDriftCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "drift",

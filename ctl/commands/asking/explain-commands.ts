@@ -12,7 +12,6 @@ import { addCommand, FORMAT, isGiven, type Options, optionText, show } from "../
 import { explainPast } from "../history/timeline-commands.ts";
 import { type Facts, readFacts } from "./read-facts.ts";
 
-/** Adds `explain`. */
 export function addExplainCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "explain RESOURCE",

@@ -7,7 +7,6 @@ import type { Session } from "../../session.ts";
 import { QUESTION_LIMITS } from "./count-contents.ts";
 import { type ReadDocument, readCibFile } from "./read-text-file.ts";
 
-/** Facts and where they are from. */
 export interface Facts {
   readonly input: SchedulerInput;
   /** Null: the live cluster. */

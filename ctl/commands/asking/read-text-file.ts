@@ -127,7 +127,6 @@ export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
   );
 }
 
-/** A CIB file that could be read. */
 export type ReadDocument = Extract<CibDocument, { readonly kind: "cib" }>;
 
 /** Reads and parses a CIB file; throws with its problems. */

@@ -16,7 +16,6 @@ import { type Facts, readFacts } from "./read-facts.ts";
 const USAGE = "simulate [FILE] [--node-down NODE] [--fail RSC_OP_INTERVAL@NODE=RC] [--steps] ...";
 const FORMATS = ["text", "json", "dot"] as const;
 
-/** Adds `simulate`. */
 export function addSimulateCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "simulate [FILE]",

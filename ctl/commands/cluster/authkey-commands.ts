@@ -25,7 +25,6 @@ import { readToken, refuseUnlessRoot } from "./found-cluster.ts";
 const FINGERPRINT_DIGITS = 8;
 const RESTART = '"systemctl restart lb-agent"';
 
-/** Adds `cluster authkey` and its commands. */
 export function addAuthkeyCommands(cluster: Command, session: Session): void {
   const authkey = addFamily(cluster, {
     name: "authkey",

@@ -3,8 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { probeSocket } from "../../../proto/probe-socket.ts";
-import { findAgent } from "../../agent-client/find-agent.ts";
-import { noAgent } from "../../agent-client/no-agent.ts";
+import { findAgent, noAgent } from "../../agent-client/find-agent.ts";
 import { CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
 import { announceCommand } from "../../forecast/index.ts";
 import {
@@ -59,7 +58,6 @@ const BEGIN = [
   ["--enable", "also start lb-agent at boot"],
 ] as const;
 
-/** Adds `cluster` and its commands. */
 export function addClusterCommands(program: Command, session: Session): void {
   const cluster = addFamily(program, {
     name: "cluster",
@@ -110,7 +108,6 @@ export function addClusterCommands(program: Command, session: Session): void {
   });
 }
 
-/** Adds the commands that give a host the files of its cluster. */
 function addFoundingCommands(cluster: Command, session: Session): void {
   addCommand(cluster, {
     name: "setup NAME NODE [addr=ADDRESS]... NODE [addr=ADDRESS]...",

@@ -27,7 +27,6 @@ const WAYS =
   '"lbctl config conflicts apply" reapplies the changes, "discard" drops them, "show" shows ' +
   "how the configurations differ";
 
-/** Adds `config conflicts` and its commands. */
 export function addConflictCommands(config: Command, session: Session): void {
   const conflicts = addFamily(config, {
     name: "conflicts",

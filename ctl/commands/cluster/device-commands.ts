@@ -15,7 +15,6 @@ const USAGE =
   "[certfile=PATH keyfile=PATH] [user=NAME passwordfile=PATH], or model gateway host=ADDRESS...";
 const NONE = "no quorum device is defined in this cluster";
 
-/** Adds `quorum device` and its commands. */
 export function addDeviceCommands(quorum: Command, session: Session): void {
   const showStatus = (_words: readonly string[], options: Options) =>
     session.withAgent(async (agent) => {

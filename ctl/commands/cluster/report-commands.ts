@@ -26,14 +26,12 @@ const TIME =
 /** The folder in the archive; the archive's own name begins with it too. */
 const FOLDER = "lb-cluster-report";
 
-/** The report that was asked for. */
 interface ReportRequest {
   readonly path: string;
   readonly period: Period;
   readonly isHere: boolean;
 }
 
-/** Adds `report`. */
 export function addReportCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "report",
@@ -181,11 +179,7 @@ async function addLocal(session: Session, local: string, work: Work): Promise<vo
   const { collectHost } = await import("../../report/collect-host.ts");
   const { runForReport } = await import("../../report/run-for-report.ts");
   const whole = { ...period, untilMs: period.untilMs === 0 ? Date.now() : period.untilMs };
-  const problems = await collectHost(session, {
-    folder: join(folder, FOLDER, local),
-    period: whole,
-    run: runForReport,
-  });
+  const problems = await collectHost(session, join(folder, FOLDER, local), whole, runForReport);
   for (const problem of problems) session.terminal.err(`Warning: ${local}: ${problem}`);
 }
 

@@ -16,7 +16,6 @@ const PIPE = "/run/lb-watchdog/feed";
 const OPTIONS = { device: "device", timeout: "timeout_s" } as const;
 const NONE = "hosts do not reset themselves in this cluster";
 
-/** Adds `stonith watchdog` and its commands. */
 export function addWatchdogCommands(stonith: Command, session: Session): void {
   const showStatus = (_words: readonly string[], options: Options) =>
     session.withAgent(async (agent) => {

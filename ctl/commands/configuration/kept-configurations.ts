@@ -12,7 +12,6 @@ import {
 } from "../../../agent/wire/index.ts";
 import { failed, refused, systemCode, unreachable } from "../../ctl-error.ts";
 
-/** One configuration, and the change that made it. */
 export interface KeptConfiguration {
   /** Its epoch: the same on both nodes, and never used again. */
   readonly number: number;

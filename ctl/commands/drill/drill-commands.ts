@@ -27,7 +27,6 @@ const INTERVAL_DEFAULT = "5ms";
 const INTERVAL_BOUNDS_MS = [1, 60_000] as const;
 const PROBE_BOUNDS_MS = [1, DURATION_MAX_MS] as const;
 
-/** Adds `drill` and its commands. */
 export function addDrillCommands(program: Command, session: Session): void {
   const drill = addFamily(program, {
     name: "drill",

@@ -103,7 +103,6 @@ function create(session: Session, words: readonly string[], options: Options): P
   return change(session, [parseCreate([id, name, ...rest], { isDisabled })], options);
 }
 
-/** Shows fence devices, or those that are named. */
 export function showDevices(
   session: Session,
   ids: readonly string[],

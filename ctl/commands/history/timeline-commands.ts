@@ -27,7 +27,6 @@ const SEARCHED_DAYS = [1, 31, 1000];
 /** Extra time read before a period, because the cause of an outage may precede it. */
 const AROUND_MS = 3_600_000;
 
-/** Adds `timeline`. */
 export function addTimelineCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "timeline",

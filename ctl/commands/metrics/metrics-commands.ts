@@ -11,7 +11,6 @@ import { addCommand, optionText } from "../command-kit.ts";
 /** The exporter runs as a user of its own. */
 const READABLE_MODE = 0o644;
 
-/** Adds `metrics`. */
 export function addMetricsCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "metrics",

@@ -1,12 +1,37 @@
-import { layOutMon, listMonLines, type MonFacts } from "../../render/mon/lay-out-mon.ts";
-import { FIRST_VIEW, type Key, pressKey } from "../../render/mon/press-key.ts";
-import { openScreen, type Screen } from "./open-screen.ts";
+/** Full-screen output. The terminal is restored however the process ends. */
+import { emitKeypressEvents } from "node:readline";
+import { styleText } from "node:util";
+import {
+  layOutMon,
+  listMonLines,
+  type MonFacts,
+  type Row,
+  type Size,
+} from "../../render/mon/lay-out-mon.ts";
+import { CTRL_C, FIRST_VIEW, type Key, pressKey } from "../../render/mon/press-key.ts";
+import { TONE_COLOURS } from "../../terminal/terminal.ts";
 
 /** Time for which a new line stays highlighted. */
 const NEWS_MS = 6_000;
 
-/** The contents of a page, apart from its highlights. */
 export type PageFacts = Omit<MonFacts, "news" | "newSinceWallMs" | "changedAtWallMs">;
+
+// Control sequences of ECMA-48 and xterm: alternate screen, no cursor, no line wrapping.
+const ENTER = "\u001b[?1049h\u001b[?25l\u001b[?7l";
+const LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
+const TO_TOP = "\u001b[H";
+const CLEAR_REST_OF_LINE = "\u001b[K";
+/** Signals that end the process. */
+const ENDS = ["SIGTERM", "SIGHUP", "SIGQUIT"] as const;
+/** Size assumed for a terminal that does not report its own. */
+const USUAL_SIZE: Size = { columns: 80, rows: 24 };
+
+interface Screen {
+  size(): Size;
+  /** `rows` has one entry for each row of the screen. */
+  draw(rows: readonly Row[]): void;
+  close(): void;
+}
 
 /** A full-screen page; it takes over the screen when there is first something to show. */
 export class LivePage {
@@ -44,10 +69,10 @@ export class LivePage {
     if (!isSame) this.#changedAtWallMs = now;
     this.#facts = facts;
     this.#seen = new Map(lines.map((line) => [line, this.#seen.get(line) ?? cameAt]));
-    this.#screen ??= openScreen({
-      onKey: (key) => this.#press(key),
-      onResize: () => this.#draw(),
-    });
+    this.#screen ??= openScreen(
+      (key) => this.#press(key),
+      () => this.#draw(),
+    );
     this.#draw();
   }
 
@@ -84,4 +109,55 @@ export class LivePage {
     this.#view = view;
     this.#draw();
   }
+}
+
+/** Takes over the screen and the keyboard. `onResize` is called when the size changes. */
+function openScreen(onKey: (key: Key) => void, onResize: () => void): Screen {
+  const { stdin, stdout } = process;
+  const onKeypress = (text: string | undefined, key: { readonly name?: string }): void =>
+    onKey({ text: text ?? "", name: key.name ?? "" });
+  const onInterrupt = (): void => onKey({ text: CTRL_C, name: "c" });
+  const close = (): void => {
+    process.off("exit", close);
+    process.off("SIGINT", onInterrupt);
+    for (const signal of ENDS) process.off(signal, onEnd);
+    stdout.off("resize", onResize);
+    stdin.off("keypress", onKeypress);
+    if (stdin.isTTY) stdin.setRawMode(false);
+    stdin.pause();
+    stdout.write(LEAVE);
+  };
+  const onEnd = (signal: NodeJS.Signals): void => {
+    close();
+    process.kill(process.pid, signal);
+  };
+  process.on("exit", close);
+  process.on("SIGINT", onInterrupt);
+  for (const signal of ENDS) process.on(signal, onEnd);
+  stdout.on("resize", onResize);
+  if (stdin.isTTY) {
+    emitKeypressEvents(stdin);
+    stdin.on("keypress", onKeypress);
+    stdin.setRawMode(true);
+    stdin.resume();
+  }
+  stdout.write(ENTER);
+  return {
+    size: () => ({
+      columns: stdout.columns || USUAL_SIZE.columns,
+      rows: stdout.rows || USUAL_SIZE.rows,
+    }),
+    draw: (rows) => {
+      const paint = stdout.hasColors() ? inColour : ({ text }: Row): string => text;
+      const lines = rows.map((row) => `${paint(row)}${CLEAR_REST_OF_LINE}`);
+      stdout.write(`${TO_TOP}${lines.join("\r\n")}`);
+    },
+    close,
+  };
+}
+
+function inColour({ text, tone, isNew }: Row): string {
+  const colour = tone === undefined ? [] : [TONE_COLOURS[tone]];
+  const styles = isNew ? [...colour, "bold" as const] : colour;
+  return styles.reduce((done, style) => styleText(style, done, { validateStream: false }), text);
 }

@@ -10,7 +10,6 @@ import { inLines } from "../../shown-facts.ts";
 import { addCommand, FORMAT, isGiven, isJson, type Options, show } from "../command-kit.ts";
 import { followStatus } from "../follow-agent.ts";
 
-/** Adds `mon`. */
 export function addMonCommand(program: Command, session: Session): void {
   addCommand(program, {
     name: "mon",

@@ -2,19 +2,33 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
+import { readHistory } from "../../agent-client/read-history.ts";
 import { CtlError, orError } from "../../ctl-error.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
+import { listLines, type TimelineLine } from "../../render/history/render-timeline.ts";
 import type { MonOptions } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { LivePage } from "./live-page.ts";
-import { type Latest, readLatest } from "./read-latest.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 1_000;
 
 /** The parts that a person chose by options. */
 type Chosen = Omit<MonOptions, "thresholds">;
+
+const HOUR_MS = 3_600_000;
+/** Ever longer periods that are searched for events. */
+const SPANS_MS = [HOUR_MS, 24 * HOUR_MS, 31 * 24 * HOUR_MS];
+/** Lines to read: more than a screen shows. */
+const ENOUGH = 100;
+
+/** The last lines of the timeline, oldest first. */
+interface Latest {
+  readonly lines: readonly TimelineLine[];
+  /** The time from which the next call has to read. */
+  readonly sinceMs: number;
+}
 
 /**
  * Shows the cluster until the user quits, even while the agent is gone. Throws `CtlError` if there
@@ -26,9 +40,7 @@ export async function showLive(session: Session, chosen: Chosen): Promise<void> 
   const page = new LivePage(() => quit.abort());
   try {
     while (!signal.aborted) {
-      const end = await orError(
-        session.withAgent((agent) => follow(agent, page, { chosen, signal })),
-      );
+      const end = await orError(session.withAgent((agent) => follow(agent, page, chosen, signal)));
       const { facts } = page;
       if (facts === null && end instanceof CtlError) throw end;
       if (facts === null) return;
@@ -46,7 +58,8 @@ export async function showLive(session: Session, chosen: Chosen): Promise<void> 
 async function follow(
   agent: AgentClient,
   page: LivePage,
-  { chosen, signal }: { readonly chosen: Chosen; readonly signal: AbortSignal },
+  chosen: Chosen,
+  signal: AbortSignal,
 ): Promise<void> {
   const readOptions = async () => ({ ...chosen, thresholds: thresholdsOf(await agent.getCib()) });
   let options = await readOptions();
@@ -78,4 +91,19 @@ async function follow(
   await watched.finally(() => {
     isOver = true;
   });
+}
+
+/** Reads the last lines; later calls go back no further than the first one did. */
+async function readLatest(agent: AgentClient, before: Latest | null): Promise<Latest> {
+  const nowMs = Date.now();
+  const starts = before === null ? SPANS_MS.map((span) => nowMs - span) : [before.sinceMs];
+  let latest: Latest = { lines: [], sinceMs: 0 };
+  for (const sinceMs of starts) {
+    const { events, outages } = await readHistory(agent, sinceMs);
+    const lines = listLines(inLines(events), inLines(outages), { isFull: false }).slice(-ENOUGH);
+    const [first] = lines;
+    if (lines.length === ENOUGH && first !== undefined) return { lines, sinceMs: first.atWallMs };
+    latest = { lines, sinceMs };
+  }
+  return latest;
 }

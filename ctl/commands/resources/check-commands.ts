@@ -19,7 +19,6 @@ import type { Session, Terminal } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
 
-/** Adds the command. */
 export function addCheckCommand(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "check [ID...]",

@@ -55,7 +55,6 @@ function listingOf(render: Listing["render"], kinds: readonly Constraint["kind"]
   return { render, isShown: ({ kind }) => kinds.includes(kind) };
 }
 
-/** Adds `constraint` and its commands. */
 export function addConstraintCommands(program: Command, session: Session): void {
   const showAll = (_words: readonly string[], options: Options) =>
     showConstraints(session, options, EVERY);

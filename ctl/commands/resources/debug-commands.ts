@@ -38,7 +38,6 @@ const STATES: ReadonlySet<number> = new Set([
 /** Last lines of an operation's output that are shown: they hold the cause of a failure. */
 const LINES_SHOWN = 10;
 
-/** Adds the commands. */
 export function addDebugCommands(resource: Command, session: Session): void {
   for (const [operation, summary] of OPERATIONS) {
     addCommand(resource, {
@@ -48,14 +47,9 @@ export function addDebugCommands(resource: Command, session: Session): void {
         ["--full", "show all output, every command the agent runs, and a shell agent's trace"],
         ["--force", "even if the cluster is running it somewhere"],
       ],
-      run: (words, options) => debug(session, operation, { words, options }),
+      run: (words, options) => debug(session, operation, words, options),
     });
   }
-}
-
-interface Asked {
-  readonly words: readonly string[];
-  readonly options: Options;
 }
 
 /** The cluster's state before the operation runs. */
@@ -67,7 +61,8 @@ interface Facts {
 async function debug(
   session: Session,
   operation: HandOperation,
-  { words, options }: Asked,
+  words: readonly string[],
+  options: Options,
 ): Promise<void> {
   const verb = `debug-${operation}`;
   const id = oneWord(words, `resource ${verb} ID [--full] [--force]`);

@@ -7,11 +7,11 @@ import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { addCommand, applyAndReport, FORCE, FORMAT, isGiven, show, WAIT } from "../command-kit.ts";
 
-/** Adds the command to the family of resources, or of operations. */
 export function addDefaultsCommand(
   parent: Command,
   session: Session,
-  { owner, summary }: { readonly owner: DefaultsOwner; readonly summary: string },
+  owner: DefaultsOwner,
+  summary: string,
 ): void {
   addCommand(parent, {
     name:

@@ -27,7 +27,6 @@ import { parseWait, waitUntilStable } from "../wait-until-stable.ts";
 const RESTART_LIMIT_MS = 600_000;
 const ACCEPTED = "accepted for pcs compatibility";
 
-/** Adds the commands. */
 export function addFailureCommands(resource: Command, session: Session): void {
   addCleanupCommands(resource, session);
   addCommand(resource, {
@@ -98,7 +97,7 @@ function parseTarget(verb: string, words: readonly string[]): Target {
 function run(session: Session, command: ClusterCommand & Target, options: Options): Promise<void> {
   return session.withAgent(async (agent) => {
     if (command.node !== null) expectNodes((await agent.getStatus()).nodes, command.node);
-    await runAndReport(session, agent, { command, options });
+    await runAndReport(session, agent, command, options);
   });
 }
 
@@ -121,7 +120,7 @@ function restart(session: Session, words: readonly string[], options: Options): 
     const own = resourcesOf(status, resource);
     const stopped = own.filter(({ nodes }) => nodes.length === 0).map(({ id }) => id);
     if (stopped.length > 0) throw failed(`${stopped.join(", ")}: not running after the restart`);
-    const lost = own.flatMap((each) => describeLost(each, { before, node }));
+    const lost = own.flatMap((each) => describeLost(each, before, node));
     if (lost.length > 0) throw failed(...lost);
     const left = findRunning(status, resource, node).filter(isLeftAlone);
     if (left.length > 0) throw failed(...describeLeftAlone(left));
@@ -142,11 +141,12 @@ function findRunning(
 /** Names the nodes on which a copy did not come back; a copy that moved does not count as lost. */
 function describeLost(
   { id, nodes }: ResourceStatus,
-  asked: { readonly before: readonly ResourceStatus[]; readonly node: string | undefined },
+  before: readonly ResourceStatus[],
+  node: string | undefined,
 ): readonly string[] {
-  const former = asked.before.find((each) => each.id === id)?.nodes ?? [];
+  const former = before.find((each) => each.id === id)?.nodes ?? [];
   if (nodes.length >= former.length) return [];
-  const meant = former.filter((name) => name === (asked.node ?? name));
+  const meant = former.filter((name) => name === (node ?? name));
   const without = meant.filter((name) => !nodes.includes(name));
   if (without.length === 0) return [];
   return [`${id}: not running on ${without.join(", ")} after the restart`];

@@ -40,7 +40,6 @@ const STRICT = [
 const FORCE = ["--force", "try even if the resource could not run afterwards"] as const;
 const WAITING = "Waiting for the cluster to apply configuration changes...";
 
-/** Adds the commands. */
 export function addPlacementCommands(resource: Command, session: Session): void {
   addCommand(resource, {
     name: "move ID [NODE] [lifetime=LIFETIME]",
@@ -51,14 +50,14 @@ export function addPlacementCommands(resource: Command, session: Session): void 
     // A move of the promoted role is not waited for: its constraint stays until it is cleared.
     run: (words, options) =>
       isGiven(options, "promoted") || parsePlacement("move", words).lifetimeMs !== null
-        ? constrain(session, words, { options, kind: "moveResource" })
+        ? constrain(session, words, options, "moveResource")
         : move(session, words, options),
   });
   addCommand(resource, {
     name: "move-with-constraint ID [NODE] [lifetime=LIFETIME]",
     summary: "move a resource and keep the constraint, permanently or for a time such as PT1H",
     options: [PROMOTED, STRICT, FORCE, WAIT],
-    run: (words, options) => constrain(session, words, { options, kind: "moveResource" }),
+    run: (words, options) => constrain(session, words, options, "moveResource"),
   });
   addCommand(resource, {
     name: "ban ID [NODE] [lifetime=LIFETIME]",
@@ -66,7 +65,7 @@ export function addPlacementCommands(resource: Command, session: Session): void 
       "keep a resource off a node (by default the one where it runs), permanently or for a " +
       "time such as PT1H",
     options: [PROMOTED, WAIT],
-    run: (words, options) => constrain(session, words, { options, kind: "banResource" }),
+    run: (words, options) => constrain(session, words, options, "banResource"),
   });
   addCommand(resource, {
     name: "clear ID [NODE]",
@@ -115,7 +114,8 @@ function rulesOf(constraint: Constraint): readonly LocationRule[] {
 function constrain(
   session: Session,
   words: readonly string[],
-  { options, kind }: { readonly options: Options; readonly kind: "moveResource" | "banResource" },
+  options: Options,
+  kind: "moveResource" | "banResource",
 ): Promise<void> {
   const { id, node, lifetimeMs } = parsePlacement(kind === "moveResource" ? "move" : "ban", words);
   return session.withAgent(async (agent) => {
@@ -160,7 +160,7 @@ async function checkMove(
   const { decisions } = await agent.apply(changes, { isDryRun: true });
   const ids = new Set(resourcesOf(status, id).map((one) => one.id));
   const isOwn = ({ resource }: Decision): boolean => resource !== null && ids.has(resource);
-  if (wanted !== null) checkArrival(status, decisions.filter(isOwn), { id, targets: wanted });
+  if (wanted !== null) checkArrival(status, decisions.filter(isOwn), id, wanted);
   if (!isStrict) return;
   const others = decisions.filter((one) => one.what !== "leave" && !isOwn(one));
   if (others.length === 0) return;
@@ -174,7 +174,8 @@ async function checkMove(
 function checkArrival(
   { nodes }: ClusterStatus,
   own: readonly Decision[],
-  { id, targets }: { readonly id: string; readonly targets: readonly string[] },
+  id: string,
+  targets: readonly string[],
 ): void {
   if (own.length === 0 || own.some(({ to }) => to !== null && targets.includes(to))) return;
   const where = targets.length === nodes.length ? "anywhere" : `on node '${targets.join(", ")}'`;
@@ -230,7 +231,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
           `the constraint is still in place, remove it with "lbctl resource clear ${id}"`,
       );
     }
-    await removeConstraint(session, agent, { made, limitMs });
+    await removeConstraint(session, agent, made, limitMs);
     const place = nodes.map((each) => `'${each}'`).join(", ");
     terminal.out(`resource '${id}' is running on node ${place}`);
   });
@@ -292,7 +293,8 @@ async function undoMove(agent: AgentClient, made: MadeMove, why: string): Promis
 async function removeConstraint(
   session: Session,
   agent: AgentClient,
-  { made, limitMs }: { readonly made: MadeMove; readonly limitMs: number },
+  made: MadeMove,
+  limitMs: number,
 ): Promise<void> {
   const { terminal } = session;
   const { id } = made;

@@ -24,7 +24,6 @@ const PREFIX = "pcs-relocate-";
 /** Longest time for all moves unless `--wait` says otherwise. */
 const LIMIT_MS = 120_000;
 
-/** Adds the commands. */
 export function addRelocateCommands(resource: Command, session: Session): void {
   const showMisplaced = (words: readonly string[], options: Options): Promise<void> =>
     session.withAgent(async (agent) => {

@@ -1,16 +1,20 @@
 /** `lbctl resource …`: commands that make and change resources. */
 import type { Command } from "commander";
 import { listResources } from "../../../agent/core/configuration/index.ts";
-import { listPrimitives } from "../../../agent/core/model/index.ts";
+import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
+import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refuseAll, refused } from "../../ctl-error.ts";
-import { expectResources } from "../../named-resources.ts";
+import { expectResources, primitivesNamed } from "../../named-resources.ts";
 import {
   type CreateOptions,
+  parseClone,
   parseCreate,
+  parseDisable,
   parseGroup,
   parseIds,
   parseMeta,
   parseOperationChange,
+  parseUnclone,
   parseUpdate,
 } from "../../parse/parse-resource.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
@@ -18,6 +22,7 @@ import { renderResourceList } from "../../render/render-resources.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { unknownResource } from "../../unknown-name.ts";
+import { readLiveInput } from "../asking/read-facts.ts";
 import {
   addCommand,
   addFamily,
@@ -28,6 +33,7 @@ import {
   FORMAT,
   IGNORED_FORCE,
   isGiven,
+  isPlanned,
   type Options,
   optionPlace,
   optionText,
@@ -39,12 +45,10 @@ import {
 import { parseWait } from "../wait-until-stable.ts";
 import { addResourceAgentCommands } from "./agent-commands.ts";
 import { addCheckCommand } from "./check-commands.ts";
-import { addCloneCommands } from "./clone-commands.ts";
 import { addDebugCommands } from "./debug-commands.ts";
 import { addDefaultsCommand } from "./defaults-commands.ts";
 import { deleteResources } from "./delete-resources.ts";
-import { disable } from "./disable-resources.ts";
-import { placeOf } from "./expect-places.ts";
+import { expectPlaces, placeOf } from "./expect-places.ts";
 import { addFailureCommands } from "./failure-commands.ts";
 import { enableResources, manageResources, unmanageResources } from "./manage-resources.ts";
 import { addPlacementCommands } from "./placement-commands.ts";
@@ -63,7 +67,9 @@ const PLACE = [
   ["--after <id>", "in the group, after this resource"],
 ] as const;
 
-/** Adds `resource` and its commands. */
+/** Effects on other resources that `--no-strict` still refuses; they may move or restart. */
+const HARMFUL: readonly string[] = ["stop", "demote"];
+
 export function addResourceCommands(program: Command, session: Session): void {
   const run = (words: readonly string[], options: Options) => showList(session, words, options);
   const resource = addFamily(program, {
@@ -86,10 +92,12 @@ export function addResourceCommands(program: Command, session: Session): void {
   addGroupCommands(resource, session);
   addCloneCommands(resource, session);
   addUtilizationCommand(resource, session);
-  addDefaultsCommand(resource, session, {
-    owner: "resource",
-    summary: "set meta attributes for all resources that do not set them",
-  });
+  addDefaultsCommand(
+    resource,
+    session,
+    "resource",
+    "set meta attributes for all resources that do not set them",
+  );
   add({
     name: "config [ID...]",
     summary: "show how resources are configured",
@@ -229,10 +237,12 @@ function addOperationCommands(resource: Command, session: Session): void {
     options: [WAIT],
     run: (words, options) => removeOperation(session, words, options),
   });
-  addDefaultsCommand(operation, session, {
-    owner: "operation",
-    summary: "set options for all operations that do not set them",
-  });
+  addDefaultsCommand(
+    operation,
+    session,
+    "operation",
+    "set options for all operations that do not set them",
+  );
 }
 
 function removeOperation(
@@ -319,4 +329,57 @@ function showConfig(session: Session, ids: readonly string[], options: Options):
         chosen.length === 0 ? "NO resources configured" : renderResourcesConfig(chosen).join("\n"),
     });
   });
+}
+
+function addCloneCommands(resource: Command, session: Session): void {
+  addCommand(resource, {
+    name: "clone ID [CLONE-ID] [NAME=VALUE...]",
+    summary: "run a resource or group on both nodes at once",
+    options: [FORCE, WAIT],
+    run: (words, options) => change(session, [parseClone("clone", words)], options),
+  });
+  addCommand(resource, {
+    name: "promotable ID [CLONE-ID] [NAME=VALUE...]",
+    summary: "run a resource or group on both nodes, and promote one instance",
+    options: [FORCE, WAIT],
+    run: (words, options) => change(session, [parseClone("promotable", words)], options),
+  });
+  addCommand(resource, {
+    name: "unclone ID",
+    summary: "turn a clone into a single resource again",
+    options: [WAIT],
+    run: (words, options) => change(session, [parseUnclone(words)], options),
+  });
+}
+
+/** Disables the resources; with `--wait` it fails if one of them keeps running. */
+function disable(session: Session, words: readonly string[], options: Options): Promise<void> {
+  const changes = parseDisable(words);
+  return session.withAgent(async (agent) => {
+    if (isGiven(options, "safe") && !isPlanned(options))
+      await refuseSideEffects(agent, words, options);
+    await applyAndReport(session, agent, { changes, options });
+    await expectPlaces(agent, words, { options, isRunning: false });
+  });
+}
+
+/** Throws with the effects that disabling these resources would have on others. */
+async function refuseSideEffects(
+  agent: AgentClient,
+  words: readonly string[],
+  options: Options,
+): Promise<void> {
+  const present = await readLiveInput(agent);
+  const { input } = await agent.apply(parseDisable(words), { isDryRun: true });
+  const { planEffects } = await import("../../what-if/index.ts");
+  const meant = primitivesNamed(present.cib, words);
+  const others = planEffects(present, input ?? present).effects.filter(
+    ({ resource, what }) =>
+      (resource === null || !meant.has(withoutNumber(resource))) &&
+      (options["strict"] !== false || HARMFUL.includes(what)),
+  );
+  if (others.length === 0) return;
+  const { renderEffect } = await import("../../render/transition/render-transition-plan.ts");
+  const lines = others.map((effect) => `it also ${renderEffect(effect)}`);
+  throw failed("not disabled, because that would affect other resources", ...lines);
 }

@@ -18,7 +18,6 @@ import {
   WAIT,
 } from "../command-kit.ts";
 
-/** Adds `tag` and its commands. */
 export function addTagCommands(program: Command, session: Session): void {
   const run = (words: readonly string[], options: Options) => showTags(session, words, options);
   const tag = addFamily(program, {

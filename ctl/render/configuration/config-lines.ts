@@ -10,7 +10,6 @@ export function renderValues(title: string, values: NameValues): readonly string
   return titled(title, indent(listPairs(values)));
 }
 
-/** Sets of values, each with its score and its rule. */
 export function renderSets(
   noun: string,
   sets: readonly ValueSet[] | undefined,
@@ -39,7 +38,6 @@ export function renderPairsOf(owner: string, values: NameValues = {}): readonly 
   return pairs.length === 0 ? [] : [` ${owner}: ${pairs.join(" ")}`];
 }
 
-/** The lines, indented by two more columns. */
 export function indent(lines: readonly string[]): readonly string[] {
   return lines.map((line) => (line === "" ? "" : `  ${line}`));
 }

@@ -68,13 +68,11 @@ export function renderNodeUtilization(nodes: Cib["nodes"]): readonly string[] {
   ];
 }
 
-/** Tags, each with its members. */
 export function renderTags(tags: readonly Tag[]): readonly string[] {
   if (tags.length === 0) return [" No tags defined"];
   return tags.flatMap(({ id, members }) => [id, ...members.map((member) => `  ${member}`)]);
 }
 
-/** Fencing levels, grouped by target. */
 export function renderFencingLevels(levels: readonly FencingLevel[]): readonly string[] {
   const byTarget = groupBy(levels, ({ target }) => {
     const noun = target.kind === "pattern" ? "Target (regexp)" : "Target";

@@ -17,7 +17,6 @@ import { titled } from "../listing.ts";
 import { idMark, indent } from "./config-lines.ts";
 import { isExpired, renderLocationRule } from "./render-rule.ts";
 
-/** All constraints. */
 export function renderConstraints(
   constraints: readonly Constraint[],
   withIds: boolean,
@@ -125,7 +124,6 @@ function renderPlacement(location: Pick<Location, "kind" | "role">): string {
   return `${role === undefined ? "" : ` (role:${role})`}${options.join("")}`;
 }
 
-/** Ordering constraints. */
 export function renderOrders(
   constraints: readonly Constraint[],
   withIds: boolean,
@@ -157,7 +155,6 @@ function renderOrder(order: OrderConstraint, withIds: boolean): string {
   return `${firstAction} ${first} then ${thenAction} ${then}${kind}${idMark(id, withIds)}`;
 }
 
-/** Colocation constraints. */
 export function renderColocations(
   constraints: readonly Constraint[],
   withIds: boolean,

@@ -21,7 +21,6 @@ export function renderImportLines(lines: readonly ImportLine[]): readonly string
   });
 }
 
-/** Number of items of each kind. */
 export function renderImportCounts(lines: readonly ImportLine[]): string {
   return Object.entries(WORDS)
     .map(([kind, word]) => `${lines.filter((line) => line.kind === kind).length} ${word}`)

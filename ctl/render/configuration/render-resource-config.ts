@@ -10,12 +10,10 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { indent, listPairs, renderPairsOf, renderSets, renderValues } from "./config-lines.ts";
 
-/** Resources, each with everything in it. */
 export function renderResourcesConfig(resources: readonly Resource[]): readonly string[] {
   return resources.flatMap(renderResource);
 }
 
-/** Resource templates. */
 export function renderTemplates(templates: readonly ResourceTemplate[]): readonly string[] {
   return templates.flatMap((template) => renderRunnable("Template", template));
 }

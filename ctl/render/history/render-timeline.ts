@@ -22,7 +22,6 @@ export interface TimelineLine {
   readonly text: string;
 }
 
-/** Display options of the timeline. */
 export interface TimelineOptions {
   /** Shows details and milliseconds, and does not cut lines. */
   readonly isFull: boolean;

@@ -10,7 +10,6 @@ import { findingsOf } from "../status/findings-of.ts";
 import { startedAtMs } from "../status/started-at.ts";
 import type { Metric, Sample } from "./render-metrics.ts";
 
-/** The facts about a cluster, as one of its nodes sees them. */
 export interface ClusterFacts {
   readonly status: ClusterStatus;
   /** The certificates that this node uses, with their expiry in wall-clock milliseconds. */

@@ -1,6 +1,5 @@
 /** The text form of metrics that Prometheus reads (exposition format 0.0.4). */
 
-/** One value with its labels. */
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
 
 /** One metric: its name with its unit at the end, and what it means. */

@@ -8,10 +8,8 @@ import { chosenParts, type MonOptions } from "../status/render-mon.ts";
 import { listWarnings } from "../status/render-status.ts";
 import { renderVerdict } from "../status/render-verdict.ts";
 import { clusterSummary, failedActions, pendingActions } from "../status/status-sections.ts";
-import { fitText } from "./fit-text.ts";
 import type { View } from "./press-key.ts";
 
-/** Everything that the view is made of. */
 export interface MonFacts {
   readonly status: ClusterStatus;
   readonly options: MonOptions;
@@ -27,7 +25,6 @@ export interface MonFacts {
   readonly changedAtWallMs: number;
 }
 
-/** The size of the screen. */
 export interface Size {
   readonly columns: number;
   readonly rows: number;
@@ -49,6 +46,10 @@ export interface Page {
   readonly rows: readonly Row[];
   readonly offsetMax: number;
 }
+
+// East Asian scripts, their punctuation and full-width forms, and emoji.
+const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
+const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
 
 /** Lays out the screen; lines that do not fit are left out. */
 export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size): Page {
@@ -175,4 +176,23 @@ function renderKeys(
     ...(lost === null ? [`unchanged since ${renderTime(new Date(changedAtWallMs))}`] : []),
   ];
   return keys.join("   ");
+}
+
+/** The text, or its beginning and `…`, in screen columns: a character takes two, one or none. */
+export function fitText(text: string, columns: number): string {
+  let used = 0;
+  let fitting = "";
+  for (const character of text) {
+    const width = widthOf(character);
+    if (used + width > columns) return `${fitting}…`;
+    used += width;
+    // Leaves room for the ellipsis, in case more text follows.
+    if (used < columns) fitting += character;
+  }
+  return text;
+}
+
+function widthOf(character: string): number {
+  if (WITHOUT_WIDTH.test(character)) return 0;
+  return WIDE.test(character) ? 2 : 1;
 }

@@ -1,4 +1,3 @@
-/** The view that the user has chosen with keys. */
 export interface View {
   /** Shows all parts in full, with scrolling, instead of only what fits. */
   readonly isFull: boolean;

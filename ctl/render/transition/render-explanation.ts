@@ -17,7 +17,6 @@ export interface ExplanationView {
   readonly recheckAt: string | null;
 }
 
-/** The whole answer. */
 export function renderExplanation({ explanation, cluster, recheckAt }: ExplanationView): string {
   const { matters, underWay, remedies } = cluster;
   const around = [...matters.map(sentence), ...underWay.map((each) => `Under way: ${each}.`)];

@@ -62,7 +62,6 @@ function renderDelay(delayMs: number | undefined): string {
   return delayMs === undefined || delayMs === 0 ? "" : `, after ${renderReadable(delayMs)}`;
 }
 
-/** The action, with its outcome where that is unexpected. */
 export function renderHappening({ action, outcome, status, skippedFor }: Happening): string {
   const words = renderAction(action);
   switch (outcome) {

@@ -12,7 +12,6 @@ import { groupBy } from "../../../base/index.ts";
 import type { Picture, PicturedResource } from "../../what-if/index.ts";
 import { inParentheses } from "../listing.ts";
 
-/** The lines of a picture, each with its indent. */
 export function renderPicture(cib: Cib, picture: Picture): readonly string[] {
   return [
     "  * Nodes:",

@@ -13,7 +13,6 @@ import { counted, joinSections, titled } from "../listing.ts";
 import { renderAction, renderExitStatus, renderHappening } from "./render-transition-action.ts";
 import { renderPicture } from "./render-transition-state.ts";
 
-/** Options for the text of a simulation. */
 export interface SimulationView {
   readonly withScores: boolean;
   /** True when planning was repeated from the resulting state (`--steps`). */

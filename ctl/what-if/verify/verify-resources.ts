@@ -1,7 +1,18 @@
 /** Settings of resources, fencing and properties that are valid, but dangerous or left over. */
 
-import { findMonitoring, readBoolean, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
-import { listPrimitives, renderResourceAgentName, type Cib, type Primitive, type Resource, withContents } from "../../../agent/core/model/index.ts";
+import {
+  findMonitoring,
+  readBoolean,
+  resourcesNamedIn,
+} from "../../../agent/core/configuration/index.ts";
+import {
+  type Cib,
+  listPrimitives,
+  type Primitive,
+  type Resource,
+  renderResourceAgentName,
+  withContents,
+} from "../../../agent/core/model/index.ts";
 import { canonicalAddress } from "../../../base/index.ts";
 import { errorOf, type PlacedFinding, warningOf } from "./finding.ts";
 

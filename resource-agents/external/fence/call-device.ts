@@ -16,7 +16,6 @@ const ATTEMPT_LEAST_MS = 1000;
 /** Exit status of `status` for a node that is off. */
 export const POWERED_OFF = 2;
 
-/** One task for a device. */
 export interface DeviceCall {
   readonly agent: FenceAgent;
   readonly parameters: Readonly<Record<string, string>>;

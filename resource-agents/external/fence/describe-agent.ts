@@ -5,7 +5,6 @@ import type { ResourceAgentMetadata, ResourceAgentParameter } from "../../contra
 import type { RunResourceAgentCommand } from "../load-result.ts";
 import { CLUSTER_PARAMETERS } from "./cluster-parameters.ts";
 
-/** Default folder of fence agents. */
 export const FENCE_FOLDER_DEFAULT = "/usr/sbin";
 
 const METADATA_TIMEOUT_MS = 30_000;
@@ -20,7 +19,6 @@ const GIVEN_BY_CLUSTER: readonly string[] = ["port", "plug", "nodename"];
 const MONITOR_INTERVAL_MS = 60_000;
 const MONITOR_TIMEOUT_MS = 60_000;
 
-/** A fence agent of this host. */
 export interface FenceAgent {
   readonly path: string;
   readonly metadata: ResourceAgentMetadata;

@@ -4,18 +4,21 @@
  */
 
 import { OCF_STATUS } from "../../../base/index.ts";
-import type {
-  ReadinessFinding,
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentResult,
+import {
+  failed,
+  ONLY_SHOWS,
+  parseDurationMs,
+  type ReadinessFinding,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+  warns,
 } from "../../contract.ts";
-import { failed, ONLY_SHOWS, SUCCEEDED, warns } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import { callDevice } from "./call-device.ts";
 import type { FenceAgent } from "./describe-agent.ts";
 import { askForNode, canFence, type DeviceFor, isKnown } from "./fence-node.ts";
-import { findMistakes } from "./find-mistakes.ts";
 import { isForAnyNode } from "./node-names.ts";
 
 /**
@@ -27,6 +30,8 @@ const ANSWER_KEPT_MS = 5 * 60_000;
 const FOR_ANY_NODE =
   "is used for either node, and may switch off the wrong one: " +
   "set pcmk_host_list to the node whose power it switches";
+
+const HOST_CHECKS: ReadonlySet<string> = new Set(["static-list", "dynamic-list", "status", "none"]);
 
 /** The resource agent of `stonith:fence_…`. */
 export function deviceAgent(agent: FenceAgent): ResourceAgent {
@@ -116,4 +121,48 @@ async function findProblem(
   if (!about.agent.able.has("status")) return null;
   const answer = await askForNode(about, run);
   return isKnown(answer) ? null : answer.reason;
+}
+
+// Mistakes in the parameters that the cluster reads itself: no agent checks them, and a device with
+// such a value would fence late, or not at all.
+
+/** One message for each invalid value. "" is valid: it removes a parameter. */
+export function findMistakes(
+  parameters: Readonly<Record<string, string>>,
+  able: FenceAgent["able"],
+): readonly string[] {
+  return Object.entries(parameters).flatMap(([name, value]) => {
+    const expected = value === "" ? null : whatIsExpected(name, value, able);
+    return expected === null ? [] : [`parameter "${name}" is "${value}": expected ${expected}`];
+  });
+}
+
+function whatIsExpected(name: string, value: string, able: FenceAgent["able"]): string | null {
+  if (name === "pcmk_host_check") {
+    return HOST_CHECKS.has(value) ? null : [...HOST_CHECKS].join(", ");
+  }
+  if (name === "pcmk_host_map") return expectMap(value, () => true, "NODE:PORT");
+  if (name === "pcmk_delay_base" && /[:=]/.test(value)) {
+    return expectMap(value, isDuration, "NODE:DURATION");
+  }
+  if (/^pcmk_delay_(base|max)$/.test(name)) return isDuration(value) ? null : "a time such as 5s";
+  if (/^(pcmk_[a-z]+_timeout|stonith-timeout)$/.test(name)) {
+    return (parseDurationMs(value) ?? 0) > 0 ? null : "a time such as 60s";
+  }
+  if (!/^pcmk_[a-z]+_action$/.test(name) || able.size === 0 || able.has(value)) return null;
+  return `an action of the agent: ${[...able].join(", ")}`;
+}
+
+/** Each node once, and each with a value. */
+function expectMap(text: string, isRight: (value: string) => boolean, form: string): string | null {
+  const entries = text.split(/[;\s]+/).filter((entry) => entry !== "");
+  const pairs = entries.map((entry) => /^([^:=]+)[:=](.+)$/.exec(entry));
+  const nodes = pairs.map((pair) => pair?.[1]?.toLowerCase());
+  const isWhole = pairs.every((pair) => pair !== null && isRight(pair[2] ?? ""));
+  if (!isWhole) return `${form}, separated by semicolons`;
+  return new Set(nodes).size < nodes.length ? "each node once" : null;
+}
+
+function isDuration(text: string): boolean {
+  return parseDurationMs(text) !== null;
 }

@@ -30,7 +30,6 @@ export type FenceResult =
   | { readonly kind: "otherNodes" }
   | { readonly kind: "failed"; readonly reason: string };
 
-/** Ports that fencing uses. */
 export interface FencePorts {
   readonly run: RunResourceAgentCommand;
   readonly wait: (ms: number) => Promise<void>;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { findMistakes } from "./find-mistakes.ts";
+import { findMistakes } from "./device-agent.ts";
 
 const ABLE = new Set(["on", "off", "reboot", "monitor"]);
 

@@ -12,7 +12,6 @@ export function readNodeMap(text: string): ReadonlyMap<string, string> {
   return new Map(entries);
 }
 
-/** The device's name for this node. */
 export function nameOnDevice(parameters: Parameters, node: string): string {
   return readNodeMap(parameters["pcmk_host_map"] ?? "").get(node.toLowerCase()) ?? node;
 }

@@ -6,9 +6,8 @@ import {
   SUCCEEDED,
 } from "../../contract.ts";
 import { deadlineOf, signalAll, untilGone } from "./end-processes.ts";
-import { allOf, type ServerProcess, type ServerProcesses } from "./find-processes.ts";
+import { allOf, isStopped, type ServerProcess, type ServerProcesses } from "./find-processes.ts";
 import { removeStalePidFile } from "./run-files.ts";
-import { isStopped } from "./stopped-processes.ts";
 
 /** Longest time that a server may take to end after SIGTERM. */
 const TERMINATE_MAX_MS = 3000;

@@ -22,6 +22,9 @@ export interface ServerProcesses {
   readonly others: readonly ServerProcess[];
 }
 
+/** The kernel shows times of processes in hundredths of a second on every current Linux. */
+const TICK_MS = 10;
+
 /** The parent, if there is one, and all other processes. */
 export function allOf({ parent, others }: ServerProcesses): readonly ServerProcess[] {
   return parent === null ? others : [parent, ...others];
@@ -109,4 +112,26 @@ function realPath(path: string): string {
   } catch {
     return path; // Removed while it runs, as during an upgrade.
   }
+}
+
+/** Time for which the process has run; null when it has ended. */
+export function findProcessAge(pid: number): number | null {
+  const stat = readText(`/proc/${pid}/stat`);
+  const ticks = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]);
+  const upMs = Number(readText("/proc/uptime").split(" ")[0]) * 1000;
+  return Number.isFinite(ticks) ? Math.max(upMs - ticks * TICK_MS, 0) : null;
+}
+
+/** The state of a process or thread by its folder in /proc, such as `S`; "" when it has ended. */
+export function readState(folder: string): string {
+  const stat = readText(`${folder}/stat`);
+  return stat.charAt(stat.lastIndexOf(")") + 2);
+}
+
+/**
+ * True for a process that is stopped (SIGSTOP). Until it is continued it reacts only to SIGKILL, so
+ * asking it to end or waiting for it is pointless.
+ */
+export function isStopped({ pid }: Pick<ServerProcess, "pid">): boolean {
+  return readState(`/proc/${pid}`) === "T";
 }

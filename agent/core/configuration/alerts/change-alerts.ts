@@ -24,7 +24,6 @@ export function createAlert(cib: Cib, change: ChangeOf<"createAlert">): Edit {
   return finish(cib, [...(cib.alerts ?? []), alert], problems);
 }
 
-/** Changes the path and the settings of an alert. */
 export function updateAlert(cib: Cib, change: ChangeOf<"updateAlert">): Edit {
   const { alerts = [] } = cib;
   const alert = alerts.find(({ id }) => id === change.id);
@@ -35,14 +34,12 @@ export function updateAlert(cib: Cib, change: ChangeOf<"updateAlert">): Edit {
   return finish(cib, replaceIn(alerts, next), settings.problems);
 }
 
-/** Removes alerts with their recipients. */
 export function deleteAlerts(cib: Cib, { ids }: ChangeOf<"deleteAlerts">): Edit {
   const { alerts = [] } = cib;
   const left = alerts.filter(({ id }) => !ids.includes(id));
   return finish(cib, left, checkIdsExist(ALERT, ids, alerts));
 }
 
-/** Adds a recipient to an alert. */
 export function addRecipient(cib: Cib, change: ChangeOf<"addRecipient">): Edit {
   const { alerts = [] } = cib;
   const alert = alerts.find(({ id }) => id === change.alert);
@@ -53,7 +50,6 @@ export function addRecipient(cib: Cib, change: ChangeOf<"addRecipient">): Edit {
   return setRecipient(cib, { alert, recipient, change, problems });
 }
 
-/** Changes the value and the settings of a recipient. */
 export function updateRecipient(cib: Cib, change: ChangeOf<"updateRecipient">): Edit {
   const alert = cib.alerts?.find((each) => each.recipients.some(({ id }) => id === change.id));
   const old = alert?.recipients.find(({ id }) => id === change.id);
@@ -64,7 +60,6 @@ export function updateRecipient(cib: Cib, change: ChangeOf<"updateRecipient">): 
   return setRecipient(cib, { alert, recipient, change, problems: [] });
 }
 
-/** Removes recipients from their alerts. */
 export function deleteRecipients(cib: Cib, { ids }: ChangeOf<"deleteRecipients">): Edit {
   const left = (cib.alerts ?? []).map((alert) => ({
     ...alert,

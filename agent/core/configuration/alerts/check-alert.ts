@@ -55,7 +55,6 @@ const FORMS: Readonly<
   },
 };
 
-/** The problems of an alert and its recipients. */
 export function checkAlert(alert: Alert): readonly Problem[] {
   const { id, path, attributes, select, recipients } = alert;
   const where = `alert ${quote(id)}`;

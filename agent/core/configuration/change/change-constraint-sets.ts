@@ -47,7 +47,7 @@ export function addColocationSets(cib: Cib, change: ChangeOf<"addColocationSets"
     ...options.problems,
     ...read.problems,
   ];
-  return addUnlessRefused(cib, problems, { constraint, notes: [] });
+  return addUnlessRefused(cib, problems, constraint, []);
 }
 
 /** Orders sets of resources: each waits for the one before it. */
@@ -65,7 +65,7 @@ export function addOrderSets(cib: Cib, change: ChangeOf<"addOrderSets">): Edit {
     sets: read.sets,
   };
   const problems = [...checkGivenId(cib, path, change.id), ...strength.problems, ...read.problems];
-  return addUnlessRefused(cib, problems, { constraint, notes: [] });
+  return addUnlessRefused(cib, problems, constraint, []);
 }
 
 // The id as pcs makes it: from the first and last letter of each resource.

@@ -111,7 +111,7 @@ export function addColocation(cib: Cib, change: ChangeOf<"addColocation">): Edit
     ...warnOfPromotion(cib, resource, isPromotableRole(role?.value)),
     ...warnOfPromotion(cib, withResource, isPromotableRole(withRole?.value)),
   ];
-  return addUnlessRefused(cib, problems, { constraint, notes });
+  return addUnlessRefused(cib, problems, constraint, notes);
 }
 
 /**
@@ -161,7 +161,7 @@ export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
     ...warnOfPromotion(cib, first, isPromotableAction(firstAction)),
     ...warnOfPromotion(cib, then, isPromotableAction(thenAction)),
   ];
-  return addUnlessRefused(cib, problems, { constraint, notes: [note, ...warnings] });
+  return addUnlessRefused(cib, problems, constraint, [note, ...warnings]);
 }
 
 /**
@@ -216,18 +216,18 @@ export function removeFromOrders(cib: Cib, change: ChangeOf<"removeFromOrders">)
 export function addUnlessRefused(
   cib: Cib,
   problems: readonly Problem[],
-  added: { readonly constraint: Constraint; readonly notes: readonly string[] },
+  constraint: Constraint,
+  notes: readonly string[],
 ): Edit {
   // A duplicate is left out: the check of the whole CIB would report its loop or its id a second
   // time.
   if (problems.some(({ code }) => code !== "bad-score" && code !== "bad-value")) {
     return refuse(cib, ...problems);
   }
-  const next = { ...cib, constraints: [...cib.constraints, added.constraint] };
-  return { cib: next, notes: added.notes, problems };
+  const next = { ...cib, constraints: [...cib.constraints, constraint] };
+  return { cib: next, notes, problems };
 }
 
-/** The problem of a constraint that does not exist. */
 export function missingConstraint(cib: Cib, id: string): Problem {
   const problem = missingId(
     { code: "no-such-constraint", noun: "constraint" },

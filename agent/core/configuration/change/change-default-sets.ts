@@ -55,7 +55,6 @@ export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">)
   };
 }
 
-/** Sets and removes values of one set of defaults. */
 export function updateDefaultSet(cib: Cib, change: ChangeOf<"updateDefaultSet">): Edit {
   const { member, path, table } = OWNERS[change.owner];
   const sets = cib[member] ?? [];
@@ -67,7 +66,6 @@ export function updateDefaultSet(cib: Cib, change: ChangeOf<"updateDefaultSet">)
   return { cib: withList(cib, member, next), notes: [DEFAULTS_WARNING], problems: edit.problems };
 }
 
-/** Removes sets of defaults. */
 export function deleteDefaultSets(cib: Cib, change: ChangeOf<"deleteDefaultSets">): Edit {
   const { member, path } = OWNERS[change.owner];
   const sets = cib[member] ?? [];

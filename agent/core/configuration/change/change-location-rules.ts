@@ -46,13 +46,9 @@ export function addLocationRule(cib: Cib, change: ChangeOf<"addLocationRule">): 
     ...options.value,
   };
   const isAsked = !isPattern && isPromotableRole(read.rule.role);
-  return addUnlessRefused(cib, problems, {
-    constraint,
-    notes: warnOfPromotion(cib, resource, isAsked),
-  });
+  return addUnlessRefused(cib, problems, constraint, warnOfPromotion(cib, resource, isAsked));
 }
 
-/** Adds a rule to a location constraint that has rules. */
 export function addRule(cib: Cib, change: ChangeOf<"addRule">): Edit {
   const path = `constraint ${quote(change.constraint)}`;
   const found = cib.constraints.find(({ id }) => id === change.constraint);

@@ -22,7 +22,6 @@ import { type Edit, edited, missingNode, missingResource, refuse } from "./edit.
 export const DEFAULTS_WARNING =
   "Warning: Defaults do not apply to resources which override them with their own defined values";
 
-/** Sets cluster properties. */
 export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): Edit {
   const at = { path: "property", current: cib.properties, table: TABLES.property };
   const edit = assign(at, values);

@@ -41,7 +41,6 @@ export function readScoreWord(path: string, text: string): Word<number> {
   return { value: 0, problems: [problem] };
 }
 
-/** The kind of an order. */
 export function readStrength(path: string, text: string): Word<OrderConstraint["strength"]> {
   return readWord(`${path} kind`, text, ORDER_STRENGTHS);
 }
@@ -73,7 +72,6 @@ export function readOptions<All extends Members>(
   return { value, problems };
 }
 
-/** An action of an order. */
 export function readActionWord(path: string, text: string): Word<OrderAction> {
   return readWord(`${path} action`, text, ORDER_ACTIONS);
 }

@@ -18,7 +18,6 @@ export function refuse(cib: Cib, ...problems: readonly Problem[]): Edit {
   return { cib, notes: [], problems };
 }
 
-/** An edit without problems. */
 export function edited(cib: Cib, notes: readonly string[] = []): Edit {
   return { cib, notes, problems: [] };
 }
@@ -41,7 +40,6 @@ export function withList<Name extends OptionalList>(
   return next;
 }
 
-/** True when the constraint names the resource. */
 export function namesResource(constraint: Constraint, id: ResourceId): boolean {
   return resourcesNamedIn(constraint).includes(id);
 }
@@ -63,7 +61,6 @@ interface Sought {
 
 type Known = readonly { readonly id: string }[];
 
-/** The problem of an id that nothing in `known` has. */
 export function missingId({ code, noun }: Sought, wanted: string, known: Known): Problem {
   const ids = known.map(({ id }) => id);
   const expected = `does not exist; there are ${renderNearNames(wanted, ids) || "none"}`;

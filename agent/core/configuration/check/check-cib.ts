@@ -29,6 +29,9 @@ const ID = /^[A-Za-z_][A-Za-z0-9._-]*$/;
 /** Node attributes that the cluster itself reads: `on` or absent. */
 export const NODE_SWITCHES: readonly string[] = ["standby", "maintenance"];
 
+/** Longest configuration, in characters of JSON: it must fit into one message to the peer. */
+export const CIB_SIZE_MAX = 512 * 1024;
+
 /**
  * Every problem of a CIB, in the order of its parts; empty when it may become the configuration.
  * `nodes` are the cluster's members. What the agents' metadata says is not checked here.
@@ -148,4 +151,13 @@ function checkIdUse(id: string, all: readonly UsedId[]): readonly Problem[] {
   const found = bearers.slice(0, 3).join(", ");
   const expected = "have the same id; every id must be unique";
   return [{ code: "duplicate-id", path: `id ${quote(id)}`, found, expected }];
+}
+
+/** The problem of a configuration that is too large as a whole; none up to `CIB_SIZE_MAX`. */
+export function checkSize(cib: unknown): readonly Problem[] {
+  const { length } = canonicalJson(cib);
+  if (length <= CIB_SIZE_MAX) return [];
+  const found = `${length} characters of JSON`;
+  const expected = `at most ${CIB_SIZE_MAX} in all; leave something out`;
+  return [{ code: "too-large", path: "configuration", found, expected }];
 }

@@ -21,10 +21,8 @@ import { checkOrderLoops } from "./order-loops.ts";
 /** Most constraints that one cluster may have. */
 export const CONSTRAINTS_MAX = 500;
 
-/** Most rules that one location constraint may have. */
 export const LOCATION_RULES_MAX = 50;
 
-/** Most sets that one constraint may have. */
 export const RESOURCE_SETS_MAX = 50;
 
 /**

@@ -62,7 +62,6 @@ export function renderLevelTarget(target: FencingLevel["target"]): string {
   }
 }
 
-/** True when two levels are for the same target. */
 export function isSameTarget(a: FencingLevel["target"], b: FencingLevel["target"]): boolean {
   return a.kind === b.kind && renderLevelTarget(a) === renderLevelTarget(b);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { CIB_SIZE_MAX, checkSize } from "./check-size.ts";
+import { CIB_SIZE_MAX, checkSize } from "./check-cib.ts";
 
 test("a configuration is refused by its size from one character above the limit on", () => {
   // In JSON a text has two quotes around it.

@@ -25,7 +25,6 @@ const RECIPIENT = object({ ...SETTINGS, value: attribute("value", TEXT) });
 /** One address that an alert goes to; its options and meta attributes override the alert's. */
 export interface AlertRecipient extends ValueOf<typeof RECIPIENT> {}
 
-/** The shape of alerts. */
 export const ALERT = object({
   ...SETTINGS,
   /** An executable, or one of `ALERT_AGENTS`. */

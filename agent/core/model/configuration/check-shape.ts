@@ -6,7 +6,6 @@ import type { Form, Shape } from "./shape.ts";
 /** Maximum number of problems reported for one document; one mistake often causes many. */
 export const SHAPE_PROBLEMS_MAX = 20;
 
-/** One place in a document. */
 interface Place {
   readonly value: unknown;
   readonly path: string;

@@ -51,7 +51,6 @@ const TAG = object({ id: TEXT, members: list(TEXT) });
 /** A name for several ids; constraints may use it. */
 export interface Tag extends ValueOf<typeof TAG> {}
 
-/** The shape of the target of a fencing level. */
 export const FENCING_TARGET = oneOf(
   kind("node", { node: TEXT }),
   kind("pattern", { pattern: TEXT }),

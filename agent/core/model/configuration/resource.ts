@@ -25,7 +25,6 @@ export const RESOURCE_AGENT_NAME = object({
 /** Names a kind of resource: `ocf:heartbeat:IPaddr2`, `systemd:haproxy` (provider null). */
 export interface ResourceAgentName extends ValueOf<typeof RESOURCE_AGENT_NAME> {}
 
-/** The shape of operations. */
 export const OPERATION = object({
   id: TEXT,
   name: TEXT,

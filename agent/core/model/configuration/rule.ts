@@ -91,7 +91,6 @@ const CONDITIONS: Shape<readonly Condition[]> = {
   },
 };
 
-/** The shape of rules. */
 export const RULE: Kind<Rule> = {
   ...kind("rule", { id: TEXT, combine: choice(["and", "or"]), conditions: CONDITIONS }),
   depthMax: RULE_DEPTH_MAX,
@@ -107,5 +106,4 @@ const CONDITION: Shape<Condition> = oneOf(RULE, ATTRIBUTE, DATE, OF_RESOURCE, OF
 export interface ValueSet extends ValueOf<typeof VALUE_SET> {}
 const VALUE_SET = object({ id: TEXT, score: INTEGER, rule: nullable(RULE), values: VALUES });
 
-/** The shape of lists of sets of values. */
 export const VALUE_SETS = list<ValueSet>(VALUE_SET);

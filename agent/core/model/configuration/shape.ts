@@ -19,7 +19,6 @@ export type Form =
   | ObjectForm
   | { readonly form: "union"; readonly kinds: Readonly<Record<string, ObjectForm>> };
 
-/** An object with these members and no others. */
 export interface ObjectForm {
   readonly form: "object";
   readonly members: Members;
@@ -67,7 +66,6 @@ export type ObjectOf<All> = Joined<
 
 type OfKind = ObjectForm & { readonly kind: string };
 
-/** The shape of an object of one kind. */
 export type Kind<Value> = Shape<Value> & OfKind;
 
 /** A text. */
@@ -124,7 +122,6 @@ export function kind<Name extends string, All extends Members>(
   return { form: "object", kind: name, members };
 }
 
-/** An object of one of these kinds. */
 export function oneOf<Kinds extends readonly OfKind[]>(
   ...kinds: Kinds
 ): Shape<ValueOf<Kinds[number]>> {

@@ -5,7 +5,7 @@ import { assignResources } from "../assign/assign-resources.ts";
 import type { Definition } from "../facts.ts";
 import { beginOperations } from "../operations.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
-import { addProbes } from "./add-probes.ts";
+import { addProbes } from "./plan-operations.ts";
 
 /** What is probed where, and whether that can be done, as `web alpha` and `(web alpha)`. */
 function probed(small: SmallInput): readonly string[] {

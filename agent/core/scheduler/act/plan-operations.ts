@@ -1,11 +1,37 @@
 import { OCF_STATUS } from "../../../../base/index.ts";
-import type { Assignment } from "../assignment.ts";
-import type { Facts, Resource } from "../facts.ts";
-import { beginOperations, type Operations } from "../operations.ts";
-import { addProbes } from "./add-probes.ts";
+import { type Assignment, nextNode, scoreOn } from "../assignment.ts";
+import { NEEDS, ORDER } from "../binding.ts";
+import {
+  canFence,
+  discoveryOn,
+  instanceOf,
+  isClean,
+  isExcluded,
+  isPromotable,
+  needsFencing,
+  primitivesIn,
+  topOf,
+  twinsOf,
+} from "../fact-questions.ts";
+import type { Copy, Facts, Node, Resource } from "../facts.ts";
+import {
+  type Action,
+  beginOperations,
+  doneAs,
+  findAction,
+  findActions,
+  link,
+  type Operations,
+  type Span,
+} from "../operations.ts";
+import { ROLE } from "../role.ts";
+import { readFlag } from "../values/scalars.ts";
+import { addAction, addPoint, requireAction } from "./add-action.ts";
 import { answerHistories } from "./answer-histories.ts";
-import { addFencingAndShutdowns } from "./fencing-actions.ts";
-import { addActions } from "./resource-actions.ts";
+import { addNotice, notifyAfterFencing } from "./notifications.ts";
+import { addPrimitiveActions } from "./primitive-actions.ts";
+import type { Outdated } from "./recurring-actions.ts";
+import { fenceAction, orderAfterUnfencing } from "./unfencing.ts";
 
 /** Makes the actions that may be needed to get from the facts to an assignment. */
 export function planOperations(
@@ -31,4 +57,199 @@ export function giveUpActions({ actionsOf }: Operations, resource: Resource): vo
     if (action.task === "stop") action.isOptional = false;
     else if (action.task === "start" || watchesActive) action.isRunnable = false;
   }
+}
+
+/**
+ * Probes each resource on every online node where its state is unknown: a resource that runs
+ * unexpectedly has to be found before anything is started.
+ */
+export function addProbes(operations: Operations): void {
+  const { options, nodes, resources } = operations.facts;
+  if (!options.probesAtStartup) return;
+  // An old document may say that a node is to be probed again; then that comes first.
+  const isReady = ({ attributes }: Node) =>
+    readFlag(attributes.get("probe_complete") ?? "1", false);
+  for (const node of nodes.filter(isClean).filter(isReady)) {
+    for (const top of resources) {
+      for (const resource of listAsked(operations, { resource: top, node })) {
+        if (needsProbe(resource, node)) addProbe(operations, { resource, node });
+      }
+    }
+  }
+}
+
+/** An anonymous clone is probed through one instance: the one that is, or will be, on the node. */
+function listAsked({ assignment }: Operations, { resource, node }: Copy): readonly Resource[] {
+  if (resource.isUnique) return primitivesIn(resource);
+  const { children } = assignment.of(resource);
+  const chosen =
+    children.find((each) => primitivesIn(each).some(({ knownOn }) => knownOn.includes(node))) ??
+    children.find((each) => nextNode(assignment, each) === node) ??
+    resource.children[0];
+  return chosen === undefined ? [] : primitivesIn(chosen);
+}
+
+function needsProbe(resource: Resource, node: Node): boolean {
+  // A resource in a container runs only where its container does.
+  if (resource.container !== null || resource.isOrphan) return false;
+  if (resource.knownOn.includes(node) || isExcluded(resource, node)) return false;
+  return discoveryOn(resource, node) !== "never";
+}
+
+function addProbe(operations: Operations, { resource, node }: Copy): void {
+  const probe = addAction(operations, { resource, task: "monitor", node });
+  // A resource that is not managed is probed too.
+  probe.isOptional = false;
+  orderAfterUnfencing(operations, probe, ORDER);
+  const starter = instanceOf(resource)?.parent ?? resource;
+  // If the state cannot be found out, nothing is started; running resources go on.
+  const isInTheWay = !probe.isRunnable && starter.runningOn.length === 0;
+  operations.orderings.push([probe, [starter, "start"], isInTheWay ? NEEDS : ORDER]);
+  operations.orderings.push([probe, [starter, "reload-agent"], ORDER]);
+}
+
+/**
+ * Makes the actions of a resource and of everything inside it. A group or clone has only points;
+ * whether they happen follows from the actions inside.
+ */
+function addActions(operations: Operations, resource: Resource, outdated: Outdated): void {
+  const addInside = (): void => {
+    for (const child of resource.children) addActions(operations, child, outdated);
+  };
+  addInside();
+  if (resource.kind === "primitive") {
+    addPrimitiveActions(operations, resource, outdated);
+  } else if (resource.kind === "group") {
+    const roleTasks = isPromotable(resource) ? ["demote", "promote"] : [];
+    for (const task of ["start", "stop", ...roleTasks]) addPoints(operations, resource, task);
+  } else {
+    addStartPoints(operations, resource);
+    if (!isPromotable(resource)) return;
+    // By now it is known which instances must restart, and which monitors are for a former role.
+    addInside();
+    addPromotionPoints(operations, resource);
+  }
+}
+
+function addPoints(operations: Operations, resource: Resource, task: string): Span {
+  const add = (name: string) => addPoint(operations, { resource, node: null, task: name });
+  return { begin: add(task), end: add(doneAs(task)) };
+}
+
+function addStartPoints(operations: Operations, clone: Resource): void {
+  const doing = (task: string): readonly Resource[] =>
+    primitivesIn(clone).filter((part) =>
+      findActions(operations, part, task).some((action) => !action.isOptional && action.isRunnable),
+    );
+  const [starting, stopping] = [doing("start"), doing("stop")];
+  const start = addPoints(operations, clone, "start");
+  const stop = addPoints(operations, clone, "stop");
+  if (starting.length > 0) requireSpan(start);
+  if (stopping.length > 0) requireSpan(stop);
+  start.end.isRunnable = starting.length > 0 || clone.runningOn.length > 0;
+  stop.begin.isMigratable = !starting.some((part) => stopping.includes(part));
+  addNotice(operations, clone, start);
+  addNotice(operations, clone, stop);
+}
+
+function addPromotionPoints(operations: Operations, clone: Resource): void {
+  const spans = ["promote", "demote"].map((task) => {
+    const span = addPoints(operations, clone, task);
+    const inside = primitivesIn(clone).flatMap((part) => findActions(operations, part, task));
+    if (inside.some(({ isOptional }) => !isOptional)) requireSpan(span);
+    return span;
+  });
+  for (const span of spans) addNotice(operations, clone, span);
+}
+
+function requireSpan({ begin, end }: Span): void {
+  begin.isOptional = false;
+  end.isOptional = false;
+}
+
+/**
+ * Fences the nodes that need it, and lets nodes leave that wait for permission. The DC comes last
+ * in both, because it carries out the plan. When no resource is managed, nothing is fenced.
+ */
+function addFencingAndShutdowns(operations: Operations): void {
+  const { facts } = operations;
+  const hasManaged = [...facts.byId.values()].some(({ isManaged }) => isManaged);
+  const downs = facts.nodes.flatMap((node) => {
+    if (hasManaged && node.isUnclean && canFence(facts, node)) {
+      return [addFencing(operations, node)];
+    }
+    return node.isOnline && node.isLeaving ? [addShutdown(operations, node)] : [];
+  });
+  const ofDc = downs.find(({ node }) => node?.isDc);
+  const fencings = downs.filter((down) => down !== ofDc && down.fencing !== null);
+  if (!facts.options.isFencingConcurrent) {
+    for (const [index, fencing] of fencings.entries()) link(fencings[index - 1], fencing);
+  }
+  // Fencing the DC does not wait for shutdowns: these wait for stops that may wait for the fencing.
+  for (const down of ofDc?.fencing === null ? downs : fencings) link(down, ofDc);
+}
+
+function addFencing(operations: Operations, node: Node): Action {
+  const { facts } = operations;
+  const { fencingAction: method, priorityFencingDelayMs } = facts.options;
+  const fencing = fenceAction(operations, node, method);
+  fencing.isOptional = false;
+  // Even a delay of 0 is given, because it takes the place of a device's own delay.
+  if (node.isLost && priorityFencingDelayMs > 0) {
+    fencing.fencing = { method, delayMs: isProtected(facts, node) ? priorityFencingDelayMs : 0 };
+  }
+  for (const resource of facts.primitives.filter(({ isManaged }) => isManaged)) {
+    orderAfterFencing(operations, { resource, node }, fencing);
+  }
+  return fencing;
+}
+
+/**
+ * True for a lost node whose resources have the highest priority, unless this partition is larger.
+ */
+function isProtected({ nodes, primitives }: Facts, target: Node): boolean {
+  const online = nodes.filter(({ isOnline }) => isOnline).length;
+  if (target.isOnline || online > Math.floor(nodes.length / 2)) return false;
+  // A promoted resource counts 1 more, if it counts at all.
+  const weightOf = (node: Node): number =>
+    primitives
+      .filter(({ runningOn, settings }) => runningOn.includes(node) && settings.priority !== 0)
+      .reduce((sum, x) => sum + x.settings.priority + Number(x.role === ROLE.promoted), 0);
+  const weights = nodes.map(weightOf);
+  return weightOf(target) === Math.max(...weights) && weightOf(target) > Math.min(...weights);
+}
+
+/** Lets starts wait until a node is gone, and turns the stops and demotions there into points. */
+function orderAfterFencing(operations: Operations, copy: Copy, fencing: Action): void {
+  const { resource, node } = copy;
+  const { scores } = operations.assignment.of(resource);
+  // A probe counts for other instances, but not in a cloned group, which may be known only in part.
+  const asked = resource.parent?.kind === "clone" ? twinsOf(resource) : [resource];
+  const mayBeThere = scoreOn(scores, node) !== null && !asked.some((x) => x.knownOn.includes(node));
+  for (const action of [...operations.actionsOf(resource)]) {
+    const { task, requires } = action;
+    if (requires === "fencing" || requires === "unfencing") link(fencing, action);
+    // As with a probe, it has to be settled first whether it runs there.
+    if (requires === "quorum" && task === "start" && mayBeThere) link(fencing, action, NEEDS);
+    if ((task !== "stop" && task !== "demote") || action.node !== node) continue;
+    action.isPoint = true;
+    action.isRunnable = true;
+    if (needsFencing(resource)) link(fencing, action);
+    if (task === "demote") continue;
+    if (needsFencing(resource)) link(fencing, findAction(operations, topOf(resource), "stop"));
+    if (resource.settings.isNotified) notifyAfterFencing(operations, copy, fencing);
+  }
+}
+
+/** Lets a node leave, after everything on it has been stopped that is not left alone. */
+function addShutdown(operations: Operations, node: Node): Action {
+  const name = `do_shutdown-${node.name}`;
+  const shutdown = requireAction(operations, { resource: null, node, task: "do_shutdown", name });
+  for (const stop of operations.actions.filter((x) => x.node === node && x.task === "stop")) {
+    const { isInMaintenance, isManaged, isBlocked } = stop.resource ?? {};
+    if (isInMaintenance || node.isInMaintenance || !(isManaged || isBlocked)) continue;
+    stop.isOptional = false;
+    operations.orderings.push([stop, shutdown, NEEDS]);
+  }
+  return shutdown;
 }

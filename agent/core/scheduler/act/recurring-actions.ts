@@ -10,7 +10,6 @@ import { addAction, requireAction } from "./add-action.ts";
 /** Recurring operations that run, and have to begin again with their present parameters. */
 export type Outdated = ReadonlySet<Action>;
 
-/** A recurring operation of a primitive. */
 interface Recurring extends OperationKey {
   readonly resource: Resource;
   /** Null: for every active role but the promoted one. */

@@ -79,7 +79,6 @@ export function compareInstances(run: Assigning, a: Resource, b: Resource): numb
   );
 }
 
-/** The number of times that a node is in a list. */
 export function countOn(nodes: readonly Node[], node: Node): number {
   return nodes.filter((each) => each === node).length;
 }

@@ -4,7 +4,7 @@ import type { Condition, Constraint, LocationRules } from "../../model/index.ts"
 import type { Definition } from "../facts.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
-import { ownScores } from "./own-scores.ts";
+import { ownScores } from "./assigning.ts";
 
 const BANNED = -1_000_000;
 

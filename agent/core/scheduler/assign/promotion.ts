@@ -37,7 +37,6 @@ export function promotionAttribute(resource: Resource, { attributes }: Node): st
   return names.map((name) => `master-${name}`).find((name) => attributes.has(name));
 }
 
-/** The location constraints for the promoted role of an instance. */
 export function promotedLocations(instance: Resource): readonly Location[] {
   const all = withParents(instance).flatMap(({ locations }) => locations);
   return all.filter(({ role }) => role === ROLE.promoted);

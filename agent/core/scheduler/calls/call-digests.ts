@@ -14,7 +14,6 @@ import {
 } from "../../model/index.ts";
 import { type OperationSettings, toOnFail } from "./operation-settings.ts";
 
-/** Parts of a call of a resource agent besides the operation. */
 export interface ResourceAgentCall {
   readonly agent: ResourceAgentName;
   readonly parameters: NameValues;

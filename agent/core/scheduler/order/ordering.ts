@@ -33,17 +33,14 @@ export function beginOrdering(operations: Operations): Ordering {
   return ordering;
 }
 
-/** The actions that an end of an ordering stands for. */
 export function actionsAt(operations: Operations, end: End): readonly Action[] {
   return "task" in end ? [end] : findActions(operations, end[0], end[1]);
 }
 
-/** The resource of an end of an ordering. */
 export function resourceAt(end: End): Resource | null {
   return "task" in end ? end.resource : end[0];
 }
 
-/** The task of an end of an ordering. */
 export function taskAt(end: End): string {
   return "task" in end ? end.task : end[1];
 }

@@ -6,7 +6,6 @@ import type { Draft } from "../memo.ts";
 import { ROLE } from "../role.ts";
 import type { RuleContext } from "../values/rules.ts";
 
-/** The facts while they are being read. */
 export interface Reading extends Draft<Facts> {
   readonly context: RuleContext;
   readonly resources: Draft<Resource>[];
@@ -74,6 +73,5 @@ export interface Replay {
   readonly node: Draft<Node>;
   /** The response that the failures so far ask for. */
   response: FailureResponse;
-  /** The last failure that counted. */
   lastFailure: Entry | null;
 }

@@ -71,7 +71,6 @@ export function canBeUnique(cib: Cib, definition: Definition): boolean {
   return definition.kind === "clone" && hasStandards(cib, definition, ["ocf", "stonith"]);
 }
 
-/** True when every agent in the resource is of one of these standards. */
 export function hasStandards(cib: Cib, whole: Definition, standards: readonly string[]): boolean {
   const agents = primitivesOf(whole).map((each) => (templateOf(cib, each) ?? each).agent);
   return agents.every(({ standard }) => standards.includes(standard));

@@ -44,7 +44,6 @@ export function metaAt(cib: Cib, id: ResourceId, wallMs: number): NameValues {
   return resolveValues([[cib.resourceDefaults, cib.resourceDefaultSets]], source.context);
 }
 
-/** The parameters with which the agent of a primitive is called. */
 export function parametersIn(source: Source, primitive: Primitive): NameValues {
   const [, ...parents] = findWithParents(source.cib, primitive.id) ?? [];
   return resolveParameters(source, [primitive, ...parents]);

@@ -13,7 +13,6 @@ export function renderFailure({ operation, intervalMs, outcome, reason }: Operat
   return `${name}${every} ${renderEnd(outcome)}${reason === "" ? "" : `: ${reason}`}`;
 }
 
-/** Milliseconds as people write them. */
 export function renderMs(ms: number): string {
   return ms % 1000 === 0 ? `${ms / 1000} s` : `${ms} ms`;
 }

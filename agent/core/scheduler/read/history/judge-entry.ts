@@ -4,7 +4,6 @@ import type { Entry } from "../../facts.ts";
 import type { Draft } from "../../memo.ts";
 import { EXECUTION } from "./entries.ts";
 
-/** Meaning of a result. */
 export type Verdict =
   | "underWay"
   | "success"
