@@ -2,7 +2,6 @@
 
 import { asList, asObject, assert, type Obstacle } from "../../base/index.ts";
 import {
-  type Absence,
   CHANGE,
   type Change,
   CIB,
@@ -126,16 +125,6 @@ export function decodeDecision(message: unknown): Decision {
 /** The message of a forecast, which says what changes mean for running resources. */
 export function encodeForecast({ anyway, absence }: Forecast): ApiMessage {
   return { anyway: anyway.map(encodeDecision), ...(absence === null ? {} : { absence }) };
-}
-
-/** The forecast of an agent; null: its release makes none. */
-export function decodeForecast(message: unknown): Forecast | null {
-  if (typeof message !== "object" || message === null) return null;
-  const { anyway, absence = null } = asObject(message);
-  return {
-    anyway: asList(anyway).map(decodeDecision),
-    absence: absence === null ? null : (asObject(absence) as unknown as Absence),
-  };
 }
 
 /** The problems of a `ProblemList` message. */

@@ -3,7 +3,6 @@ export {
   decodeCib,
   decodeCommand,
   decodeDecision,
-  decodeForecast,
   decodeProblems,
   decodeStatus,
   encodeChange,

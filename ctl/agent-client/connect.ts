@@ -18,7 +18,6 @@ import type {
   Decision,
   DrillOrder,
   FencingRequest,
-  Forecast,
   SchedulerInput,
   ShownFile,
 } from "../../agent/core/model/index.ts";
@@ -26,7 +25,6 @@ import {
   type ApiMessage,
   decodeCib,
   decodeDecision,
-  decodeForecast,
   decodeProblems,
   decodeSchedulerInput,
   decodeStatus,
@@ -65,8 +63,6 @@ export interface Applied {
    * from an agent of an older release.
    */
   readonly input: SchedulerInput | null;
-  /** With a dry run: the effects on what runs; an agent of an older release gives none. */
-  readonly forecast?: Forecast | null;
 }
 
 export interface ApplyOptions {
@@ -158,7 +154,6 @@ export async function connectAgent(
         savedOn: texts(reply["savedOn"]),
         decisions: asList(reply["decisions"]).map(decodeDecision),
         input: decodeSchedulerInput(reply["schedulerInputJson"]),
-        forecast: decodeForecast(reply["forecast"]),
       };
     },
     runCommand: async (wanted) => {

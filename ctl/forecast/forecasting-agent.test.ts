@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { applyChanges } from "../../agent/core/configuration/index.ts";
-import type { Absence, SchedulerInput } from "../../agent/core/model/index.ts";
+import type { SchedulerInput } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
 import { changingAgent } from "../../test/ctl/changing-agent.ts";
 import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
-import { exampleInput } from "../../test/what-if/example.ts";
+import { exampleInput, nodeStatus } from "../../test/what-if/example.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
@@ -17,7 +17,6 @@ const NODES = ["ip1", "ip2"];
 const [EXAMPLE_NODE] = EXAMPLE_STATUS.nodes;
 assert.ok(EXAMPLE_NODE !== undefined);
 const PROBLEM = { code: "", path: "web", found: "is one", expected: "expected no clone" };
-const ABSENCE: Absence = { ms: 1200, isWhole: true };
 
 interface Person {
   readonly answers?: readonly boolean[];
@@ -39,14 +38,12 @@ function agentWith(input: SchedulerInput, { answers = [], breaks = false }: Pers
       if (result.kind === "refused") throw refusedBy(result.problems);
       if (!isDryRun) made.push(...changes.map(({ kind }) => kind));
       const changed = { ...input, cib: result.cib };
-      const anyway = scheduleTransition(input).decisions.filter(({ what }) => what !== "leave");
       return {
         cibVersion: "",
         notes: [],
         savedOn: [],
         decisions: isDryRun ? scheduleTransition(changed).decisions : [],
         input: changed,
-        ...(isDryRun ? { forecast: { anyway, absence: ABSENCE } } : {}),
       };
     },
     runCommand: async ({ kind }) => {
@@ -185,6 +182,17 @@ suite("what a command stops or moves", () => {
     });
   }
 
+  test("the only instance of a clone is said to move", async () => {
+    const resources = `<clone id="c"><meta_attributes id="m">
+      <nvpair id="n" name="clone-max" value="1"/></meta_attributes>
+      <primitive id="gateway" class="ocf" provider="pacemaker" type="ping"/></clone>`;
+    const status =
+      nodeStatus("ip1", { gateway: ["start 0"] }) + nodeStatus("ip2", { gateway: ["monitor 7"] });
+    const { agent } = agentWith(exampleInput({ resources, status }));
+    const { err } = await runWithAgent("node standby ip1", agent);
+    assert.match(err, /^Moves gateway from ip1 to ip2 \(unavailable for at least 0\.3 s\)$/);
+  });
+
   test("a second node in standby leaves nothing running, so a person is asked", async () => {
     const { agent, made, ask } = agentWith(exampleInput({ ip2: { standby: "on" } }), {
       answers: [false],
@@ -291,7 +299,8 @@ suite("what a command stops or moves", () => {
     const apply = agent.apply ?? assert.fail();
     const asks: boolean[] = [];
     const noting: typeof apply = (changes, how = {}) => {
-      asks.push(how.isDryRun === true ? how.withArrivals === true : how.isAgreed !== true);
+      const isAsking = how.isDryRun === true ? how.withArrivals === true : how.isAgreed !== true;
+      if (changes.length > 0) asks.push(isAsking);
       return apply(changes, how);
     };
     await runWithAgent("node standby ip1", { ...agent, apply: noting });

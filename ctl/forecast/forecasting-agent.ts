@@ -7,7 +7,6 @@ import {
   type Change,
   type Command,
   isForResourceAgents,
-  type NodeName,
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
 import { messageOf } from "../../base/index.ts";
@@ -15,8 +14,8 @@ import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";
 import { findHazards, listMoves, listStarts } from "./find-hazards.ts";
-import { type Intent, intentOfChanges, intentOfCommand } from "./intent.ts";
-import { type Disruption, type Impact, judgeImpact } from "./judge-impact.ts";
+import { intentOfChanges } from "./intent.ts";
+import type { Disruption, Impact } from "./judge-impact.ts";
 import { renderAskedFor, renderSideEffects } from "./render-impact.ts";
 
 /** Longest wait for a forecast: an agent that takes longer would delay the change as much. */
@@ -28,14 +27,6 @@ const FORECAST_MAX_MS = 10_000;
  * longer, because its server might not come back.
  */
 const INSPECTION_MAX_MS = 2000;
-
-/** Changes that name resources, which may be gone from the configuration afterwards. */
-const NAMING: ReadonlySet<Change["kind"]> = new Set([
-  "setResourceMeta",
-  "deleteResource",
-  "moveResource",
-  "banResource",
-]);
 
 /** Commands after which something may stop or move. */
 const MOVING: ReadonlySet<Command["kind"]> = new Set([
@@ -86,12 +77,12 @@ async function announceThenApply(
   const withArrivals = !isAsked && !audience.isAgreed && how.isForced !== true;
   let input: SchedulerInput | null = null;
   let impact: Impact | null = null;
-  const foresee = async () => {
+  const forecast = async () => {
     // The agents' own checks belong to the change, and need not be made twice.
     const options = { ...how, isDryRun: true, isForced: true, withArrivals };
     const dryRun = await agent.apply(changes, options);
     input = dryRun.input;
-    impact = await judgeChanges(agent, changes, dryRun);
+    impact = await forecastChanges(agent, changes, dryRun);
     return impact;
   };
   // A change that would be refused must not be announced. The forecast does not ask the agents.
@@ -102,7 +93,7 @@ async function announceThenApply(
   const listHazards = async (seen: Impact | null) =>
     seen === null ? [] : hazardsOf(agent, listMoves(seen));
   const questions = {
-    foresee,
+    forecast,
     check,
     isFinal,
     listHazards: isAsked ? listHazards : async () => [],
@@ -123,7 +114,7 @@ export async function announceCommand(
   audience: Audience,
 ): Promise<void> {
   if (!MOVING.has(command.kind)) return;
-  const foresee = () => forecastCommand(agent, command);
+  const forecast = () => forecastCommand(agent, command);
   const isRestart = command.kind === "restartResource";
   const listHazards = async (impact: Impact): Promise<readonly string[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
@@ -133,7 +124,7 @@ export async function announceCommand(
     if (!audience.isAgreed) await inspectTargets(agent, starts, limitMs);
     return hazardsOf(agent, starts);
   };
-  await announceAndAsk(audience, { foresee, listHazards, isRefusedByHazards: isRestart });
+  await announceAndAsk(audience, { forecast, listHazards, isRefusedByHazards: isRestart });
 }
 
 /** Asks for the state of the nodes only when something starts there. */
@@ -165,7 +156,7 @@ async function within<Result>(limitMs: number, work: Promise<Result>): Promise<R
 }
 
 interface Questions {
-  readonly foresee: () => Promise<Impact | null>;
+  readonly forecast: () => Promise<Impact | null>;
   /** Throws when the request would be refused. */
   readonly check?: () => Promise<unknown>;
   /** Obstacles on the nodes where something would start. */
@@ -186,13 +177,13 @@ interface Questions {
  */
 async function announceAndAsk(
   { terminal, isAgreed }: Audience,
-  { foresee, check, listHazards, isFinal = false, isRefusedByHazards = false }: Questions,
+  { forecast, check, listHazards, isFinal = false, isRefusedByHazards = false }: Questions,
 ): Promise<boolean> {
   let agreed: string | null = null;
   let isHazardAgreed = false;
   for (;;) {
     const seen = await inTime(async () => {
-      const impact = await foresee();
+      const impact = await forecast();
       return impact === null ? null : { impact, hazards: await listHazards(impact) };
     }, terminal);
     if (seen === null) return isHazardAgreed;
@@ -222,11 +213,11 @@ async function announceAndAsk(
 
 /** The forecast; null if it is empty, late or fails. The change itself reports a refusal. */
 async function inTime<Seen>(
-  foresee: () => Promise<Seen | null>,
+  forecast: () => Promise<Seen | null>,
   terminal: Terminal,
 ): Promise<Seen | null> {
   try {
-    const seen = await within(FORECAST_MAX_MS, foresee());
+    const seen = await within(FORECAST_MAX_MS, forecast());
     if (seen !== "late") return seen;
     terminal.err("Warning: the effects of this command could not be worked out in time");
     return null;
@@ -237,43 +228,30 @@ async function inTime<Seen>(
   }
 }
 
-async function judgeChanges(
+async function forecastChanges(
   agent: AgentClient,
   changes: readonly Change[],
-  { decisions, forecast, input }: Applied,
+  { decisions, input }: Applied,
 ): Promise<Impact | null> {
-  if (forecast === undefined || forecast === null || input === null) return null;
-  if (decisions.every(({ what }) => what === "leave" || what === "start")) return null;
-  const isNaming = changes.some(({ kind }) => NAMING.has(kind));
-  const cib = isNaming ? await agent.getCib() : input.cib;
+  // Most changes disrupt nothing, and need not wait for a simulation.
+  const isHarmless = decisions.every(({ what }) => what === "leave" || what === "start");
+  if (input === null || isHarmless) return null;
+  const [{ input: present }, { judgeImpact }] = await Promise.all([
+    agent.apply([], { isDryRun: true }),
+    import("./judge-impact.ts"),
+  ]);
+  if (present === null) return null;
   const nodes = input.nodes.map(({ name }) => name);
-  return judgeImpact({ decisions, ...forecast }, intentOfChanges(changes, { cib, nodes }));
+  // Of the second answer only the configuration counts: what has happened since is not an effect.
+  const { cib } = present;
+  return judgeImpact({ ...input, cib }, input, intentOfChanges(changes, { cib, nodes }));
 }
 
 async function forecastCommand(agent: AgentClient, command: Command): Promise<Impact | null> {
-  const [{ input }, { localNode }] = await Promise.all([
+  const [{ input }, { localNode }, { judgeCommand }] = await Promise.all([
     agent.apply([], { isDryRun: true }),
     agent.getStatus(),
+    import("./judge-impact.ts"),
   ]);
-  if (input === null) return null;
-  const intent = intentOfCommand(command, { cib: input.cib, local: localNode });
-  if (command.kind === "stopNode" && input.cib.properties["shutdown-lock"] !== "true") {
-    const nodes = command.isWholeCluster ? input.nodes.map(({ name }) => name) : [localNode];
-    return forecastLeaving(agent, nodes, intent);
-  }
-  const { decideCommand } = await import("./decide-command.ts");
-  return judgeImpact(decideCommand(input, command, localNode), intent);
-}
-
-/** Nodes that leave give up their resources as in standby, so a dry run of standby is used. */
-async function forecastLeaving(
-  agent: AgentClient,
-  nodes: readonly NodeName[],
-  intent: Intent,
-): Promise<Impact | null> {
-  const values = { standby: "on" };
-  const leaving = nodes.map((node) => ({ kind: "setNodeAttributes", node, values }) as const);
-  const { decisions, forecast } = await agent.apply(leaving, { isDryRun: true });
-  if (forecast === undefined || forecast === null) return null;
-  return judgeImpact({ decisions, ...forecast }, intent);
+  return input === null ? null : judgeCommand(input, command, localNode);
 }

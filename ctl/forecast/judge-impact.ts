@@ -1,12 +1,15 @@
-/** Finds the scheduler's decisions that disrupt resources, and which were not asked for. */
+/** Finds the effects that disrupt resources, and which were not asked for. Loads the scheduler. */
 import {
   type Absence,
-  type Decision,
+  type Command,
   type NodeName,
   type ResourceId,
+  type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import type { Intent } from "./intent.ts";
+import { compareText } from "../../base/index.ts";
+import { type Effect, simulateChange, supposeCommand } from "../what-if/index.ts";
+import { type Intent, intentOfCommand } from "./intent.ts";
 
 /** A disruption of something that is running. */
 export interface Disruption {
@@ -27,38 +30,39 @@ export interface Impact {
   readonly absence: Absence | null;
 }
 
-/** Decisions after the request, and those that would be made without it (`anyway`). */
-export interface Decided {
-  readonly decisions: readonly Decision[];
-  readonly anyway: readonly Decision[];
-  readonly absence: Absence | null;
+/** The effects of a command that is given on the node `local`. */
+export function judgeCommand(input: SchedulerInput, command: Command, local: NodeName): Impact {
+  const intent = intentOfCommand(command, { cib: input.cib, local });
+  return judgeImpact(input, supposeCommand(input, command, local), intent);
 }
 
-const DISRUPTIONS: Readonly<Partial<Record<Decision["what"], Disruption["what"]>>> = {
-  stop: "stop",
-  restart: "restart",
-  recover: "restart",
-  move: "move",
-  migrate: "migrate",
-  demote: "demote",
-  fence: "fence",
-};
-
-/** The effects of the request itself, without those that would come anyway. */
-export function judgeImpact({ decisions, anyway, absence }: Decided, intent: Intent): Impact {
-  const known = new Set(anyway.map(keyOf));
-  const own = decisions.filter((decision) => !known.has(keyOf(decision)));
-  const moved = new Set(
-    own.filter(({ resource }) => isIn(intent.moves, resource)).map(({ from }) => from),
+/** The effects of the request itself, without those that would come anyway: those of `--plan`. */
+export function judgeImpact(
+  present: SchedulerInput,
+  changed: SchedulerInput,
+  intent: Intent,
+): Impact {
+  const { planned, after, absence } = simulateChange(present, changed);
+  // Names are easier to find in the order of the configuration than in the order of the stops.
+  const ids = (after.steps[0]?.transition.decisions ?? []).map(({ resource }) => baseOf(resource));
+  const effects = planned.effects.toSorted(
+    (a, b) =>
+      ids.indexOf(baseOf(a.resource)) - ids.indexOf(baseOf(b.resource)) ||
+      compareText(a.from ?? "", b.from ?? ""),
   );
-  const disruptions = own.flatMap((decision): readonly Disruption[] => {
-    const { resource, from, to } = decision;
-    const what =
-      to !== null && from !== null && to !== from && decision.what === "recover"
-        ? "move"
-        : DISRUPTIONS[decision.what];
-    if (what === undefined || from === null || decision.isBlocked) return [];
-    const isLast = what === "stop" && !decisions.some((other) => isElsewhere(other, decision));
+  const moved = new Set(
+    effects.filter(({ resource }) => isIn(intent.moves, resource)).map(({ from }) => from),
+  );
+  const running = new Set(
+    after.next.states
+      .filter(({ activeOn }) => activeOn.length > 0)
+      .map(({ resource }) => baseOf(resource)),
+  );
+  const disruptions = effects.flatMap((effect): readonly Disruption[] => {
+    const { what, resource, from, to } = asMove(effect, effects);
+    if (from === null || what === "start" || what === "promote") return [];
+    if (what === "reload" || what === "shutdown") return [];
+    const isLast = what === "stop" && !running.has(baseOf(resource));
     // Resources that belong to a moved one go with it.
     const isLeaving = intent.leaves.has(from) || isIn(intent.moves, resource) || moved.has(from);
     const isAskedFor =
@@ -72,16 +76,19 @@ export function judgeImpact({ decisions, anyway, absence }: Decided, intent: Int
   return { disruptions, absence };
 }
 
-function isElsewhere(other: Decision, { resource, from }: Decision): boolean {
-  if (other.resource === null || resource === null) return false;
-  const isSame = withoutNumber(other.resource) === withoutNumber(resource);
-  return isSame && other.to !== null && other.to !== from;
+/** An instance of a clone that stops on one node and starts on the other has moved. */
+function asMove(effect: Effect, effects: readonly Effect[]): Effect {
+  if (effect.what !== "stop") return effect;
+  const start = effects.find(
+    ({ what, resource }) => what === "start" && resource === effect.resource,
+  );
+  return start === undefined ? effect : { ...effect, what: "move", to: start.to };
+}
+
+function baseOf(resource: ResourceId | null): string {
+  return withoutNumber(resource ?? "");
 }
 
 function isIn(ids: ReadonlySet<ResourceId>, resource: ResourceId | null): boolean {
   return resource !== null && (ids.has(resource) || ids.has(withoutNumber(resource)));
-}
-
-function keyOf({ what, resource, from, to }: Decision): string {
-  return [what, resource, from, to].join(" ");
 }

@@ -21,7 +21,7 @@ export { findKeepers, type Keepers } from "./explain/why-kept.ts";
 export { explainUnused } from "./explain-unused.ts";
 export { type Fault, parseFault } from "./fault.ts";
 export { type Picture, type PicturedResource, pictureBefore } from "./picture.ts";
-export { type Effect, type PlannedEffects, planEffects } from "./plan-effects.ts";
+export { type Effect, type PlannedEffects, planEffects, simulateChange } from "./plan-effects.ts";
 export {
   runSteps,
   type SimulatedStep,

@@ -1,8 +1,8 @@
 /** Effects of a change on what runs, found by comparing the ends of two simulations. */
 
-import { usualTimeMs } from "../../agent/core/history/index.ts";
+import { estimateTimes, isTimed, usualTimeMs } from "../../agent/core/history/index.ts";
 import {
-  type Action,
+  type Absence,
   type Decision,
   type NodeHistory,
   type NodeName,
@@ -13,7 +13,7 @@ import {
 import { OCF_STATUS } from "../../base/index.ts";
 import type { Course, Happening } from "./carry-out-transition.ts";
 import { clonedIds, describeDecisions } from "./describe-decisions.ts";
-import { runSteps, type SimulatedStep, type Simulation, STEPS_MAX } from "./run-steps.ts";
+import { runSteps, type Simulation, STEPS_MAX } from "./run-steps.ts";
 
 /** An effect on one resource, or on a node where `resource` is null. */
 export interface Effect {
@@ -54,6 +54,18 @@ export interface PlannedEffects {
 
 /** Simulates the cluster with and without the change, and compares the results. */
 export function planEffects(present: SchedulerInput, changed: SchedulerInput): PlannedEffects {
+  return simulateChange(present, changed).planned;
+}
+
+/** The same, with the simulation of the change and the downtime in it. */
+export function simulateChange(
+  present: SchedulerInput,
+  changed: SchedulerInput,
+): {
+  readonly planned: PlannedEffects;
+  readonly after: Simulation;
+  readonly absence: Absence | null;
+} {
   const without = runSteps(present, { stepsMax: STEPS_MAX });
   const found = whatRuns(without);
   const after = runSteps(changed, { stepsMax: STEPS_MAX, found });
@@ -61,25 +73,27 @@ export function planEffects(present: SchedulerInput, changed: SchedulerInput): P
   const cloned = new Set([...clonedIds(present.cib), ...clonedIds(changed.cib)]);
   const effects = listEffects(after, changed, cloned);
   const otherwise = listEffects(without, present, cloned);
-  const isIn = (list: readonly Effect[], effect: Effect): boolean =>
-    list.some((other) => keyOf(other) === keyOf(effect));
+  const [withChange, withoutChange] = [new Set(effects.map(keyOf)), new Set(otherwise.map(keyOf))];
   const decided = describeDecisions(after.end, after.next);
   const wasBlocked = new Set(
     without.next.decisions.filter(isBlocked).map(({ resource }) => resource),
   );
-  return {
-    effects: effects.filter((effect) => !isIn(otherwise, effect)),
-    anyway: effects.filter((effect) => isIn(otherwise, effect)),
-    averted: otherwise.filter((effect) => !isIn(effects, effect)),
+  const plans = after.steps.map(({ transition }) => transition);
+  const { totalMs, absence } = estimateTimes(plans, changed.histories);
+  const planned = {
+    effects: effects.filter((effect) => !withoutChange.has(keyOf(effect))),
+    anyway: effects.filter((effect) => withoutChange.has(keyOf(effect))),
+    averted: otherwise.filter((effect) => !withChange.has(keyOf(effect))),
     blocked: decided.filter(
       (decision) =>
         isBlocked(decision) &&
         !wasBlocked.has(decision.resource) &&
         !(decision.what === "leave" && isStopped(effects, decision)),
     ),
-    usualTotalMs: sumTimes(after.steps),
+    usualTotalMs: totalMs,
     comesToRest: after.next.actions.length === 0 || after.steps.length < STEPS_MAX,
   };
+  return { planned, after, absence };
 }
 
 /**
@@ -148,17 +162,6 @@ interface Work {
   readonly reason: string;
 }
 
-const SHOWN_OPERATIONS = [
-  "start",
-  "stop",
-  "promote",
-  "demote",
-  "migrate_to",
-  "migrate_from",
-  "reload",
-  "reload-agent",
-];
-
 function readWork({ action }: Happening, decisions: readonly Decision[]): Work | null {
   const { node, task } = action;
   if (task.kind === "fence" || task.kind === "shutdown") {
@@ -166,7 +169,7 @@ function readWork({ action }: Happening, decisions: readonly Decision[]): Work |
     const own = decisions.find((each) => each.resource === null && each.from === node);
     return { operation: task.kind, resource: null, node, reason: own?.reason ?? "" };
   }
-  if (task.kind !== "operation" || !SHOWN_OPERATIONS.includes(task.order.operation)) return null;
+  if (task.kind !== "operation" || !isTimed(task.order)) return null;
   const { operation, resource } = task.order;
   const about = decisions.filter((each) => each.resource === resource && each.what !== "leave");
   const own = about.find(({ from, to }) => from === node || to === node) ?? about[0];
@@ -219,37 +222,4 @@ function joinWork(works: readonly Work[], histories: readonly NodeHistory[]): re
   const reload = first("reload") ?? first("reload-agent");
   if (reload !== undefined) effects.push(effect("reload", [reload]));
   return effects;
-}
-
-/** The sum over all steps of the longest chain of dependent operations, by their usual times. */
-function sumTimes(steps: readonly SimulatedStep[]): number | null {
-  let sumMs = 0;
-  for (const { input, transition } of steps) {
-    const longestMs = longestPathMs(transition.actions, input.histories);
-    if (longestMs === null) return null;
-    sumMs += longestMs;
-  }
-  return sumMs;
-}
-
-function longestPathMs(
-  actions: readonly Action[],
-  histories: readonly NodeHistory[],
-): number | null {
-  const endsAtMs = new Map<number, number>();
-  let longestMs = 0;
-  // An action comes after those that it waits for, so their ends are known.
-  for (const { id, node, task, after } of actions) {
-    let ownMs: number | null = 0;
-    if (task.kind === "operation" && SHOWN_OPERATIONS.includes(task.order.operation)) {
-      const { resource, operation } = task.order;
-      ownMs = usualTimeMs(histories, { resource, operation, node });
-    }
-    // The duration of fencing is unknown.
-    if (ownMs === null || task.kind === "fence") return null;
-    const beganMs = Math.max(0, ...after.map((other) => endsAtMs.get(other) ?? 0));
-    endsAtMs.set(id, beganMs + ownMs);
-    longestMs = Math.max(longestMs, beganMs + ownMs);
-  }
-  return longestMs;
 }

@@ -5,6 +5,19 @@ import { exampleInput } from "../../test/what-if/example.ts";
 import { supposeCommand } from "./suppose-command.ts";
 
 suite("the plan of a cleanup", () => {
+  test("a refresh forgets nothing of a node that is away, as in the agent", () => {
+    const nodes = [
+      { name: "ip1", presence: "held" },
+      { name: "ip2", presence: "online" },
+    ] as const;
+    const input = { ...exampleInput(), nodes };
+    const after = supposeCommand(input, { kind: "refresh", resource: null, node: null }, "ip2");
+    assert.deepEqual(
+      after.histories.map(({ resources }) => resources.length),
+      [3, 0],
+    );
+  });
+
   const rows = [
     [0, "running", true],
     [7, "stopped", true],

@@ -1,6 +1,10 @@
 /** The scheduler's input after a command that does not change the configuration. */
 
-import { clearFailures, forgetResource, isFailure } from "../../agent/core/history/index.ts";
+import {
+  applyForgetting,
+  applyForgettingAway,
+  type Forgetting,
+} from "../../agent/core/history/index.ts";
 import {
   type Cib,
   type Command,
@@ -22,15 +26,12 @@ export function supposeCommand(
 ): SchedulerInput {
   switch (command.kind) {
     case "cleanup":
-      return changeHistories(input, command, (history, id) =>
-        hasFailed(history, id) ? forgetResource(history, id) : history,
-      );
     case "refresh":
-      return changeHistories(input, command, forgetResource);
+      return changeHistories(input, command, command.kind);
     case "failcountReset":
-      return changeHistories(input, command, clearFailures);
+      return changeHistories(input, command, "failures");
     case "restartResource":
-      return changeHistories(input, { node: null, ...command }, markForRestart);
+      return changeHistories(input, { node: null, ...command }, "restart");
     case "setTransientAttributes":
       return setAttributes(input, command.node, command.values);
     case "reloadResource": // Nothing starts or stops by it.
@@ -48,14 +49,17 @@ export function supposeCommand(
 function changeHistories(
   input: SchedulerInput,
   { resource, node }: { readonly resource: ResourceId | null; readonly node: NodeName | null },
-  change: (history: NodeHistory, id: ResourceId) => NodeHistory,
+  what: Forgetting,
 ): SchedulerInput {
   const nodes = input.nodes.filter(({ name }) => node === null || name === node);
   return nodes.reduce(
-    (world, { name }) =>
-      changeHistory(world, name, (history) =>
-        meantIds(input.cib, history, resource).reduce(change, history),
-      ),
+    (world, { name, presence }) =>
+      changeHistory(world, name, (history) => {
+        const ids = meantIds(input.cib, history, resource);
+        return presence === "online"
+          ? ids.reduce((changed, id) => applyForgetting(changed, id, what), history)
+          : applyForgettingAway(history, ids, what, resource !== null);
+      }),
     input,
   );
 }
@@ -90,28 +94,6 @@ function meantIds(
   if (resource === null) return [...known];
   const ids = primitiveIdsOf(cib, resource);
   return [...known].filter((id) => ids.includes(id) || ids.includes(withoutNumber(id)));
-}
-
-function hasFailed(history: NodeHistory, resource: ResourceId): boolean {
-  if (history.failcounts.some((entry) => entry.resource === resource)) return true;
-  const entry = history.resources.find((found) => found.resource === resource);
-  return entry?.records.some(isFailure) === true;
-}
-
-/**
- * Gives the records a digest that no longer matches, so that the scheduler restarts the resource.
- * Removes the list of parameters that need a restart, because with it a reload might be enough.
- */
-function markForRestart(history: NodeHistory, resource: ResourceId): NodeHistory {
-  const resources = history.resources.map((entry) => {
-    if (entry.resource !== resource) return entry;
-    const records = entry.records.map(({ pacemaker: _, restart: __, ...each }) => ({
-      ...each,
-      digest: "restart",
-    }));
-    return { ...entry, records };
-  });
-  return { ...history, resources };
 }
 
 function setAttributes(

@@ -6,6 +6,48 @@ import {
   type ResourceId,
 } from "../model/index.ts";
 import { isFailure } from "./judge.ts";
+import { giveUpLeftActive, releaseLocks } from "./locks.ts";
+
+/** What an operator's command does to a history; `failures` is `failcount reset`. */
+export type Forgetting = "failures" | "cleanup" | "refresh" | "restart";
+
+/** The history after such a command for one resource: in the agent, and in a preview. */
+export function applyForgetting(
+  history: NodeHistory,
+  resource: ResourceId,
+  what: Forgetting,
+): NodeHistory {
+  if (isProbedAgain(history, resource, what)) return forgetResource(history, resource);
+  if (what === "restart") return markForRestart(history, resource);
+  return what === "failures" ? clearFailures(history, resource) : history;
+}
+
+/** True when the whole resource is forgotten: by any refresh, and by a cleanup if it has failed. */
+export function isProbedAgain(
+  { resources, failcounts }: NodeHistory,
+  resource: ResourceId,
+  what: Forgetting,
+): boolean {
+  if (what !== "cleanup") return what === "refresh";
+  const isMeant = (entry: { readonly resource: ResourceId }) => entry.resource === resource;
+  return failcounts.some(isMeant) || resources.find(isMeant)?.records.some(isFailure) === true;
+}
+
+/**
+ * The same for a node that is away, and cannot be probed. A refresh releases the resources that are
+ * locked to it (shutdown-lock). A resource that was left active there is released only if it is
+ * named: people run a general cleanup by habit, and that says nothing about what still runs there.
+ */
+export function applyForgettingAway(
+  history: NodeHistory,
+  ids: readonly ResourceId[],
+  what: Forgetting,
+  isNamed: boolean,
+): NodeHistory {
+  if (what !== "refresh" && what !== "cleanup") return history;
+  const unlocked = what === "refresh" ? ids.reduce(releaseLocks, history) : history;
+  return isNamed ? ids.reduce(giveUpLeftActive, unlocked) : unlocked;
+}
 
 /** The failures of a resource on this node, all operations together, saturated at infinity. */
 export function countFailures(history: NodeHistory, resource: ResourceId): number {
@@ -74,6 +116,22 @@ export function forgetOperation(
         : entry,
     ),
   };
+}
+
+/**
+ * A digest that no longer fits makes the scheduler restart the resource. The list of parameters
+ * that need a restart is removed, because with it a reload might be enough. So are the digests of a
+ * record from Pacemaker, which would count instead.
+ */
+function markForRestart(history: NodeHistory, resource: ResourceId): NodeHistory {
+  const mark = ({ pacemaker: _, restart: __, ...rest }: OperationRecord) => ({
+    ...rest,
+    digest: "restart",
+  });
+  const resources = history.resources.map((entry) =>
+    entry.resource === resource ? { ...entry, records: entry.records.map(mark) } : entry,
+  );
+  return { ...history, resources };
 }
 
 function dropFailures(entry: ResourceHistory): ResourceHistory {

@@ -1,9 +1,13 @@
 export { compareFindings, type DeepComparison } from "./compare-findings.ts";
 export {
+  applyForgetting,
+  applyForgettingAway,
   clearFailures,
   countFailures,
+  type Forgetting,
   forgetOperation,
   forgetResource,
+  isProbedAgain,
   uncountMonitor,
 } from "./forget.ts";
 export {
@@ -24,4 +28,4 @@ export {
   unmarkLeftActive,
 } from "./locks.ts";
 export { type RecordOptions, recordResult } from "./record-result.ts";
-export { usualTimeMs } from "./usual-time.ts";
+export { estimateTimes, isTimed, usualTimeMs } from "./usual-time.ts";

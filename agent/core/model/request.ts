@@ -63,7 +63,10 @@ export interface Absence {
   readonly isWhole: boolean;
 }
 
-/** Facts that separate the effects of changes from what happens without them. */
+/**
+ * Facts that separate the effects of changes from what happens without them. `anyway` and `absence`
+ * are for other clients of the API: `lbctl` simulates the change by itself.
+ */
 export interface Forecast {
   /** Decisions that would be carried out without the changes too. */
   readonly anyway: readonly Decision[];

@@ -210,7 +210,6 @@ suite("API over a unix socket", () => {
       savedOn: ["ip1"],
       decisions: [],
       schedulerInputJson: "",
-      forecast: null,
     });
     const request = asked.at(-1);
     assert.ok(request?.kind === "apply");

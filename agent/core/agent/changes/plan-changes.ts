@@ -1,6 +1,7 @@
 /** Predicts what changes would do, without making them. */
 import type { Instant } from "../../../../base/index.ts";
 import { applyChanges } from "../../configuration/index.ts";
+import { estimateTimes } from "../../history/index.ts";
 import type {
   ApiReply,
   ApiRequest,
@@ -13,7 +14,7 @@ import type {
 import { listCloned, scheduleTransition } from "../../scheduler/index.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { estimateDowntime, listArrivals, listTrials } from "./foretell.ts";
+import { listArrivals, listTrials } from "./list-trials.ts";
 
 /**
  * The answer to a dry run: what the scheduler would decide once the changes were made, and its
@@ -41,11 +42,12 @@ export function planChanges(
     savedOn: [],
     decisions: transition.decisions,
     input: dateInput(input, atWallMs),
-    ...(changes.length === 0 ? {} : { forecast: foretell(present, input, transition) }),
+    ...(changes.length === 0 ? {} : { forecast: makeForecast(present, input, transition) }),
   };
 }
 
-function foretell(
+/** From one plan only: the agent must not stall. `lbctl` simulates further plans by itself. */
+function makeForecast(
   present: SchedulerInput,
   changed: SchedulerInput,
   transition: Transition,
@@ -53,7 +55,7 @@ function foretell(
   const without = scheduleTransition({ ...present, wallNowMs: changed.wallNowMs ?? 0 });
   return {
     anyway: without.decisions.filter(({ what }) => what !== "leave"),
-    absence: estimateDowntime(transition, changed.histories),
+    absence: estimateTimes([transition], changed.histories).absence,
     trials: listTrials(transition, without),
     arrivals: listArrivals(transition, without),
     clones: listNewClones(present, changed),

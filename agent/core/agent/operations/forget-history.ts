@@ -1,12 +1,12 @@
 import { type Instant, sortedText } from "../../../../base/index.ts";
 import { unknownResource } from "../../configuration/index.ts";
-import { clearFailures, giveUpLeftActive, isFailure, releaseLocks } from "../../history/index.ts";
 import {
-  type NodeHistory,
-  type ResourceHistory,
-  type ResourceId,
-  withoutNumber,
-} from "../../model/index.ts";
+  applyForgetting,
+  applyForgettingAway,
+  type Forgetting,
+  isProbedAgain,
+} from "../../history/index.ts";
+import { type ResourceHistory, type ResourceId, withoutNumber } from "../../model/index.ts";
 import { expandResource } from "../queries/clone-instances.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -19,15 +19,15 @@ import { changeHistory, forgetHere } from "./local-operations.ts";
 import { withPeerHistory } from "./peer-history.ts";
 
 /** Removes resources from the histories: their failures only, or everything. */
-interface Forgetting {
+interface Wanted {
   readonly asker: Asker;
-  readonly what: "failures" | "cleanup" | "refresh" | "restart";
+  readonly what: Forgetting;
   readonly resource: ResourceId | null;
   readonly node: string | null;
 }
 
 /** Forgets on the nodes that the request names, and answers with a line for each. */
-export function forgetOn(state: AgentState, wanted: Forgetting, now: Instant): AgentStep {
+export function forgetOn(state: AgentState, wanted: Wanted, now: Instant): AgentStep {
   const { asker, what, resource, node } = wanted;
   const { local, peer } = state.identity;
   if (resource !== null && targetsOf(state, resource).length === 0) {
@@ -47,49 +47,33 @@ export function forgetOn(state: AgentState, wanted: Forgetting, now: Instant): A
 /** Forgets on this node what the DC or a client asked to forget. */
 export function forget(
   state: AgentState,
-  what: {
-    readonly what: "failures" | "cleanup" | "refresh" | "restart";
-    readonly resource: ResourceId | null;
-  },
+  { what, resource }: Pick<Wanted, "what" | "resource">,
   now: Instant,
 ): AgentStep {
-  const resources = targetsOf(state, what.resource);
-  const parts = resources.map((resource) => (next: AgentState): AgentStep => {
-    if (what.what === "failures") {
-      const change = (history: NodeHistory) => clearFailures(history, resource);
-      return changeHistory(next, resource, { change, now });
-    }
-    if (what.what === "restart") {
-      const change = (history: NodeHistory) => markForRestart(history, resource);
-      return changeHistory(next, resource, { change, now });
-    }
-    const isDue = what.what === "refresh" || hasFailed(next.localHistory, resource);
-    return isDue ? forgetHere(next, resource, now) : withoutEffects(next);
+  const parts = targetsOf(state, resource).map((id) => (next: AgentState): AgentStep => {
+    if (isProbedAgain(next.localHistory, id, what)) return forgetHere(next, id, now);
+    const history = applyForgetting(next.localHistory, id, what);
+    if (history === next.localHistory) return withoutEffects(next);
+    return changeHistory(next, id, { change: () => history, now });
   });
   return inTurn(state, [...parts, planAgain]);
 }
 
-/**
- * An absent peer is not asked. A refresh releases the resources that are locked to it
- * (shutdown-lock). A resource that was left active there is released only if it is named: people
- * run a general cleanup by habit, and that says nothing about what still runs there.
- */
 function forgetThere(
   state: AgentState,
-  wanted: Pick<Forgetting, "what" | "resource">,
+  { what, resource }: Pick<Wanted, "what" | "resource">,
   now: Instant,
 ): AgentStep {
-  if (hasPeer(state)) return send(state, { kind: "forget", ...wanted }, now);
-  if (wanted.what !== "refresh" && wanted.what !== "cleanup") return withoutEffects(state);
-  const ids = targetsOf(state, wanted.resource);
-  const unlocked =
-    wanted.what === "refresh" ? ids.reduce(releaseLocks, state.peerHistory) : state.peerHistory;
-  const peerHistory = wanted.resource === null ? unlocked : ids.reduce(giveUpLeftActive, unlocked);
-  return planAgain(withPeerHistory(state, peerHistory));
+  if (hasPeer(state)) return send(state, { kind: "forget", what, resource }, now);
+  if (what !== "refresh" && what !== "cleanup") return withoutEffects(state);
+  const ids = targetsOf(state, resource);
+  return planAgain(
+    withPeerHistory(state, applyForgettingAway(state.peerHistory, ids, what, resource !== null)),
+  );
 }
 
 /** The lines that pcs prints after a cleanup: one for each resource and node. */
-function cleanedNotes(state: AgentState, wanted: Forgetting): readonly string[] {
+function cleanedNotes(state: AgentState, wanted: Wanted): readonly string[] {
   if (wanted.what !== "cleanup" && wanted.what !== "refresh") return [];
   const nodes = state.identity.config.nodes
     .map((entry) => entry.name)
@@ -104,7 +88,7 @@ function cleanedNotes(state: AgentState, wanted: Forgetting): readonly string[] 
 }
 
 /** True when the request releases a resource that is kept for the absent peer. */
-function isKept(state: AgentState, { what, resource }: Forgetting): boolean {
+function isKept(state: AgentState, { what, resource }: Wanted): boolean {
   const ids = targetsOf(state, resource);
   const isMeant = ({ resource: id, lockedSinceS, wasLeftActive }: ResourceHistory): boolean => {
     const isLocked = lockedSinceS !== undefined && what === "refresh";
@@ -128,29 +112,4 @@ function targetsOf(state: AgentState, resource: ResourceId | null): readonly Res
 function isOneOf(id: ResourceId, asked: ResourceId, expanded: readonly ResourceId[]): boolean {
   if (asked !== withoutNumber(asked)) return id === asked;
   return expanded.some((each) => withoutNumber(each) === withoutNumber(id));
-}
-
-function hasFailed(history: NodeHistory, resource: ResourceId): boolean {
-  const hasCount = history.failcounts.some((entry) => entry.resource === resource);
-  const entry = history.resources.find((found) => found.resource === resource);
-  const isFailed = entry?.records.some(isFailure);
-  return hasCount || isFailed === true;
-}
-
-/**
- * A start record whose digest no longer fits makes the scheduler restart the resource. The list of
- * parameters that need a restart is removed, because with it a reload might be enough.
- */
-function markForRestart(history: NodeHistory, resource: ResourceId): NodeHistory {
-  const resources = history.resources.map((entry) =>
-    entry.resource === resource
-      ? {
-          ...entry,
-          records: entry.records.map(({ restart: _, ...record }) => {
-            return { ...record, digest: "restart" };
-          }),
-        }
-      : entry,
-  );
-  return { ...history, resources };
 }

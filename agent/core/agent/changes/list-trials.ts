@@ -1,69 +1,4 @@
-/** Predicts from the histories how long a transition interrupts what runs. */
-import { usualTimeMs } from "../../history/index.ts";
-import type {
-  Absence,
-  Action,
-  MonitorTrial,
-  NodeHistory,
-  OperationRequest,
-  ResourceId,
-  Transition,
-} from "../../model/index.ts";
-
-/** Operations that count towards an outage; the others are instant, or run beside the service. */
-const TIMED: ReadonlySet<string> = new Set([
-  "start",
-  "stop",
-  "promote",
-  "demote",
-  "migrate_to",
-  "migrate_from",
-]);
-
-interface Span {
-  readonly beganMs: number;
-  readonly endsMs: number;
-}
-
-/**
- * The time from the first stop to the last start of the resources that are restarted or moved, if
- * each operation takes as long as it did last time. Null: there are none. A migration does not
- * count, because it has no outage.
- */
-export function estimateDowntime(
-  { actions }: Pick<Transition, "actions">,
-  histories: readonly NodeHistory[],
-): Absence | null {
-  const orders = actions.flatMap((action) => orderOf(action) ?? []);
-  const returning = orders.filter(({ operation }) => operation === "start");
-  const isBack = ({ resource }: OperationRequest): boolean =>
-    returning.some((start) => start.resource === resource);
-  const gone = new Set<ResourceId>(
-    orders
-      .filter((order) => order.operation === "stop" && isBack(order))
-      .map((one) => one.resource),
-  );
-  for (const { operation, resource } of orders) {
-    if (operation === "migrate_to") gone.delete(resource);
-  }
-  if (gone.size === 0) return null;
-  let isWhole = true;
-  const spans = new Map<number, Span>();
-  const away: Span[] = [];
-  // An action comes after those that it waits for, so their ends are known.
-  for (const action of actions) {
-    const order = orderOf(action);
-    const known = order === null ? 0 : usualTimeMs(histories, { ...order, node: action.node });
-    const beganMs = Math.max(0, ...action.after.map((id) => spans.get(id)?.endsMs ?? 0));
-    const span = { beganMs, endsMs: beganMs + (known ?? 0) };
-    spans.set(action.id, span);
-    if (known === null || action.task.kind === "fence") isWhole = false;
-    if (order !== null && gone.has(order.resource)) away.push(span);
-  }
-  const beganMs = Math.min(...away.map((span) => span.beganMs));
-  const endsMs = Math.max(...away.map((span) => span.endsMs));
-  return { ms: endsMs - beganMs, isWhole };
-}
+import type { Action, MonitorTrial, OperationRequest, Transition } from "../../model/index.ts";
 
 /**
  * Lists the recurring monitors that a change adds to running resources. A resource that is not
@@ -130,5 +65,5 @@ function keyOf({ node, order }: MonitorTrial): string {
 }
 
 function orderOf({ task }: Action): OperationRequest | null {
-  return task.kind === "operation" && TIMED.has(task.order.operation) ? task.order : null;
+  return task.kind === "operation" ? task.order : null;
 }
