@@ -24,8 +24,8 @@ marked='**/*.host.test.ts'
 host_folders='test/{conformance,packaging}/**/*.test.ts'
 lab_folders='test/{pair,examples,lab}/**/*.test.ts'
 # All the commands that a quick test may call, beside Node.js.
-basic_tools=(sh bash env cat chmod cp echo false grep head ln ls mkdir mkfifo mv nice rm sed sleep
-  tail timeout touch tr true wc dirname basename readlink)
+basic_tools=(sh bash basename cat chmod cp cut date dirname echo env false grep head ln ls mkdir
+  mkfifo mv nice readlink rm sed sleep sort tail timeout touch tr true wc)
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
@@ -79,9 +79,10 @@ run_quick() {
     if path=$(type -P "$tool"); then ln -s "$path" "$folder/tools/"; fi
   done
   local mocha=(env "PATH=$folder/tools" node_modules/.bin/mocha)
-  local as_nobody=(unshare --user --map-user=65534 --map-group=65534)
-  if [ "$EUID" -eq 0 ] && "${as_nobody[@]}" node -e 'fs.accessSync(".", 2)' 2>/dev/null; then
-    mocha=("${as_nobody[@]}" "${mocha[@]}")
+  # Not nobody, who may have a cache of tsx in /tmp already, which root could not write then.
+  local as_user=(unshare --user --map-user=1 --map-group=1)
+  if [ "$EUID" -eq 0 ] && "${as_user[@]}" node -e 'fs.accessSync(".", 2)' 2>/dev/null; then
+    mocha=("${as_user[@]}" "${mocha[@]}")
   fi
   mocha+=(--ignore "$marked" --ignore "$host_folders" --ignore "$lab_folders")
   beside agent "${mocha[@]}" '{agent,base,proto,xml}/**/*.test.ts'
