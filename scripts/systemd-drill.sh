@@ -10,7 +10,10 @@
 #   --release NAME  the hosts' Debian, 11 to 13, testing, or a code name; 13 unless it is said.
 #               With --installed they install our Node.js where theirs is too old; without it they
 #               use that of this machine.
-#   --older FILE    with --installed: an older package of ours, which is upgraded and comes back
+#   --older FILE    with --installed: an older package of ours, which is upgraded and comes back;
+#               may be repeated. --only-older leaves all other steps out.
+#   --packages DIR  with --installed: the packages of these sources; built there when it is missing,
+#               and kept. They do not follow later changes of the sources.
 #   --base DIR  the hosts' base trees, one for each release; built there when they are missing, and
 #               kept. Without it the tree is built for this run (a minute) and removed.
 #   --form warm httpd runs on both hosts, and the address alone moves.
@@ -21,13 +24,14 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 release=13
-older=
+older=()
 packages=systemd,systemd-sysv,dbus,iproute2,iputils-arping,iputils-ping,apache2,procps,nftables
 
 fail() { printf 'systemd-drill: %s\n' "$*" >&2; exit 2; }
 say() { printf 'systemd-drill: %s\n' "$*"; }
 
 base=
+built=
 installed=no
 main=test/systemd/main.ts
 arguments=()
@@ -36,9 +40,10 @@ while [ $# -gt 0 ]; do
     --base) base=${2:?--base needs a folder}; shift ;;
     --installed) installed=yes ;;
     --release) release=${2:?--release needs a name}; shift ;;
-    --older) older=$(readlink -e "${2:?--older needs a file}") || fail "$2: not there"; shift ;;
+    --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
+    --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/systemd/documents/main.ts ;;
-    --help | -h) sed -n '2,21s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --help | -h) sed -n '2,23s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac
   shift
@@ -116,12 +121,21 @@ mirror() {
     awk '$1 == "Debian" && !seen++ { print $2 }'
 }
 
-tree=${base:-$work/base}/$suite
-if [ "$installed" = yes ]; then tree=$tree-bare; fi
-if [ ! -d "$tree" ]; then
+# make_once FOLDER COMMAND: lets the command fill FOLDER.new, unless the folder is there. Runs that
+# share the folder take turns.
+make_once() {
+  mkdir -p "${1%/*}"
+  (
+    flock 7
+    if [ -d "$1" ]; then exit; fi
+    rm -rf --one-file-system "$1.new"
+    "$2" 7>&-
+    mv "$1.new" "$1"
+  ) 7>"$1.lock"
+}
+
+build_tree() {
   say "building the base tree ($suite) in $tree"
-  mkdir -p "${tree%/*}"
-  rm -rf --one-file-system "$tree.new"
   mapfile -t -O "${#options[@]}" options < <(apt_options)
   from=$(mirror)
   # One that fails leaves /proc, /sys and /dev of this machine mounted in the tree; they go with the
@@ -129,8 +143,11 @@ if [ ! -d "$tree" ]; then
   unshare --mount mmdebstrap --quiet --variant=minbase "${options[@]}" --include="$packages" \
     "$suite" "$tree.new" ${from:+"$from"} >"$work/log" 2>&1 ||
     { tail -n 20 "$work/log" >&2; fail "mmdebstrap failed"; }
-  mv "$tree.new" "$tree"
-fi
+}
+
+tree=${base:-$work/base}/$suite
+if [ "$installed" = yes ]; then tree=$tree-bare; fi
+make_once "$tree" build_tree
 
 # Whether the Node.js of the hosts' Debian is new enough for the package.
 has_node() {
@@ -140,7 +157,7 @@ has_node() {
   [ "${found:-0}" -ge "$least" ]
 }
 
-# Makes packages/lb-cluster_VERSION-1_all.deb of these sources with another version, and other
+# Makes lb-cluster_VERSION-1_all.deb of these sources with another version, and other
 # versions of the protocol: package_as VERSION OLDEST NEWEST.
 package_as() {
   local tree=$work/sources-$1
@@ -155,13 +172,20 @@ package_as() {
     sed -i "s/^\(Version: *\)$version/\1$1/" packaging/rpm/lb-cluster.spec
     sed -i "s/^\(lb-cluster (\)$version-/\1$1-/" packaging/deb/changelog
     sed -i "s/oldest: [0-9]*, newest: [0-9]* }/oldest: $2, newest: $3 }/" agent/wire/packets/seal.ts
-    bash scripts/package.sh --output "$work/packages" --without-node deb
+    bash scripts/package.sh --output "$built.new" --without-node deb
   )
   rm -rf "$tree"
 }
 
-# Makes released/nodejs_VERSION_amd64.deb, for hosts whose own Node.js is too old. People could
-# install the older package there only beside a Node.js of somebody else, at /usr/bin/node.
+# This release, the next minor one, and one that gives up the protocols of this one.
+build_packages() {
+  bash scripts/package.sh --output "$built.new" --without-node deb
+  package_as "$next" "$oldest" "$((newest + 1))"
+  package_as "$((${version%%.*} + 1)).0.0" "$((newest + 1))" "$((newest + 1))"
+}
+
+# Makes nodejs_VERSION_amd64.deb in a folder, for hosts whose own Node.js is too old. People
+# could install the earliest package there only beside a Node.js of somebody else, at /usr/bin/node.
 package_foreign_node() {
   local tree=$work/nodejs ours
   ours=$(ls "$work"/packages/lb-cluster-node_*.deb)
@@ -173,7 +197,7 @@ package_foreign_node() {
     'Architecture: amd64' 'Maintainer: nobody <nobody@localhost>' \
     'Description: Node.js of somebody else' \
     >"$tree/DEBIAN/control"
-  dpkg-deb --root-owner-group -Znone --build "$tree" "$work/packages/released/" >/dev/null
+  dpkg-deb --root-owner-group -Znone --build "$tree" "$1/" >/dev/null
   rm -rf "$tree" "$tree.ours"
 }
 
@@ -187,16 +211,16 @@ if [ "$installed" = yes ]; then
   export SOURCE_DATE_EPOCH
   read -r oldest newest < <(sed -n 's/.*oldest: \([0-9]*\), newest: \([0-9]*\) }.*/\1 \2/p' \
     agent/wire/packets/seal.ts)
-  bash scripts/package.sh --output "$work/packages" --without-node deb
+  built=${built:-$work/built}
+  make_once "$built" build_packages
+  cp -a "$built" "$work/packages"
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
-  if [ -n "$older" ]; then
-    mkdir "$work/packages/released"
-    cp "$older" "$work/packages/released/"
-    if ! has_node; then package_foreign_node; fi
-  fi
-  package_as "$next" "$oldest" "$((newest + 1))"
-  # Gives up what this release speaks.
-  package_as "$((${version%%.*} + 1)).0.0" "$((newest + 1))" "$((newest + 1))"
+  # Older packages may have the same name, so each has a folder: released/1, released/2.
+  for place in "${!older[@]}"; do
+    folder=$work/packages/released/$((place + 1))
+    install -D -m 644 -t "$folder" "${older[place]}"
+    if ! has_node; then package_foreign_node "$folder"; fi
+  done
   arguments+=(--packages "$work/packages")
 else
   # What the package installs, laid over the base as a layer of its own.

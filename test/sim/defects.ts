@@ -191,8 +191,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a DC does not send its configuration to the node that it meets",
     file: "agent/ring/meet.ts",
-    right: ": isDc ? shareCib(next, now) : nothing(next))",
-    wrong: ": isDc ? nothing(next) : nothing(next))",
+    right: "? shareCib(next, now)",
+    wrong: "? withoutEffects(next)",
     by: "partition",
   },
   {

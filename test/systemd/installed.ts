@@ -49,17 +49,14 @@ const VERSIONS =
 
 /**
  * All steps for the packages of a folder, which the machines see as /packages: this release, the
- * next minor one, and one of another protocol. An older package in the folder `released` is
- * upgraded to the next one, and comes back. `hasPython`: they can be set up by Ansible, and have a
- * fence agent.
+ * next minor one, and one of another protocol. `hasPython`: they can be set up by Ansible, and have
+ * a fence agent.
  */
 export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
   const [present, next, foreign] = packagesIn(folder, "/packages");
   if (present === undefined || next === undefined || foreign === undefined) {
     throw new Error(`${folder}: three packages expected`);
   }
-  const older = join(folder, "released");
-  const released = existsSync(older) ? packagesIn(older, "/packages/released") : [];
   return [
     {
       name: "install",
@@ -97,7 +94,7 @@ export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
     },
     { name: "remove", promise: "a removal is a planned leave; files stay", run: remove },
     { name: "purge", promise: "nothing is left of the package", run: purge },
-    ...released.flatMap((file) => fromReleased(file, next)),
+    ...stepsFromReleased(folder),
     ...(hasPython ? byAnsible(folder) : []),
     {
       name: "provision",
@@ -105,6 +102,20 @@ export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
       run: (pair) => provisionBoth(pair),
     },
   ];
+}
+
+/** Each older package in a folder below `released` is upgraded to the next one, and comes back. */
+export function stepsFromReleased(folder: string): readonly Step[] {
+  const [, next] = packagesIn(folder, "/packages");
+  const older = join(folder, "released");
+  if (next === undefined || !existsSync(older)) return [];
+  return readdirSync(older)
+    .toSorted()
+    .flatMap((name) =>
+      packagesIn(join(older, name), `/packages/released/${name}`).flatMap((file) =>
+        fromReleased(`released-${name}-`, file, next),
+      ),
+    );
 }
 
 function packagesIn(folder: string, seenAs: string): readonly PackageFile[] {
@@ -138,18 +149,18 @@ function upgrade(prefix: string, from: PackageFile, to: PackageFile): readonly S
 }
 
 /** A pair that was made with an older package, upgraded and brought back. */
-function fromReleased(file: PackageFile, next: PackageFile): readonly Step[] {
+function fromReleased(prefix: string, file: PackageFile, next: PackageFile): readonly Step[] {
   return [
     {
-      name: "released-pair",
+      name: `${prefix}pair`,
       promise: `${file.release} as it was released: a pair by the guide`,
       run: async (pair) => {
         await Promise.all(pair.machines.map((machine) => install({ pair, machine }, file)));
         return found(pair);
       },
     },
-    ...upgrade("released-", file, next),
-    { name: "released-purge", promise: "nothing is left of the package", run: purge },
+    ...upgrade(prefix, file, next),
+    { name: `${prefix}purge`, promise: "nothing is left of the package", run: purge },
   ];
 }
 

@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import { killAllStarted } from "../lab/run-command.ts";
 import { CASES, type Case } from "./cases/all-cases.ts";
-import { stepsWith } from "./installed.ts";
+import { stepsFromReleased, stepsWith } from "./installed.ts";
 import { LINK } from "./machine.ts";
 import { HEAD, type Outcome, renderOutcome } from "./outcome.ts";
 import { type Form, foundCluster, type Pair, show, untilAtRest, untilReady } from "./pair.ts";
@@ -26,6 +26,8 @@ interface Options {
   readonly packages: string;
   /** Whether they can also be set up by Ansible. */
   readonly playbook: boolean;
+  /** Only the upgrades from older packages. */
+  readonly isOnlyOlder: boolean;
   readonly form: Form;
   readonly work: string;
   readonly group: string;
@@ -44,6 +46,7 @@ function readOptions(): Options {
       ...ROOM_OPTIONS,
       packages: { type: "string", default: "" },
       playbook: { type: "boolean", default: false },
+      "only-older": { type: "boolean", default: false },
       form: { type: "string", default: "ordered" },
       runs: { type: "string" },
       verbose: { type: "boolean", default: false },
@@ -62,7 +65,8 @@ function readOptions(): Options {
   if (runs !== null && !(Number.isInteger(runs) && runs > 0)) {
     throw new Error(`--runs "${values.runs}": expected a whole number from 1`);
   }
-  return { base, programs, packages, playbook, form, work, group, cases, runs, isVerbose };
+  const room = { base, programs, packages, work, group };
+  return { ...room, playbook, isOnlyOlder: values["only-older"], form, cases, runs, isVerbose };
 }
 
 async function main(): Promise<void> {
@@ -98,8 +102,9 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
 
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
-  const { packages, playbook, isVerbose } = options;
-  const steps = stepsWith(packages, playbook);
+  const { packages, playbook, isOnlyOlder, isVerbose } = options;
+  const steps = isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, playbook);
+  if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;
   for (const { name, promise, run } of steps) {
