@@ -7,6 +7,9 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { parseCib } from "../../agent/core/configuration/index.ts";
 import { readClusterFiles } from "../../agent/shell/cluster-files/index.ts";
 import { openDisk } from "../../agent/shell/disk/index.ts";
+import { decodeEvent } from "../../agent/wire/index.ts";
+import { readCibDocument } from "../../ctl/cib-xml/read/read-cib-document.ts";
+import { writeCib } from "../../ctl/cib-xml/write/write-cib.ts";
 import { flatten, readCommandTree } from "../../packaging/generate/command-tree.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../resource-agents/index.ts";
 
@@ -62,8 +65,8 @@ for (const release of RELEASES) {
     for (const node of NODES) {
       test(`the files of ${node} are taken as they are`, () => {
         const etc = join(folder, node, "etc/lb-cluster");
-        const address = node === "ip1" ? "192.168.33.18" : "192.168.33.19";
-        const read = readClusterFiles(etc, { hostName: node, addresses: [address] });
+        const addresses = [33, 34].map((net) => `192.168.${net}.${node === "ip1" ? 18 : 19}`);
+        const read = readClusterFiles(etc, { hostName: node, addresses });
         assert.equal(read.kind, "files", JSON.stringify(read));
         assert.equal(read.kind === "files" ? read.files.localNode : "", node);
       });
@@ -81,6 +84,19 @@ for (const release of RELEASES) {
         assert.deepEqual(lost(exported, parsed.kind === "cib" ? parsed.cib : null), []);
       });
     }
+
+    test("its exported XML is imported to the configuration that it was made of", () => {
+      const imported = readCibDocument(
+        readFileSync(join(KEPT, release, "configuration.xml"), "utf8"),
+      );
+      const parsed = parseCib(readJson(`${release}/configuration.json`));
+      assert.ok(imported.kind === "cib" && parsed.kind === "cib");
+      const written = writeCib(parsed.cib);
+      assert.ok(written.kind === "text");
+      const expected = readCibDocument(written.text);
+      assert.ok(expected.kind === "cib");
+      assert.deepEqual(imported.input.cib, expected.input.cib);
+    });
 
     const surface = readJson(`${release}/surface.json`);
     if (!isSurface(surface)) throw new Error(`${release}: no commands and agents in surface.json`);
@@ -115,3 +131,17 @@ for (const release of RELEASES) {
     });
   });
 }
+
+suite("journals of earlier releases", () => {
+  test("every event is read whole", () => {
+    const lines = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
+      .filter((name) => name.endsWith(".jsonl"))
+      .flatMap((name) => readFileSync(join(KEPT, name), "utf8").split("\n"))
+      .filter((line) => line !== "");
+    assert.ok(lines.length > 0);
+    assert.deepEqual(
+      lines.flatMap((line) => lost(JSON.parse(line), decodeEvent(line), line)),
+      [],
+    );
+  });
+});
