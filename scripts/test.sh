@@ -31,9 +31,13 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 passed=0 failed=0
 
+# Material from outside of the project; it stands without it.
 if [ -z "${LB_SHARED:-}" ] && [ -d ../shared ]; then
   LB_SHARED=$(readlink -f ../shared)
   export LB_SHARED
+fi
+if [ -z "${LB_SHARED:-}" ]; then
+  echo "test: left out: the documents of the scheduler corpus, which LB_SHARED would name"
 fi
 
 # part NAME COMMAND...: begins a run of mocha. Each has a session of its own: Linux shares the
@@ -81,7 +85,8 @@ run_quick() {
   local mocha=(env "PATH=$folder/tools" node_modules/.bin/mocha)
   # Not nobody, who may have a cache of tsx in /tmp already, which root could not write then.
   local as_user=(unshare --user --map-user=1 --map-group=1)
-  if [ "$EUID" -eq 0 ] && "${as_user[@]}" node -e 'fs.accessSync(".", 2)' 2>/dev/null; then
+  local has_access='fs.accessSync(".", fs.constants.W_OK); fs.readdirSync(process.env.LB_SHARED || ".")'
+  if [ "$EUID" -eq 0 ] && "${as_user[@]}" node -e "$has_access" 2>/dev/null; then
     mocha=("${as_user[@]}" "${mocha[@]}")
   fi
   mocha+=(--ignore "$marked" --ignore "$host_folders" --ignore "$lab_folders")

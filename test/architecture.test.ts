@@ -16,17 +16,8 @@ import {
   checkModulesAreClosed,
   checkNoCircles,
 } from "./architecture/import-table.ts";
-import { type Finding, readSources } from "./architecture/source.ts";
+import { readSources } from "./architecture/source.ts";
 import { checkStateParts } from "./architecture/state-parts.ts";
-
-interface Exception {
-  readonly rule: string;
-  readonly path: string;
-  readonly reason: string;
-}
-
-/** Files that break a rule for a reason. The list may only shrink; an idle entry is reported. */
-const EXCEPTIONS: readonly Exception[] = [];
 
 const RULES = [
   { sentence: "a folder imports only what the import table allows", check: checkImportTable },
@@ -53,25 +44,11 @@ suite("architecture", () => {
     "test",
     "xml",
   ]);
-  const found: Finding[] = [];
 
   for (const { sentence, check } of RULES) {
     test(sentence, () => {
-      const findings = check(files);
-      found.push(...findings);
-      const lines = findings
-        .filter((finding) => !EXCEPTIONS.some((exception) => covers(exception, finding)))
-        .map(({ path, line, message }) => `${path}:${line}: ${message}`);
+      const lines = check(files).map(({ path, line, message }) => `${path}:${line}: ${message}`);
       if (lines.length > 0) assert.fail(`${lines.length} found:\n${lines.join("\n")}`);
     });
   }
-
-  test("every exception is still needed", () => {
-    const unused = EXCEPTIONS.filter((exception) => !found.some((each) => covers(exception, each)));
-    assert.deepEqual(unused, []);
-  });
 });
-
-function covers(exception: Exception, finding: Finding): boolean {
-  return exception.rule === finding.rule && exception.path === finding.path;
-}

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { suite, test } from "mocha";
+import { renderDoctorPage } from "../packaging/generate/doctor-page.ts";
 import { renderExitCodesPage } from "../packaging/generate/exit-codes-page.ts";
 import { renderProtoFiles } from "../packaging/generate/message-fields.ts";
 import { renderPcsPage } from "../packaging/generate/pcs-page.ts";
@@ -21,6 +22,7 @@ suite("generated pages", () => {
     ["docs/properties.md", renderPropertyList()],
     ["docs/options.md", renderOptionsPage()],
     ["docs/codes.md", renderCodesPage()],
+    ["docs/doctor.md", renderDoctorPage(readFileSync("docs/doctor.md", "utf8"))],
     ["docs/exit-codes.md", renderExitCodesPage()],
     ["docs/findings.md", renderFindingsPage()],
     ["docs/json.md", renderJsonPage()],

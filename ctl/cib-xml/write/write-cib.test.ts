@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { suite, test } from "mocha";
 import { type Cib, emptyCib } from "../../../agent/core/model/index.ts";
 import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
@@ -135,12 +135,15 @@ for (const value of ["a\u0001b", "a\ud83d", "\ude00b", "\uffff"]) {
   });
 }
 
-// Documents of others, when there is a folder with them.
+// Those of this repository always; the corpus too where LB_SHARED names a folder that has it.
 const shared = process.env["LB_SHARED"];
-if (shared !== undefined) {
-  const folder = join(shared, "scheduler-corpus");
-  suite("documents of Pacemaker: import, export and import give the same", () => {
-    for (const file of readdirSync(folder).filter((name) => name.endsWith(".xml"))) {
+const corpus = shared === undefined ? [] : [join(shared, "scheduler-corpus")];
+for (const folder of ["test/old-clusters", ...corpus]) {
+  suite(`documents of Pacemaker in ${basename(folder)}: import, export and import agree`, () => {
+    const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
+    const documents = files.filter((name) => name.endsWith(".xml"));
+    assert.ok(documents.length > 0, `${folder}: no documents`);
+    for (const file of documents) {
       test(file, () => {
         const cib = read(readFileSync(join(folder, file), "utf8"));
         assert.deepEqual(read(write(cib)), cib);
