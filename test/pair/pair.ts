@@ -10,6 +10,7 @@ import {
   type RunResult,
   VIRTUAL_IP,
 } from "../lab/index.ts";
+import { watchForStatus } from "./watch-status.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
 /** Most questions start `lbctl`: a long wait asks less often, to spare the processor. */
@@ -161,7 +162,10 @@ export function untilStatus(
   holds: (status: ClusterStatus) => boolean,
   limitMs = PATIENCE_MS,
 ): Promise<ClusterStatus> {
+  let wasAsked = false;
   const probe = async () => {
+    if (wasAsked) await watchForStatus(host, holds);
+    wasAsked = true;
     const { value, why } = await readStatus(host);
     if (value === undefined) return { why };
     return holds(value) ? { value, why: "" } : { why: describe(value) };
