@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
+#   sim                   100 simulated hours
+#   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
+#                         released packages where ../shared/released has them
+#   vagrant               two emulated machines
+# Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
+set -uo pipefail
+cd "$(dirname "$(readlink -f "$0")")/.."
+shopt -s nullglob
+all=(sim debian-11 debian-12 vagrant)
+if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
+for name in "$@"; do
+  if [[ " ${all[*]} " != *" $name "* ]]; then
+    printf 'test-long: part "%s": expected one of %s\n' "$name" "${all[*]}" >&2
+    exit 2
+  fi
+done
+
+older=()
+for file in ../shared/released/{,*/}lb-cluster_*_all.deb; do older+=(--older "$file"); done
+
+results=() failed=0
+for name in "$@"; do
+  case $name in
+    sim) words=(sim -- --hours 100) ;;
+    debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
+    vagrant) words=(test:vagrant) ;;
+  esac
+  printf '\n== %s\n' "$name"
+  SECONDS=0 result=passed
+  npm --silent run "${words[@]}" || result=FAILED failed=$((failed + 1))
+  results+=("$(printf '%-6s %5d s  %s' "$result" "$SECONDS" "$name")")
+done
+printf '%s\n' "" "${results[@]}" "$(($# - failed)) passed, $failed failed"
+[ "$failed" -eq 0 ]
