@@ -167,7 +167,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "an address is put back that the lost peer may have",
-    file: "agent/takeover/may-repair.ts",
+    file: "agent/queries/addresses-elsewhere.ts",
     right: "return hasPeer(state) || hasLeft;",
     wrong: "return hasPeer(state) || !hasLeft;",
     by: "service-loss",
@@ -175,7 +175,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "an address whose monitor failed counts as here",
-    file: "agent/takeover/addresses-elsewhere.ts",
+    file: "agent/queries/addresses-elsewhere.ts",
     right: "(entry) => !hasFailed(entry) && !isBeingProbed(entry)",
     wrong: "(entry) => !isBeingProbed(entry)",
     by: "host-pause",
@@ -338,7 +338,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a gateway gives a right without an end",
-    file: "agent/takeover/takeover-part.ts",
+    file: "agent/state/takeover-part.ts",
     right: 'const keepsRecords = witness.model !== "gateway";',
     wrong: "const keepsRecords = true;",
     in: "gateway",
