@@ -1,4 +1,4 @@
-/** Waiting for a status without starting `lbctl` again and again, which takes much of a processor. */
+/** Waiting for a status without starting `lbctl` again and again, which is costly. */
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { connectAgent } from "../../ctl/agent-client/connect.ts";
 import { findAgent } from "../../ctl/agent-client/find-agent.ts";
