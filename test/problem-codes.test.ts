@@ -12,6 +12,8 @@ function sourceFiles(folder: string): readonly string[] {
 test("every code of refused input is explained, and no other", () => {
   const used = ["agent", "base", "ctl"]
     .flatMap(sourceFiles)
+    // The status refuses nothing: its codes are those of findings.
+    .filter((file) => !file.startsWith("agent/core/agent/status/"))
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/\bcode: "([a-z]+(?:-[a-z]+)+)"/g)])
     .map((match) => match[1]);
   assert.deepEqual([...new Set(used)].sort(), Object.keys(PROBLEM_CODES).sort());
