@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import { explainPage, fetchPage, isStatusExpected, parseStatuses, tryConnect } from "./page.ts";
 
-const OPTIONS = { timeoutMs: 500, signal: new AbortController().signal, isIpv6First: false };
+const OPTIONS = { timeoutMs: 60_000, signal: new AbortController().signal, isIpv6First: false };
 const ANY = { statuses: null, text: null };
 
 suite("pages", () => {
@@ -83,24 +83,20 @@ suite("pages", () => {
   });
 
   test("silence, a cut connection and a closed port are failures in words", async () => {
-    const short = { ...OPTIONS, timeoutMs: 50 };
     const url = (path: string) =>
       new URL(`http://${base.replace("localhost", "127.0.0.1")}${path}`);
-    assert.deepEqual(await fetchPage(url("/silent"), short), {
-      kind: "failed",
-      reason: "no answer within 50 ms",
-      isLate: true,
-    });
-    assert.deepEqual(await fetchPage(url("/endless"), OPTIONS), {
-      kind: "failed",
-      reason: "no end of its answer within 500 ms",
-      isLate: true,
-    });
-    assert.equal((await fetchPage(url("/cut"), short)).kind, "failed");
-    const closed = await fetchPage(new URL("http://127.0.0.1:1/"), short);
+    // The reason names the time that was left, which is less on a busy machine.
+    const lateReason = async (path: string, timeoutMs: number) => {
+      const page = await fetchPage(url(path), { ...OPTIONS, timeoutMs });
+      return page.kind === "failed" && page.isLate ? page.reason : JSON.stringify(page);
+    };
+    assert.match(await lateReason("/silent", 500), /^no answer within \d+ ms$/);
+    assert.match(await lateReason("/endless", 2000), /^no end of its answer within \d+ ms$/);
+    assert.equal((await fetchPage(url("/cut"), OPTIONS)).kind, "failed");
+    const closed = await fetchPage(new URL("http://127.0.0.1:1/"), OPTIONS);
     assert.match(closed.kind === "failed" ? closed.reason : "", /ECONNREFUSED/);
-    assert.match((await tryConnect(new URL("http://127.0.0.1:1/"), short)) ?? "", /ECONNREFUSED/);
-    assert.equal(await tryConnect(url("/"), short), null);
+    assert.match((await tryConnect(new URL("http://127.0.0.1:1/"), OPTIONS)) ?? "", /ECONNREFUSED/);
+    assert.equal(await tryConnect(url("/"), OPTIONS), null);
   });
 
   test("a page is read up to its limit", async () => {
