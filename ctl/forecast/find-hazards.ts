@@ -4,7 +4,6 @@ import type { Disruption, Impact } from "./judge-impact.ts";
 
 const HAZARDS_MAX = 3;
 
-/** The disruptions that move a resource to another node. */
 export function listMoves({ disruptions }: Impact): readonly Disruption[] {
   return disruptions.filter(
     ({ what, to }) => to !== null && (what === "move" || what === "migrate"),

@@ -61,7 +61,6 @@ export function forecastingAgent(agent: AgentClient, audience: Audience): AgentC
   };
 }
 
-/** Changes, and the options that a command has given for them. */
 interface Request {
   readonly changes: readonly Change[];
   readonly how: ApplyOptions;
@@ -244,7 +243,7 @@ async function forecastChanges(
   const nodes = input.nodes.map(({ name }) => name);
   // Of the second answer only the configuration counts: what has happened since is not an effect.
   const { cib } = present;
-  return judgeImpact({ ...input, cib }, input, intentOfChanges(changes, { cib, nodes }));
+  return judgeImpact({ ...input, cib }, input, intentOfChanges(changes, cib, nodes));
 }
 
 async function forecastCommand(agent: AgentClient, command: Command): Promise<Impact | null> {

@@ -33,17 +33,14 @@ const NOTHING: Intent = {
 /** The intent of changes; `cib` is the configuration before them, `nodes` are all nodes. */
 export function intentOfChanges(
   changes: readonly Change[],
-  { cib, nodes }: { readonly cib: Cib; readonly nodes: readonly NodeName[] },
+  cib: Cib,
+  nodes: readonly NodeName[],
 ): Intent {
   const intent = changes.map((change) => intentOf(change, cib)).reduce(join, NOTHING);
   return { ...intent, stopsAll: intent.stopsAll || nodes.every((node) => intent.leaves.has(node)) };
 }
 
-/** The intent of a command that is given on the node `local`. */
-export function intentOfCommand(
-  command: Command,
-  { cib, local }: { readonly cib: Cib; readonly local: NodeName },
-): Intent {
+export function intentOfCommand(command: Command, cib: Cib, local: NodeName): Intent {
   switch (command.kind) {
     case "restartResource":
       return { ...NOTHING, restarts: primitivesNamed(cib, [command.resource]) };

@@ -32,7 +32,7 @@ export interface Impact {
 
 /** The effects of a command that is given on the node `local`. */
 export function judgeCommand(input: SchedulerInput, command: Command, local: NodeName): Impact {
-  const intent = intentOfCommand(command, { cib: input.cib, local });
+  const intent = intentOfCommand(command, input.cib, local);
   return judgeImpact(input, supposeCommand(input, command, local), intent);
 }
 

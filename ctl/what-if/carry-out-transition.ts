@@ -29,7 +29,6 @@ import {
 import { OCF_STATUS } from "../../base/index.ts";
 import { takeNodeDown } from "./change-input.ts";
 import { type Fault, isMeant } from "./fault.ts";
-import { HistoryIndex } from "./history-books.ts";
 
 /** The outcome of one action. `skipped`: its turn never came. */
 export interface Happening {
@@ -57,6 +56,15 @@ export interface CarriedOut {
   readonly happenings: readonly Happening[];
   /** Faults that occurred. */
   readonly faults: ReadonlySet<Fault>;
+}
+
+/** The entries of one node's history. */
+interface Book {
+  /** In the order of the history. */
+  readonly entries: Map<ResourceId, ResourceHistory>;
+  /** The same entries by the resource's configured id: a clone may have several. */
+  readonly byResource: Map<ResourceId, readonly ResourceHistory[]>;
+  lastCallId: number;
 }
 
 /** Carries out the transition. A failure ends it: actions that have not begun are skipped. */
@@ -100,7 +108,6 @@ function isReady({ after }: Action, done: ReadonlySet<number>): boolean {
   return after.every((id) => done.has(id));
 }
 
-/** One action carried out. */
 interface Performed {
   readonly world: SchedulerInput;
   readonly happening: Happening;
@@ -109,7 +116,6 @@ interface Performed {
   readonly isAsPlanned: boolean;
 }
 
-/** The assumptions, and the call id of the next operation. */
 interface Turn extends Course {
   readonly callId: number;
 }
@@ -141,7 +147,7 @@ function perform(world: SchedulerInput, action: Action, turn: Turn): Performed {
   };
   switch (task.kind) {
     case "operation":
-      return performOperation(world, { action, order: task.order }, turn);
+      return performOperation(world, action, task.order, turn);
     case "cancel":
       return changed(task.resource, (history, id) => forgetOperation(history, id, task));
     case "clearFailcount":
@@ -178,7 +184,8 @@ function noteUnfenced(world: SchedulerInput, node: NodeName): SchedulerInput {
 
 function performOperation(
   world: SchedulerInput,
-  { action, order }: { readonly action: Action; readonly order: OperationRequest },
+  action: Action,
+  order: OperationRequest,
   { faults = [], found, callId }: Turn,
 ): Performed {
   const { node } = action;
@@ -309,4 +316,77 @@ export function changeHistory(
   const all = isKnown ? input.histories : [...input.histories, emptyHistory(node)];
   const histories = all.map((history) => (history.node === node ? change(history) : history));
   return { ...input, histories };
+}
+
+/**
+ * The scheduler's input, indexed for many changes in a row. An action sees only the history entries
+ * of its own resource, so that its cost does not grow with the number of resources.
+ */
+export class HistoryIndex {
+  /** The input without the history entries, which are in the books. */
+  #rest: SchedulerInput;
+  readonly #books = new Map<NodeName, Book>();
+
+  constructor(input: SchedulerInput) {
+    this.#rest = input;
+    for (const { node, resources } of input.histories) {
+      const book = this.#bookOf(node);
+      for (const entry of resources) {
+        const id = withoutNumber(entry.resource);
+        book.byResource.set(id, [...(book.byResource.get(id) ?? []), entry]);
+        enter(book, entry);
+      }
+    }
+  }
+
+  /** The input with only the entries of this resource and its instances. */
+  about(resource: ResourceId): SchedulerInput {
+    return this.#with(({ byResource }) => byResource.get(withoutNumber(resource)) ?? []);
+  }
+
+  /** Stores a changed result of `about`. */
+  keep(resource: ResourceId, changed: SchedulerInput): void {
+    const id = withoutNumber(resource);
+    this.#rest = changed;
+    for (const { node, resources } of changed.histories) {
+      const book = this.#bookOf(node);
+      for (const { resource: former } of book.byResource.get(id) ?? []) {
+        if (resources.every((entry) => entry.resource !== former)) book.entries.delete(former);
+      }
+      book.byResource.set(id, resources);
+      for (const entry of resources) enter(book, entry);
+    }
+  }
+
+  /** The call id of the next operation on a node. */
+  nextCallId(node: NodeName): number {
+    return this.#bookOf(node).lastCallId + 1;
+  }
+
+  /** The input with all entries. */
+  whole(): SchedulerInput {
+    return this.#with(({ entries }) => [...entries.values()]);
+  }
+
+  #with(entriesOf: (book: Book) => readonly ResourceHistory[]): SchedulerInput {
+    const histories = this.#rest.histories.map((history) => {
+      return { ...history, resources: entriesOf(this.#bookOf(history.node)) };
+    });
+    return { ...this.#rest, histories };
+  }
+
+  #bookOf(node: NodeName): Book {
+    const book = this.#books.get(node) ?? {
+      entries: new Map(),
+      byResource: new Map(),
+      lastCallId: 0,
+    };
+    this.#books.set(node, book);
+    return book;
+  }
+}
+
+function enter(book: Book, entry: ResourceHistory): void {
+  book.entries.set(entry.resource, entry);
+  book.lastCallId = Math.max(book.lastCallId, ...entry.records.map(({ callId }) => callId));
 }

@@ -28,7 +28,6 @@ export function describeDecisions(
   });
 }
 
-/** Ids of the primitives of all clones. */
 export function clonedIds(cib: SchedulerInput["cib"]): ReadonlySet<ResourceId> {
   const clones = cib.resources.filter(({ kind }) => kind === "clone");
   return new Set(clones.flatMap((clone) => primitivesOf(clone).map(({ id }) => id)));

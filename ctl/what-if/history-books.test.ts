@@ -3,8 +3,7 @@ import { suite, test } from "mocha";
 import { forgetResource } from "../../agent/core/history/index.ts";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
 import { smallInput } from "../../test/scheduler/small-input.ts";
-import { changeHistory } from "./carry-out-transition.ts";
-import { HistoryIndex } from "./history-books.ts";
+import { changeHistory, HistoryIndex } from "./carry-out-transition.ts";
 
 const INPUT = smallInput({
   history: {

@@ -18,11 +18,11 @@ export type {
   Remedy,
 } from "./explain/explanation.ts";
 export { findKeepers, type Keepers } from "./explain/why-kept.ts";
-export { explainUnused } from "./explain-unused.ts";
 export { type Fault, parseFault } from "./fault.ts";
 export { type Picture, type PicturedResource, pictureBefore } from "./picture.ts";
 export { type Effect, type PlannedEffects, planEffects, simulateChange } from "./plan-effects.ts";
 export {
+  explainUnused,
   runSteps,
   type SimulatedStep,
   type Simulation,

@@ -1,9 +1,23 @@
 /** Plans, carries out the plan, and plans again from the resulting state. */
-import type { SchedulerInput, Transition } from "../../agent/core/model/index.ts";
+
+import { recordResult } from "../../agent/core/history/index.ts";
+import {
+  listPrimitives,
+  type OnFail,
+  type OperationRecord,
+  type ResourceId,
+  type SchedulerInput,
+  type Transition,
+  withoutNumber,
+} from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
-import { type Course, carryOutTransition, type Happening } from "./carry-out-transition.ts";
-import type { Fault } from "./fault.ts";
-import { injectFaults } from "./inject-fault.ts";
+import {
+  type Course,
+  carryOutTransition,
+  changeHistory,
+  type Happening,
+} from "./carry-out-transition.ts";
+import { type Fault, isMeant, renderFault } from "./fault.ts";
 
 /** More steps than a cluster of two nodes needs to become stable, whatever happens to it. */
 export const STEPS_MAX = 20;
@@ -31,6 +45,11 @@ export interface Simulation {
 export interface SimulationOptions extends Course {
   /** Most plans to make; there is always at least one. */
   readonly stepsMax: number;
+}
+
+export interface Injected {
+  readonly input: SchedulerInput;
+  readonly faults: ReadonlySet<Fault>;
 }
 
 /**
@@ -61,7 +80,83 @@ export function runSteps(given: SchedulerInput, options: SimulationOptions): Sim
   };
 }
 
-/** True when a transition does anything. */
 export function hasWork({ actions }: Transition): boolean {
   return actions.some(({ task }) => task.kind !== "point");
+}
+
+/** Applies each fault whose recurring operation is running according to the histories. */
+function injectFaults(input: SchedulerInput, faults: readonly Fault[]): Injected {
+  const injected = new Set<Fault>();
+  let world = input;
+  for (const fault of faults) {
+    const failed = injectFault(world, fault);
+    if (failed === null) continue;
+    world = failed;
+    injected.add(fault);
+  }
+  return { input: world, faults: injected };
+}
+
+function injectFault(input: SchedulerInput, fault: Fault): SchedulerInput | null {
+  if (fault.intervalMs === 0) return null;
+  const { node } = fault;
+  const found = input.histories
+    .filter((history) => history.node === node)
+    .flatMap(({ resources }) => resources)
+    .flatMap(({ resource, records }) => records.map((running) => ({ resource, running })))
+    .find(({ resource, running }) => isMeant(fault, { ...running, resource, node }));
+  if (found === undefined) return null;
+  const { resource, running } = found;
+  const now = input.now + 1;
+  // The values that Pacemaker wrote for the former result do not hold for this one.
+  const { pacemaker, ...own } = running;
+  const failed: OperationRecord = {
+    ...own,
+    outcome: { kind: "exited", status: fault.status },
+    expectedStatus: running.expectedStatus ?? 0,
+    digest: pacemaker === undefined ? own.digest : "",
+    changedAt: now,
+    changedAtWallMs: input.wallNowMs ?? 0,
+  };
+  const options = { isStartFailureFatal: true, onFail: readOnFail(input, { ...fault, resource }) };
+  return {
+    ...changeHistory(input, node, (history) => recordResult(history, resource, failed, options)),
+    now,
+  };
+}
+
+/** The operation's own `on-fail`; only `ignore` makes a difference to the count of failures. */
+function readOnFail(
+  { cib }: SchedulerInput,
+  about: { readonly resource: ResourceId; readonly operation: string; readonly intervalMs: number },
+): OnFail {
+  const definition = listPrimitives(cib)
+    .find(({ id }) => id === withoutNumber(about.resource))
+    ?.operations.find(
+      ({ name, intervalMs }) => name === about.operation && intervalMs === about.intervalMs,
+    );
+  const text = definition?.options["on-fail"] ?? cib.operationDefaults["on-fail"];
+  return text === "ignore" ? "ignore" : "restart";
+}
+
+/** One line for each failure whose operation was never run. */
+export function explainUnused({ unused, steps, next }: Simulation): readonly string[] {
+  const all = [...steps.map(({ transition }) => transition), next];
+  return unused.map((fault) => {
+    const nodes = all.flatMap(({ states }) =>
+      states
+        .filter(({ resource }) => withoutNumber(resource) === withoutNumber(fault.resource))
+        .flatMap(({ activeOn }) => activeOn),
+    );
+    return `--fail ${renderFault(fault)}: did not happen: ${whyNot(fault, new Set(nodes))}`;
+  });
+}
+
+function whyNot(
+  { resource, operation, intervalMs, node }: Fault,
+  nodes: ReadonlySet<string>,
+): string {
+  const where = nodes.size === 0 ? "nowhere" : `on ${[...nodes].join(" and ")}`;
+  if (intervalMs > 0 && !nodes.has(node)) return `${resource} runs ${where}, not on ${node}`;
+  return `no ${operation} of ${resource} was run on ${node}`;
 }

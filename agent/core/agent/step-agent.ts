@@ -32,16 +32,16 @@ import { planDeadline, settlePlan } from "./plan/settle-plan.ts";
 import { countVotes } from "./queries/ring-members.ts";
 import { selfFencingDeadline } from "./queries/self-fencing.ts";
 import { settleChannel } from "./ring/channel-packets.ts";
+import { settleFacts } from "./ring/heartbeat-view.ts";
 import { greet, meetingDeadline, settleMeeting } from "./ring/meet.ts";
-import { settleFacts } from "./ring/own-facts.ts";
 import { settlePauses } from "./ring/pauses.ts";
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { ownLinkDeadline, settleOwnLink } from "./takeover/own-link.ts";
 import { settleQuorum } from "./takeover/settle-quorum.ts";
 import { settleArbitration } from "./takeover/weigh-evidence.ts";
 import { settleWithheld } from "./takeover/withheld.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
+import { ownLinkDeadline, settleOwnLink } from "./takeover/yield-to-peer.ts";
 import { inTurn } from "./updates/effects.ts";
 
 type Pass = (state: AgentState, now: Instant) => AgentStep;

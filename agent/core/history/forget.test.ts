@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { EXAMPLE_RECORD } from "../../../test/agent/example-record.ts";
+import { countFailures } from "../../../test/count-failures.ts";
 import {
   emptyHistory,
   INFINITY_SCORE,
   type NodeHistory,
   type OperationRecord,
 } from "../model/index.ts";
-import { clearFailures, countFailures, forgetOperation, forgetResource } from "./index.ts";
+import { clearFailures, forgetOperation, forgetResource } from "./index.ts";
 
 function record(operation: string, intervalMs: number, result: readonly [number, number]) {
   const [callId, status] = result;

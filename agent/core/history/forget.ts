@@ -1,10 +1,4 @@
-import {
-  INFINITY_SCORE,
-  type NodeHistory,
-  type OperationRecord,
-  type ResourceHistory,
-  type ResourceId,
-} from "../model/index.ts";
+import type { NodeHistory, OperationRecord, ResourceHistory, ResourceId } from "../model/index.ts";
 import { isFailure } from "./judge.ts";
 import { giveUpLeftActive, releaseLocks } from "./locks.ts";
 
@@ -47,14 +41,6 @@ export function applyForgettingAway(
   if (what !== "refresh" && what !== "cleanup") return history;
   const unlocked = what === "refresh" ? ids.reduce(releaseLocks, history) : history;
   return isNamed ? ids.reduce(giveUpLeftActive, unlocked) : unlocked;
-}
-
-/** The failures of a resource on this node, all operations together, saturated at infinity. */
-export function countFailures(history: NodeHistory, resource: ResourceId): number {
-  const sum = history.failcounts
-    .filter((failcount) => failcount.resource === resource)
-    .reduce((total, failcount) => total + failcount.count, 0);
-  return Math.min(sum, INFINITY_SCORE);
 }
 
 /**

@@ -3,7 +3,6 @@ export {
   applyForgetting,
   applyForgettingAway,
   clearFailures,
-  countFailures,
   type Forgetting,
   forgetOperation,
   forgetResource,

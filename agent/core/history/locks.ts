@@ -46,9 +46,10 @@ export function keepFormerLocks(history: NodeHistory): NodeHistory {
 
 /** Notes that the node leaves while the resource is active there and not managed. */
 export function markLeftActive(history: NodeHistory, resource: ResourceId): NodeHistory {
-  const resources = history.resources.map((entry): ResourceHistory => {
-    return entry.resource === resource ? { ...entry, wasLeftActive: true } : entry;
-  });
+  const resources = history.resources.map(
+    (entry): ResourceHistory =>
+      entry.resource === resource ? { ...entry, wasLeftActive: true } : entry,
+  );
   return { ...history, resources };
 }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { countFailures } from "../../../test/count-failures.ts";
 import {
   emptyHistory,
   INFINITY_SCORE,
@@ -6,7 +7,7 @@ import {
   type OperationOutcome,
   type OperationRecord,
 } from "../model/index.ts";
-import { countFailures, type RecordOptions, recordResult } from "./index.ts";
+import { type RecordOptions, recordResult } from "./index.ts";
 
 const OK: OperationOutcome = { kind: "exited", status: 0 };
 const ERROR: OperationOutcome = { kind: "exited", status: 1 };

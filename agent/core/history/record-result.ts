@@ -57,7 +57,7 @@ export function recordResult(
       ? [...history.resources, updated]
       : history.resources.map((entry) => (entry.resource === resource ? updated : entry));
   const failcounts = counts(record, previous, options)
-    ? countFailure(history.failcounts, resource, { record, options })
+    ? countFailure(history.failcounts, resource, record, options)
     : history.failcounts;
   return { ...history, resources, failcounts };
 }
@@ -126,7 +126,8 @@ function counts(
 function countFailure(
   failcounts: readonly Failcount[],
   resource: ResourceId,
-  { record, options }: { readonly record: OperationRecord; readonly options: RecordOptions },
+  record: OperationRecord,
+  options: RecordOptions,
 ): readonly Failcount[] {
   const { operation, intervalMs } = record;
   const isFatal = operation === "stop" || (operation === "start" && options.isStartFailureFatal);

@@ -1,7 +1,9 @@
 /** Preferences of a resource's companions, the resources that follow it: they count for it too. */
+
 import { findResource, listResources } from "../../../agent/core/configuration/index.ts";
 import {
   type NodeName,
+  type OrderConstraint,
   type PlaceCause,
   primitivesOf,
   type ResourceExplanation,
@@ -10,9 +12,9 @@ import {
   type Transition,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import type { CausePlace } from "./cause-place.ts";
+import { primitiveIdsOf } from "../primitive-ids.ts";
 import { explainCause, remediesOf } from "./explain-cause.ts";
-import type { Weighed } from "./explanation.ts";
+import type { CausePlace, Weighed } from "./explanation.ts";
 
 /** Another resource that runs beside this one, and the constraint or group that demands it. */
 interface Companion {
@@ -82,4 +84,32 @@ function listCompanions({ cib }: SchedulerInput, own: ResourceId): readonly Comp
     .flatMap((group) => primitivesOf(group).map(({ id }) => ({ id, by: group.id })));
   const later = mates.slice(mates.findIndex(({ id }) => id === own) + 1);
   return [...colocated, ...later].filter(({ id }) => id !== own);
+}
+
+/**
+ * One clause for each mandatory order whose first resource is stopped; none once `resource` runs.
+ */
+export function explainOrders(
+  { input, transition }: { readonly input: SchedulerInput; readonly transition: Transition },
+  resource: ResourceId,
+): readonly string[] {
+  const own = withoutNumber(resource);
+  const isActive = (id: ResourceId): boolean =>
+    transition.states.some(
+      (state) => withoutNumber(state.resource) === id && state.activeOn.length > 0,
+    );
+  if (isActive(own)) return [];
+  const { cib } = input;
+  const isOfOwn = (id: ResourceId): boolean => primitiveIdsOf(cib, id).includes(own);
+  return cib.constraints
+    .filter((each): each is OrderConstraint => each.kind === "order")
+    .filter(({ strength, thenAction }) => strength === "Mandatory" && thenAction === "start")
+    .filter((order) => order.firstAction === "start" && isOfOwn(order.then))
+    .flatMap(({ id, first }) => {
+      const missing = primitiveIdsOf(cib, first).filter((member) => !isActive(member));
+      if (missing.length === 0) return [];
+      return [
+        `it starts after ${first} (constraint ${id}), of which ${missing.join(", ")} is stopped`,
+      ];
+    });
 }

@@ -6,8 +6,7 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import type { CausePlace } from "./cause-place.ts";
-import type { Remedy } from "./explanation.ts";
+import type { CausePlace, Remedy } from "./explanation.ts";
 
 /** The resource and the node whose failures are meant; null: all nodes. */
 export interface FailurePlace extends Pick<CausePlace, "input" | "readiness" | "resource"> {

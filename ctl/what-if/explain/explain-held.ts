@@ -10,9 +10,8 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { isSwitchedOn } from "../picture.ts";
-import type { CausePlace } from "./cause-place.ts";
 import { remediesOfFailures } from "./explain-failures.ts";
-import type { Remedy } from "./explanation.ts";
+import type { CausePlace, Remedy } from "./explanation.ts";
 
 /** A resource that may be held, and where it is active. */
 export type HeldResource = Pick<

@@ -8,8 +8,7 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import type { CausePlace } from "./cause-place.ts";
-import type { Remedy } from "./explanation.ts";
+import type { CausePlace, Remedy } from "./explanation.ts";
 
 /**
  * The leader of a resource: the target of the colocation, or else the first member of its group.

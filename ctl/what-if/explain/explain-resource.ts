@@ -20,16 +20,13 @@ import {
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
 import { listWords } from "../../list-words.ts";
 import { moveTimeTo } from "../change-input.ts";
-import type { CausePlace } from "./cause-place.ts";
 import { arrangeRemedies, explainCauses, joinCauses, remediesOf } from "./explain-cause.ts";
-import { explainCompanions } from "./explain-company.ts";
+import { explainCompanions, explainOrders } from "./explain-company.ts";
 import { remediesOfHold } from "./explain-held.ts";
 import { moveTo } from "./explain-leader.ts";
-import { explainOrders } from "./explain-orders.ts";
 import { explainPromotion } from "./explain-promoted.ts";
-import type { ExplainedPlace, Explanation } from "./explanation.ts";
+import type { CausePlace, ExplainedPlace, Explanation } from "./explanation.ts";
 
-/** Facts that an explanation is made from. */
 export interface ExplainedFacts extends Pick<CausePlace, "readiness"> {
   readonly input: SchedulerInput;
   readonly transition: Transition;

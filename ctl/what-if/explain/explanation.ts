@@ -1,5 +1,12 @@
 /** The answer of `lbctl explain` as plain values: docs/json.md lists the members. */
-import type { NodeName, PlaceCause, ResourceId } from "../../../agent/core/model/index.ts";
+import type {
+  ClusterStatus,
+  NodeName,
+  PlaceCause,
+  ResourceId,
+  SchedulerInput,
+  Transition,
+} from "../../../agent/core/model/index.ts";
 
 /** Something that an operator can do to change the outcome. */
 export interface Remedy {
@@ -51,4 +58,16 @@ export interface Explanation {
   /** Remedies for the resource as a whole, wherever it runs. */
   readonly remedies: readonly Remedy[];
   readonly parts: readonly Explanation[];
+}
+
+export interface CausePlace {
+  readonly input: SchedulerInput;
+  readonly resource: ResourceId;
+  readonly node: NodeName;
+  /** The scheduler's plan for all resources; absent: nothing is known of the others. */
+  readonly transition?: Transition;
+  /** Results of the nodes' readiness checks; absent: the nodes were not asked. */
+  readonly readiness?: ClusterStatus["readiness"] | undefined;
+  /** Leaders that were already visited, so that a circle of colocations ends. */
+  readonly followed?: readonly ResourceId[];
 }

@@ -15,7 +15,6 @@ export interface Ping {
   readonly valueMax: number;
 }
 
-/** All configured ping resources. */
 export function listPings(cib: Cib): readonly Ping[] {
   return listPrimitives(cib)
     .filter(({ agent }) => AGENTS.has(agent.type))

@@ -99,9 +99,9 @@ function findLoops({ decisions }: Transition): readonly PlacedFinding[] {
 function findHomeless({ decisions, states }: Transition): readonly PlacedFinding[] {
   const stopped = new Set(
     states
-      .filter(({ activeOn, isDisabled, isManaged }) => {
-        return activeOn.length === 0 && !isDisabled && isManaged;
-      })
+      .filter(
+        ({ activeOn, isDisabled, isManaged }) => activeOn.length === 0 && !isDisabled && isManaged,
+      )
       .map(({ resource }) => resource),
   );
   const seen = new Set<string>();

@@ -110,9 +110,9 @@ function verifyUnhealthy(resource: Resource): readonly PlacedFinding[] {
   const expected = `has no effect inside ${kind} ${whole}; set it there: ${remedy}`;
   return withContents(resource)
     .filter(allows)
-    .map(({ id }) => {
-      return warningOf("option-of-member", { path: `resource "${id}"`, found: name, expected });
-    });
+    .map(({ id }) =>
+      warningOf("option-of-member", { path: `resource "${id}"`, found: name, expected }),
+    );
 }
 
 function verifyLeftovers({ constraints }: Cib): readonly PlacedFinding[] {

@@ -15,12 +15,10 @@ import type { AlertSubject, ClusterEvent, EventCode, News } from "../../model/in
 import type { AgentState } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 
-/** One piece of news, and what it is about. */
 export interface SubjectNews extends News {
   readonly subject: AlertSubject;
 }
 
-/** Events that are news by themselves. */
 const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   agentFailed: "nodes",
   fencingEnded: "fencing",
@@ -37,7 +35,6 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
 /** Root causes of interruptions that were intended. */
 const WANTED: readonly EventCode[] = ["cibCommitted", "commandGiven", "restarting", "stopping"];
 
-/** The news in events that this node has just written. */
 export function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
   const subject = NEWS[event.code];
   const text = wordsOf(event);

@@ -43,7 +43,6 @@ const RETRY_MS = { first: 30_000, last: 3_600_000 } as const;
 /** Number of consecutive failed calls that make a finding. */
 const SILENT_AFTER = 3;
 
-/** A recipient's line. */
 interface Line {
   readonly waiting: readonly AlertMessage[];
   /** Messages that were left out since the last call. */
@@ -169,7 +168,7 @@ function takeEvents(
   const lines = new Map(alerts.lines);
   for (const bearer of bearers) {
     const id = lineOf(bearer);
-    const more = messagesFor(bearer.alert, { facts, news, sequence: alerts.sequence });
+    const more = messagesFor(bearer.alert, facts, news, alerts.sequence);
     if (more.length > 0) lines.set(id, wait(lines.get(id) ?? EMPTY_LINE, more));
   }
   return { members, recent, settled, sequence: alerts.sequence + facts.length, lines };
@@ -178,23 +177,21 @@ function takeEvents(
 /** The messages of one alert, as far as it wants them. */
 function messagesFor(
   alert: Alert,
-  found: {
-    readonly facts: readonly AlertFacts[];
-    readonly news: readonly SubjectNews[];
-    readonly sequence: number;
-  },
+  facts: readonly AlertFacts[],
+  news: readonly SubjectNews[],
+  sequence: number,
 ): readonly AlertMessage[] {
   const isWanted = ({ subject }: { readonly subject: AlertSubject }): boolean =>
     alert.select?.includes(subject) ?? subject !== "attributes";
   if (isOwn(alert)) {
-    const news = found.news.filter(isWanted).map(({ subject: _, ...rest }) => rest);
-    return news.length === 0 ? [] : [{ kind: "news", news }];
+    const wanted = news.filter(isWanted).map(({ subject: _, ...rest }) => rest);
+    return wanted.length === 0 ? [] : [{ kind: "news", news: wanted }];
   }
-  return found.facts.flatMap((each, index): readonly AlertMessage[] => {
+  return facts.flatMap((each, index): readonly AlertMessage[] => {
     const { attribute_name: name } = each.facts;
     const isNamed = name === undefined || (alert.attributes?.includes(name) ?? true);
     if (!isWanted(each) || !isNamed) return [];
-    const facts = { ...each.facts, node_sequence: String(found.sequence + index + 1) };
+    const facts = { ...each.facts, node_sequence: String(sequence + index + 1) };
     return [{ kind: "facts", atWallMs: each.atWallMs, facts }];
   });
 }

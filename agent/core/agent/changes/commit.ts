@@ -25,11 +25,10 @@ import { withUnshared } from "./unshared-changes.ts";
 /** Most changes that may wait for their turn. */
 export const COMMITS_MAX = 64;
 
-/** Puts a change into the queue; a full queue refuses it. */
 export function enqueueCommit(state: AgentState, commit: Commit, now: Instant): AgentStep {
   if (state.commits.length >= COMMITS_MAX) {
     const text = `configuration: ${COMMITS_MAX} changes are already waiting; try again`;
-    return answer(state, { to: commit.asker, now }, { kind: "failed", text });
+    return answer(state, commit.asker, { kind: "failed", text }, now);
   }
   return withoutEffects({ ...state, commits: [...state.commits, commit] });
 }
@@ -53,7 +52,7 @@ export function settleCommits(state: AgentState, now: Instant): AgentStep {
 function refuseCommits(state: AgentState, now: Instant): AgentStep {
   const text = `configuration not changed: ${state.dc} is the DC now; try again`;
   const to = state.commits.map(({ asker }) => asker);
-  return answerEach({ ...state, commits: [] }, { to, now }, { kind: "failed", text });
+  return answerEach({ ...state, commits: [] }, to, { kind: "failed", text }, now);
 }
 
 /** The write of the open change ended on this disk. */
@@ -70,7 +69,7 @@ export function noteWrittenHere(
     const failed = delayTakingBack(closed, now);
     return inTurn(failed, [
       (next) => perform(next, log("error", "cibWriteFailed", { problem })),
-      (next) => answer(next, { to: open.commit.asker, now }, { kind: "failed", text }),
+      (next) => answer(next, open.commit.asker, { kind: "failed", text }, now),
     ]);
   }
   const onDisk = { diskProblem: null, isCibUnwritten: false };
@@ -102,11 +101,11 @@ export function finishCommitAlone(state: AgentState, now: Instant): AgentStep {
 
 function beginCommit(state: AgentState, commit: Commit, now: Instant): AgentStep {
   const result = applyCommit(state, commit, now);
-  if (result.kind !== "changed") return answer(state, { to: commit.asker, now }, result);
+  if (result.kind !== "changed") return answer(state, commit.asker, result, now);
   const { cib, cibNotes } = result;
   const problems = checkSize(cibNotes.unconfirmed === null ? cib : { cib, cibNotes });
   if (problems.length > 0) {
-    return answer(state, { to: commit.asker, now }, { kind: "refused", problems });
+    return answer(state, commit.asker, { kind: "refused", problems }, now);
   }
   // A change without effect is written too: an earlier write may have failed, and the answer says
   // where the configuration is saved.
@@ -150,7 +149,7 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   const fields = { version: cibVersion, by, savedOn: savedOn.join(" "), ...command, ...terminal };
   return inTurn(changed, [
     (next) => perform(next, log("info", "cibCommitted", fields)),
-    (next) => answer(next, { to: open.commit.asker, now: end.now }, reply),
+    (next) => answer(next, open.commit.asker, reply, end.now),
   ]);
 }
 

@@ -64,7 +64,7 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
     awaiting === undefined
       ? keepChange(unconfirmed, changes, context)
       : {
-          unconfirmed: beginWait(state, { awaiting, command }, now),
+          unconfirmed: beginWait(state, awaiting, command, now),
           notes: [`Taken back at ${awaiting.until} unless confirmed; to keep it: ${CONFIRM}`],
         };
   // Nothing is left to take back if somebody has undone the changes by hand.
@@ -80,10 +80,8 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
 /** Begins the wait. Earlier unconfirmed changes share the new deadline. */
 function beginWait(
   state: AgentState,
-  {
-    awaiting,
-    command,
-  }: { readonly awaiting: Change & { kind: "awaitConfirmation" }; command: string },
+  awaiting: Change & { kind: "awaitConfirmation" },
+  command: string,
   now: Instant,
 ): Unconfirmed {
   const { withinMs, until } = awaiting;

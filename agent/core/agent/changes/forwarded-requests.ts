@@ -26,7 +26,6 @@ const OF_NODE = {
   tryMonitor: "check",
 } as const;
 
-/** Passes a request on to the node that has to serve it. */
 export function forward(
   state: AgentState,
   asked: { readonly requestId: number; readonly request: ApiRequest },
@@ -35,15 +34,15 @@ export function forward(
   const asker: Asker = { from: "here", requestId: asked.requestId };
   if (!hasPeer(state) && isOfNode(asked.request)) {
     const text = `${OF_NODE[asked.request.kind]} of ${asked.request.node}: the node is offline`;
-    return answer(state, { to: asker, now }, { kind: "failed", text });
+    return answer(state, asker, { kind: "failed", text }, now);
   }
   if (!hasPeer(state) || state.dc === null) {
     const text = "no DC yet: the nodes are still agreeing on one; try again in a moment";
-    return answer(state, { to: asker, now }, { kind: "failed", text });
+    return answer(state, asker, { kind: "failed", text }, now);
   }
   if (state.forwarded.length >= FORWARDED_MAX) {
     const text = `${FORWARDED_MAX} requests are already waiting for ${state.dc}; try again`;
-    return answer(state, { to: asker, now }, { kind: "failed", text });
+    return answer(state, asker, { kind: "failed", text }, now);
   }
   const endsAt = now + FORWARDED_MAX_MS;
   const forwarded = [...state.forwarded, { requestId: asked.requestId, endsAt }];
@@ -54,7 +53,6 @@ export function forward(
   );
 }
 
-/** The DC's answer to a request that this node passed on. */
 export function acceptForwardReply(
   state: AgentState,
   message: { readonly requestId: number; readonly reply: ApiReply },

@@ -4,7 +4,7 @@ import { exampleInput } from "../../../../test/what-if/example.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import type { SchedulerInput } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
-import { listArrivals } from "./list-trials.ts";
+import { listArrivals } from "./plan-changes.ts";
 
 /** The example once a node is in standby. */
 function inStandby(node: string): SchedulerInput {

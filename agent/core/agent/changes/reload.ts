@@ -40,18 +40,16 @@ import { send } from "../updates/ring-updates.ts";
 const CHECK = "validate-all";
 const MEMBERSHIP_CHANGED = "the membership changed in the meantime";
 
-/** Begins a reload, or says why there is nothing to reload. */
 export function beginReload(
   state: AgentState,
-  wanted: { readonly asker: Asker; readonly resource: ResourceId },
+  asker: Asker,
+  resource: ResourceId,
   now: Instant,
 ): AgentStep {
-  const { asker, resource } = wanted;
-  const say = (text: string): AgentStep =>
-    answer(state, { to: asker, now }, { kind: "failed", text });
+  const say = (text: string): AgentStep => answer(state, asker, { kind: "failed", text }, now);
   const problem = refuse(state, resource);
   if (problem !== null) {
-    return answer(state, { to: asker, now }, { kind: "refused", problems: [problem] });
+    return answer(state, asker, { kind: "refused", problems: [problem] }, now);
   }
   if (state.reload !== null) {
     return say(`resource "${state.reload.resource}" is being reloaded: try again after that`);
@@ -71,7 +69,6 @@ export function beginReload(
   return settleReload({ ...taken, reload }, now);
 }
 
-/** Goes on with the reload under way, and answers when it is over. */
 export function settleReload(state: AgentState, now: Instant): AgentStep {
   const { reload } = state;
   if (reload === null) return withoutEffects(state);
@@ -85,14 +82,15 @@ export function settleReload(state: AgentState, now: Instant): AgentStep {
   if (mustEnd || step === undefined) return finish(state, reload, now);
   const begun = { ...state, reload: { ...reload, begun: reload.begun + 1 } };
   return inTurn(begun, [
-    (next) => beginStep(next, { step, reload }, now),
+    (next) => beginStep(next, step, reload, now),
     (next) => settleReload(next, now),
   ]);
 }
 
 function beginStep(
   state: AgentState,
-  { step, reload }: { readonly step: ReloadStep; readonly reload: OpenReload },
+  step: ReloadStep,
+  reload: OpenReload,
   now: Instant,
 ): AgentStep {
   const { transitionId, begun } = reload;
@@ -100,7 +98,7 @@ function beginStep(
   const action = { id: begun, node: step.node, task, after: [] };
   const purpose = { kind: "action", transitionId, actionId: begun, from: "here" } as const;
   return step.node === state.identity.local.name
-    ? beginOperation(state, step.order, { purpose, now })
+    ? beginOperation(state, step.order, purpose, now)
     : send(state, { kind: "action", transitionId, action }, now);
 }
 
@@ -109,12 +107,12 @@ function finish(state: AgentState, reload: OpenReload, now: Instant): AgentStep 
   const over = { ...state, reload: null };
   if (ended.length === steps.length && ended.every(({ isOk }) => isOk)) {
     const notes = listNotes(reload);
-    return answer(over, { to: asker, now }, { kind: "done", notes });
+    return answer(over, asker, { kind: "done", notes }, now);
   }
   const isChecking = steps[reload.begun - 1]?.order.operation === CHECK;
   const words = isChecking ? explainCheck(reload) : explainReload(reload);
   const text = `reload of "${resource}" ${words}`;
-  return answer(over, { to: asker, now }, { kind: "failed", text });
+  return answer(over, asker, { kind: "failed", text }, now);
 }
 
 /** Explains why the check failed, and names the nodes that passed it. */
@@ -146,7 +144,6 @@ function explainReload(reload: OpenReload): string {
   return `on ${at}: ${why}${rest}${before}`;
 }
 
-/** Lists what has been reloaded. */
 function listNotes({ steps, ended }: OpenReload): readonly string[] {
   return ended.flatMap(({ isOk }, index) => {
     const { node, order } = steps[index] ?? {};
@@ -183,7 +180,7 @@ function listPlaces(state: AgentState, resource: ResourceId): readonly Place[] {
   const histories = hasPeer(state) ? [localHistory, peerHistory] : [localHistory];
   const places = histories.flatMap((history) => {
     const own = history.resources.filter((entry) => ids.has(entry.resource) && isActive(entry));
-    const held = listActive(history, { cib, now: 0 }).filter((each) => !ids.has(each.resource));
+    const held = listActive(history, cib, 0).filter((each) => !ids.has(each.resource));
     return own.map((entry) => ({ node: history.node, entry, held: held.length }));
   });
   const rank = ({ entry }: { readonly entry: ResourceHistory }): number =>

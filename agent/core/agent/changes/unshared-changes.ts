@@ -64,7 +64,6 @@ function confirmed(one: UnsharedChange): UnsharedChange {
   return { ...one, changes: one.changes.filter(({ kind }) => kind !== "awaitConfirmation") };
 }
 
-/** Writes the list to the disk when it has changed. */
 export function keepUnshared(state: AgentState): AgentStep {
   const { unshared, unsharedOnDisk } = state;
   const isKept = unshared === unsharedOnDisk || unshared.length + unsharedOnDisk.length === 0;

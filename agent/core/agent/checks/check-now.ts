@@ -16,14 +16,9 @@ const CHECKS_MAX = 16;
 const CHECK_MAX_MS = 35_000;
 
 /** Asks this node's inspector for an inspection that begins after this request. */
-export function beginCheck(
-  state: AgentState,
-  { asker, node }: { readonly asker: Asker; readonly node: string },
-  now: Instant,
-): AgentStep {
+export function beginCheck(state: AgentState, asker: Asker, node: string, now: Instant): AgentStep {
   const { checks } = state.inspections;
-  const fail = (text: string): AgentStep =>
-    answer(state, { to: asker, now }, { kind: "failed", text });
+  const fail = (text: string): AgentStep => answer(state, asker, { kind: "failed", text }, now);
   if (node !== state.identity.local.name) return fail(`node "${node}": is not in this cluster`);
   if (checks.length >= CHECKS_MAX) return fail(`${node}: ${CHECKS_MAX} checks are already waiting`);
   const { id: askId, taken } = takeId(state);
@@ -36,10 +31,9 @@ export function answerChecks(state: AgentState, askId: number, now: Instant): Ag
   const { checks } = state.inspections;
   const to = checks.filter((check) => check.askId <= askId).map(({ asker }) => asker);
   const left = checks.filter((check) => check.askId > askId);
-  return answerEach(withChecks(state, left), { to, now }, { kind: "done", notes: [] });
+  return answerEach(withChecks(state, left), to, { kind: "done", notes: [] }, now);
 }
 
-/** Fails the requests that have waited too long. */
 export function settleChecks(state: AgentState, now: Instant): AgentStep {
   const { checks } = state.inspections;
   const late = checks.filter(({ endsAt }) => now >= endsAt);
@@ -52,7 +46,12 @@ export function settleChecks(state: AgentState, now: Instant): AgentStep {
     state,
     checks.filter(({ endsAt }) => now < endsAt),
   );
-  return answerEach(left, { to: late.map(({ asker }) => asker), now }, { kind: "failed", text });
+  return answerEach(
+    left,
+    late.map(({ asker }) => asker),
+    { kind: "failed", text },
+    now,
+  );
 }
 
 function withChecks(state: AgentState, checks: readonly OpenCheck[]): AgentState {

@@ -68,7 +68,7 @@ function monitoring(cib: Cib, peer: Peer, ...ids: readonly string[]): AgentState
 }
 
 function begin(state: AgentState, order: OperationRequest): AgentState {
-  return beginOperation(state, order, { purpose: { kind: "survey" }, now: NOW }).state;
+  return beginOperation(state, order, { kind: "survey" }, NOW).state;
 }
 
 function orderOf(cib: Cib, id: string): OperationRequest {

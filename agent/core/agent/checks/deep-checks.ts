@@ -88,12 +88,10 @@ export function settleDeepChecks(state: AgentState, now: Instant): AgentStep {
   return inTurn(state, [(next) => conclude(next, null, now), goOn]);
 }
 
-/** Deadline for the peer's answer; null: no answer is awaited. */
 export function deepDeadline({ deepQuestions }: AgentState): Instant | null {
   return deepQuestions.asked?.endsAt ?? null;
 }
 
-/** Takes in the result of the peer's deep check. */
 export function acceptDeepAnswer(
   state: AgentState,
   answer: { readonly askId: number; readonly finding: DeepFinding | null },
@@ -181,7 +179,7 @@ function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): 
   const clock = { now, wallMs: first.wallMs };
   const compared = isAlone(freed) ? "alone" : compareFindings(first.deep, answer);
   const counted = judge(freed, { held: first, verdict: compared, order: open.order }, now);
-  const isEnd = endsService(freed, { order: open.order, report: counted }, clock);
+  const isEnd = endsService(freed, open.order, counted, clock);
   const verdict = isEnd ? "alone" : compared;
   const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }, now) : counted;
   if (isKnown(freed, open, report)) return withoutEffects(freed);
@@ -252,7 +250,8 @@ function hasClients(state: AgentState, { resource }: OperationRequest): boolean 
 /** True when reacting to this failure would leave a running resource without a node. */
 function endsService(
   state: AgentState,
-  { order, report }: { readonly order: OperationRequest; readonly report: OperationReport },
+  order: OperationRequest,
+  report: OperationReport,
   clock: { readonly now: Instant; readonly wallMs: number },
 ): boolean {
   if (isExpected(order, report) || !MOVING.has(order.onFail)) return false;

@@ -357,11 +357,7 @@ suite("texts of files", () => {
     const [effect] = asked.effects;
     assert.ok(effect?.kind === "readFiles");
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const answered = closeQuestion(
-      asked.state,
-      { askId: effect.askId, now: NOW },
-      { kind: "files", files },
-    );
+    const answered = closeQuestion(asked.state, effect.askId, { kind: "files", files }, NOW);
     assert.deepEqual(repliesOf(answered), [{ kind: "files", files }]);
     assert.equal(answered.state.inspections.questions.size, 0);
   });
@@ -411,7 +407,7 @@ suite("texts of files", () => {
     const next = stepAgent(born, { kind: "heartbeat", report }, NOW).state;
     assert.notEqual(next.channel, null);
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const ended = closeQuestion(next, { askId: effect.askId, now: NOW }, { kind: "files", files });
+    const ended = closeQuestion(next, effect.askId, { kind: "files", files }, NOW);
     assert.deepEqual(ended.effects, []);
   });
 

@@ -27,10 +27,8 @@ import { send } from "../updates/ring-updates.ts";
 const QUESTIONS_MAX = 16;
 /** Longest time that a message takes to arrive, unless it was lost and had to be sent again. */
 const WAY_MAX_MS = 2000;
-/** Most names in one line of the log. */
 const NAMES_LOGGED = 5;
 
-/** Takes in the result of this node's own inspection. */
 export function acceptInspection(
   state: AgentState,
   found: Pick<AgentEvent & { readonly kind: "inspected" }, "inspection" | "hostFacts" | "wallMs">,
@@ -102,7 +100,8 @@ export function noteClockSet(state: AgentState, byMs: number): AgentState {
  */
 export function askForFiles(
   state: AgentState,
-  { asker, names }: { readonly asker: Asker; readonly names: readonly string[] },
+  asker: Asker,
+  names: readonly string[],
   now: Instant,
 ): AgentStep {
   const { here, questions } = state.inspections;
@@ -117,7 +116,7 @@ export function askForFiles(
         ? `files ${names.map((name) => `"${name}"`).join(", ")}: none of them is among those ` +
           "that the resources of this node say they read"
         : `${QUESTIONS_MAX} questions for files are already waiting; try again`;
-    return answer(state, { to: asker, now }, { kind: "failed", text });
+    return answer(state, asker, { kind: "failed", text }, now);
   }
   const { askId, asked } = openQuestion(state, asker);
   return perform(asked, { kind: "readFiles", askId, names: wanted });
@@ -138,13 +137,14 @@ export function openQuestion(
 /** Gives the reply to the client that waits for it; without one the event is dropped. */
 export function closeQuestion(
   state: AgentState,
-  { askId, now }: { readonly askId: number; readonly now: Instant },
+  askId: number,
   reply: ApiReply,
+  now: Instant,
 ): AgentStep {
   const asker = state.inspections.questions.get(askId);
   if (asker === undefined) return dropEvent(state);
   const questions = new Map([...state.inspections.questions].filter(([id]) => id !== askId));
-  return answer(withInspections(state, { questions }), { to: asker, now }, reply);
+  return answer(withInspections(state, { questions }), asker, reply, now);
 }
 
 function withInspections(state: AgentState, changes: Partial<Inspections>): AgentState {

@@ -14,12 +14,13 @@ const QUESTIONS_MAX = 64;
 /** Runs the monitor beside the other operations; its result is not recorded in the history. */
 export function beginTrial(
   state: AgentState,
-  { asker, order }: { readonly asker: Asker; readonly order: OperationRequest },
+  asker: Asker,
+  order: OperationRequest,
   now: Instant,
 ): AgentStep {
   if (state.inspections.questions.size >= QUESTIONS_MAX) {
     const text = `${QUESTIONS_MAX} questions are already waiting; try again`;
-    return answer(state, { to: asker, now }, { kind: "failed", text });
+    return answer(state, asker, { kind: "failed", text }, now);
   }
   const { askId, asked } = openQuestion(state, asker);
   return perform(asked, { kind: "tryMonitor", askId, order });
@@ -32,5 +33,5 @@ export function endTrial(
   now: Instant,
 ): AgentStep {
   const notes = problem === "" ? [] : [problem];
-  return closeQuestion(state, { askId, now }, { kind: "done", notes });
+  return closeQuestion(state, askId, { kind: "done", notes }, now);
 }

@@ -16,9 +16,9 @@ import { noteAddress, noteNic } from "../ring/down-nics.ts";
 import { acceptAddress } from "../ring/stray-address.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { reprobeAfterFailure } from "../takeover/lost-address.ts";
-import { acceptRival } from "../takeover/rival-owner.ts";
 import { acceptProbe } from "../takeover/weigh-evidence.ts";
 import { acceptWitness } from "../takeover/witness-events.ts";
+import { acceptRival } from "../takeover/yield-to-peer.ts";
 import { dropEvent, inTurn, withoutEffects, withWallAhead } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { acceptHeartbeat } from "./heartbeat-events.ts";
@@ -63,11 +63,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "connectionsWait":
       return acceptWaiting(state, event, now);
     case "filesRead":
-      return closeQuestion(
-        state,
-        { askId: event.askId, now },
-        { kind: "files", files: event.files },
-      );
+      return closeQuestion(state, event.askId, { kind: "files", files: event.files }, now);
     case "monitorTried":
       return endTrial(state, event, now);
     case "fenceEnded":

@@ -4,7 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import type { AgentEffect, ApiRequest, Command, NameValues } from "../../model/index.ts";
 import { beginReload } from "../changes/reload.ts";
 import { forgetOn } from "../operations/forget-history.ts";
-import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
+import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { beginStopping } from "../operations/stopping.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -14,18 +14,17 @@ import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 
-/** Carries out a command, and answers whoever gave it. */
 export function runCommand(
   state: AgentState,
-  asked: { readonly asker: Asker; readonly command: Command },
+  asker: Asker,
+  command: Command,
   now: Instant,
 ): AgentStep {
-  const { asker } = asked;
   const done =
     (notes: readonly string[]) =>
     (next: AgentState): AgentStep =>
-      answer(next, { to: asker, now }, { kind: "done", notes });
-  const wanted = asked.command;
+      answer(next, asker, { kind: "done", notes }, now);
+  const wanted = command;
   switch (wanted.kind) {
     case "cleanup":
     case "refresh":
@@ -35,7 +34,7 @@ export function runCommand(
     case "restartResource":
       return forgetOn(state, { node: null, ...wanted, asker, what: "restart" }, now);
     case "reloadResource":
-      return beginReload(state, { asker, resource: wanted.resource }, now);
+      return beginReload(state, asker, wanted.resource, now);
     case "setTransientAttributes":
       return setTransient(state, { asker, ...wanted }, now);
     case "unblockQuorum":
@@ -71,10 +70,10 @@ function setTransient(
   const { local } = state.identity;
   if (request.node !== local.name) {
     const text = `attributes of ${request.node}: set them on that node; this is ${local.name}`;
-    return answer(state, { to: request.asker, now }, { kind: "failed", text });
+    return answer(state, request.asker, { kind: "failed", text }, now);
   }
   const done = (next: AgentState): AgentStep =>
-    answer(next, { to: request.asker, now }, { kind: "done", notes: [] });
+    answer(next, request.asker, { kind: "done", notes: [] }, now);
   // Resource agents repeat the same values: only a change needs a new plan.
   const { attributes } = state.localHistory;
   const isKnown = Object.entries(request.values).every(

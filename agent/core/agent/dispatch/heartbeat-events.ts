@@ -3,7 +3,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { HeartbeatReport } from "../../model/index.ts";
 import { acceptWatchdog } from "../fencing/reset-host.ts";
-import { acceptLetGo } from "../operations/lost-lease.ts";
+import { acceptLetGo } from "../operations/let-go.ts";
 import { noteRefused, noteView } from "../ring/heartbeat-view.ts";
 import { notePause } from "../ring/pauses.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";

@@ -18,7 +18,6 @@ import { takeoverAfterRing } from "../takeover/loss-of-peer.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { forgetPeerFacts } from "../updates/ring-updates.ts";
 
-/** A ring has formed: with the peer, or without it. */
 export function changeRing(state: AgentState, change: RingChange, now: Instant): AgentStep {
   const { ring, reason, members, silentForMs } = change;
   if (state.ring !== null && isSameRing(state.ring.ring, ring)) return dropEvent(state);

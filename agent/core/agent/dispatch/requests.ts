@@ -10,7 +10,7 @@ import { beginCheck } from "../checks/check-now.ts";
 import { askForFiles } from "../checks/inspect.ts";
 import { beginTrial } from "../checks/try-monitor.ts";
 import { acceptDrillOrder } from "../drill/drill-orders.ts";
-import { acceptFencingRequest } from "../fencing/fencing-requests.ts";
+import { acceptFencingRequest } from "../fencing/fence-peer.ts";
 import { refuseForPeer } from "../queries/older-peer.ts";
 import { hasPeer, isDcHere } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -27,7 +27,6 @@ const LOCAL_COMMANDS: readonly Command["kind"][] = [
   "setTransientAttributes",
 ];
 
-/** One request of a client on this node. */
 export function acceptRequest(
   state: AgentState,
   asked: { readonly requestId: number; readonly request: ApiRequest },
@@ -36,21 +35,16 @@ export function acceptRequest(
   const { requestId, request } = asked;
   const asker: Asker = { from: "here", requestId };
   if (request.kind === "getStatus") {
-    return answer(
-      state,
-      { to: asker, now },
-      { kind: "status", status: describeStatus(state, now) },
-    );
+    return answer(state, asker, { kind: "status", status: describeStatus(state, now) }, now);
   }
-  if (request.kind === "getCib")
-    return answer(state, { to: asker, now }, { kind: "cib", cib: state.cib });
+  if (request.kind === "getCib") return answer(state, asker, { kind: "cib", cib: state.cib }, now);
   const unknown =
     request.kind === "apply"
       ? (refuseForPeer(state, request.changes) ?? refuseUnconfirmed(state, request.changes))
       : null;
-  if (unknown !== null) return answer(state, { to: asker, now }, unknown);
+  if (unknown !== null) return answer(state, asker, unknown, now);
   if (request.kind === "apply" && request.isDryRun) {
-    return answer(state, { to: asker, now }, planChanges(state, request, now));
+    return answer(state, asker, planChanges(state, request, now), now);
   }
   if (isForPeer(state, request)) return forward(state, asked, now);
   if (isForThisNode(state, request)) return serve(state, { asker, request }, now);
@@ -66,8 +60,7 @@ export function serve(
   const { asker, request } = asked;
   if (request.kind === "apply") {
     // A peer of an older release passes these on too.
-    if (request.isDryRun)
-      return answer(state, { to: asker, now }, planChanges(state, request, now));
+    if (request.isDryRun) return answer(state, asker, planChanges(state, request, now), now);
     const { changes, by, atWallMs, asked: how } = request;
     const given = how === undefined ? {} : { asked: how };
     return enqueueCommit(state, { asker, changes, by, atWallMs, ...given }, now);
@@ -75,29 +68,30 @@ export function serve(
   if (request.kind === "command") {
     return inTurn(state, [
       (next) => logCommand(next, request),
-      (next) => runCommand(next, { asker, command: request.command }, now),
+      (next) => runCommand(next, asker, request.command, now),
     ]);
   }
   if (request.kind === "drill") {
-    return acceptDrillOrder(state, { asker, order: request.order }, now);
+    return acceptDrillOrder(state, asker, request.order, now);
   }
   if (request.kind === "readFiles") {
-    return askForFiles(state, { asker, names: request.names }, now);
+    return askForFiles(state, asker, request.names, now);
   }
   if (request.kind === "tryMonitor") {
-    return beginTrial(state, { asker, order: request.order }, now);
+    return beginTrial(state, asker, request.order, now);
   }
   if (request.kind === "fencing") {
     return inTurn(state, [
       (next) => logCommand(next, request),
-      (next) => acceptFencingRequest(next, { asker, request }, now),
+      (next) => acceptFencingRequest(next, asker, request, now),
     ]);
   }
-  if (request.kind === "inspectNow") return beginCheck(state, { asker, node: request.node }, now);
+  if (request.kind === "inspectNow") return beginCheck(state, asker, request.node, now);
   return answer(
     state,
-    { to: asker, now },
+    asker,
     { kind: "failed", text: `request ${request.kind}: not for the DC` },
+    now,
   );
 }
 

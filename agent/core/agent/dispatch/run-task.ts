@@ -20,7 +20,6 @@ import type { Purpose } from "../state/operations-part.ts";
 import { inTurn, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
 
-/** The origin of an action, and the present time. */
 export interface TaskContext {
   readonly transitionId: number;
   readonly from: "here" | "peer";
@@ -47,27 +46,26 @@ export function runTask(state: AgentState, action: Action, context: TaskContext)
       endAction(next, purpose, { isOk, now });
   switch (task.kind) {
     case "operation":
-      return beginOperation(state, task.order, { purpose, now });
+      return beginOperation(state, task.order, purpose, now);
     case "cancel": {
       const matches = (order: { operation: string; intervalMs: number }): boolean =>
         order.operation === task.operation && order.intervalMs === task.intervalMs;
       return inTurn(state, [
-        (next) => cancelRecurring(next, { resource: task.resource, matches }, now),
+        (next) => cancelRecurring(next, task.resource, matches, now),
         (next) => forgetRecord(next, task, now),
         done(true),
       ]);
     }
     case "clearFailcount": {
-      const change = (history: AgentState["localHistory"]) => clearFailures(history, task.resource);
       return inTurn(state, [
-        (next) => changeHistory(next, task.resource, { change, now }),
+        (next) => changeHistory(next, task.resource, clearFailures, now),
         done(true),
       ]);
     }
     case "deleteHistory":
       return inTurn(state, [(next) => forgetHere(next, task.resource, now), done(true)]);
     case "fence":
-      return fenceForPlan(state, { task, node: action.node }, { purpose, now });
+      return fenceForPlan(state, { task, node: action.node }, purpose, now);
     case "shutdown": // The node that leaves decides by itself when it has nothing left.
     case "point":
       return done(true)(state);
@@ -81,7 +79,7 @@ function forgetRecord(
 ): AgentStep {
   const change = (history: AgentState["localHistory"]) =>
     forgetOperation(history, task.resource, task);
-  return changeHistory(state, task.resource, { change, now });
+  return changeHistory(state, task.resource, change, now);
 }
 
 /** Begins an action of this DC's walk, on the node that has to carry it out. */

@@ -19,18 +19,18 @@ const KILLED_MAX_MS = 60_000;
 /** On top of the time in which both nodes notice a cut: long enough to see what they do then. */
 const CUT_EXTRA_MS = 5000;
 
-/** Carries out an order, or answers why not. */
 export function acceptDrillOrder(
   state: AgentState,
-  { asker, order }: { readonly asker: Asker; readonly order: DrillOrder },
+  asker: Asker,
+  order: DrillOrder,
   now: Instant,
 ): AgentStep {
   const tell = (progress: DrillProgress) => (next: AgentState) =>
-    answer(next, { to: asker, now }, { kind: "done", notes: [progress] });
+    answer(next, asker, { kind: "done", notes: [progress] }, now);
   const { drill } = state;
   if (order.kind === "begin" || order.kind === "strike") {
     const problem = whyNot(state, order, now);
-    if (problem !== "") return answer(state, { to: asker, now }, { kind: "failed", text: problem });
+    if (problem !== "") return answer(state, asker, { kind: "failed", text: problem }, now);
     const begin = order.kind === "begin" ? beginWatching(order, now) : strike(order.scenario, now);
     return inTurn(state, [(next) => begin(next, order.id), tell("open")]);
   }
@@ -58,7 +58,7 @@ function whyNot(
   const { local, peer } = identity;
   if (drill !== null) return `a drill is already under way: ${drill.scenario}`;
   if (!hasPeer(state)) return `${peer.name} is away: there is nothing to test`;
-  const active = listActive(localHistory, { cib, now }).map(({ resource }) => resource);
+  const active = listActive(localHistory, cib, now).map(({ resource }) => resource);
   if (order.kind === "begin" && active.length > 0) {
     return `${local.name} runs ${active.join(", ")}: a drill is measured from the passive node`;
   }
@@ -90,7 +90,7 @@ function strike(scenario: DrillScenario, now: Instant): Begin {
     const { cib, localHistory, identity } = state;
     // Servers may run on both nodes; only what runs here alone is given away.
     const running = localHistory.resources.filter(isActive);
-    const had = scenario === "server-killed" ? running : listActive(localHistory, { cib, now });
+    const had = scenario === "server-killed" ? running : listActive(localHistory, cib, now);
     const ids = had.map(({ resource }) => resource);
     const cutMs = 2 * identity.config.tokenTimeoutMs + CUT_EXTRA_MS;
     const blindMs = scenario === "heartbeat-cut" ? cutMs : KILLED_MAX_MS;

@@ -95,7 +95,7 @@ suite("the end of a drill", () => {
 suite("orders of a drill", () => {
   const give = (state: AgentState, order: DrillOrder): string => {
     const asker = { from: "here", requestId: 1 } as const;
-    const [reply] = acceptDrillOrder(state, { asker, order }, NOW).effects.slice(-1);
+    const [reply] = acceptDrillOrder(state, asker, order, NOW).effects.slice(-1);
     if (reply?.kind !== "reply") return assert.fail("no reply");
     const { reply: told } = reply;
     if (told.kind === "failed") return told.text;

@@ -5,7 +5,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import { forget } from "../operations/forget-history.ts";
-import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
+import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { hasSucceeded, isActive, listActive, newestRecordOf } from "../queries/active.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
@@ -19,7 +19,6 @@ export const RETURN_MAX_MS = 600_000;
 /** Time for this node to stop everything: what the other one has begun to start stays there. */
 export const AWAY_MAX_MS = 30_000;
 
-/** Goes on with the drill, if there is one. */
 export function settleDrill(state: AgentState, now: Instant): AgentStep {
   const { drill } = state;
   if (drill === null) return withoutEffects(state);
@@ -83,7 +82,7 @@ function settleReturning(state: AgentState, drill: WatchedDrill, now: Instant): 
   const isLate = now >= drill.endsAt;
   if (!isLate && (isWorkUnderWay(state) || (hasPeer(state) && isPeerAway)))
     return withoutEffects(state);
-  const had = listActive(localHistory, { cib, now }).map(({ resource }) => resource);
+  const had = listActive(localHistory, cib, now).map(({ resource }) => resource);
   if (had.length === 0 || drill.staysFor !== "") return finish(state, drill);
   if (isLate) {
     const staysFor = `${state.identity.peer.name} was not ready in time`;

@@ -18,9 +18,15 @@ import {
   stepFencing,
 } from "../../fencing/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import type { Action, ActionTask, FenceOutcome, FencingRecord } from "../../model/index.ts";
+import type {
+  Action,
+  ActionTask,
+  ApiRequest,
+  FenceOutcome,
+  FencingRecord,
+} from "../../model/index.ts";
 import { endAction } from "../operations/end-action.ts";
-import { setAttributes, shareAttributes } from "../operations/node-attributes.ts";
+import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { forgetGone } from "../operations/peer-history.ts";
 import { isServing } from "../queries/active.ts";
 import { findFencingDue } from "../queries/fencing-due.ts";
@@ -59,26 +65,25 @@ const DOUBTED = "doubted";
  */
 const HEAD_START = { part: 3, of: 10, leastMs: 250 } as const;
 
-/** Begins a fencing that is part of a plan. */
 export function fenceForPlan(
   state: AgentState,
   { task, node }: Pick<Action, "node"> & { readonly task: ActionTask & { readonly kind: "fence" } },
-  about: { readonly purpose: Purpose; readonly now: Instant },
+  purpose: Purpose,
+  now: Instant,
 ): AgentStep {
   const { method, delayMs = 0 } = task;
   const letsTargetWin = isPeerToWin(state);
   const delay = { delayMs: delayMs + (letsTargetWin ? headStartMs(state) : 0), isDelayed: true };
   const request = { target: node, method, client: CLUSTER, ...delay, letsTargetWin };
-  const fencing = beginFencing(state.fencing, request, about.now);
-  const waiter: FencingWaiter = { kind: "action", purpose: about.purpose };
+  const fencing = beginFencing(state.fencing, request, now);
+  const waiter: FencingWaiter = { kind: "action", purpose };
   return settleFencing(
     { ...state, fencing, fencingWaiters: [...state.fencingWaiters, waiter] },
-    about.now,
+    now,
   );
 }
 
-/** Begins a fencing that an operator has requested. */
-export function fenceForPerson(
+function fenceForPerson(
   state: AgentState,
   wanted: { readonly method: "reboot" | "off"; readonly client: string; readonly asker: Asker },
   now: Instant,
@@ -95,7 +100,7 @@ export function fenceForPerson(
 }
 
 /** An operator confirms that the other node is off. */
-export function confirmByPerson(state: AgentState, client: string, now: Instant): AgentStep {
+function confirmByPerson(state: AgentState, client: string, now: Instant): AgentStep {
   const target = state.identity.peer.name;
   const about = { target, client, endedAtWallMs: now + state.wallAheadMs };
   const fencing = confirmFencing(state.fencing, about);
@@ -122,7 +127,6 @@ export function settleFencing(state: AgentState, now: Instant): AgentStep {
   return take(needed, stepFencing(needed.fencing, seen), now);
 }
 
-/** Takes in the result of a call of a fence device. */
 export function acceptFenceEnd(
   state: AgentState,
   event: { readonly callId: number; readonly outcome: FenceOutcome },
@@ -209,7 +213,7 @@ function endWaiters(state: AgentState, now: Instant): AgentStep {
       if (waiter.kind === "action") {
         return (next) => endAction(next, waiter.purpose, { isOk: true, now });
       }
-      return (next) => answer(next, { to: waiter.asker, now }, { kind: "done", notes });
+      return (next) => answer(next, waiter.asker, { kind: "done", notes }, now);
     }),
   );
 }
@@ -224,7 +228,7 @@ function tellPersons(state: AgentState, ended: FencingRecord, now: Instant): Age
   const left = { ...state, fencingWaiters: actions };
   // Without a waiting plan, the fencing ends with this failure.
   const fencing = actions.length === 0 ? cancelFencing(state.fencing) : state.fencing;
-  return answerEach({ ...left, fencing }, { to: asked, now }, { kind: "failed", text });
+  return answerEach({ ...left, fencing }, asked, { kind: "failed", text }, now);
 }
 
 function factsOf(state: AgentState, now: Instant): FencingFacts {
@@ -264,4 +268,40 @@ function isPeerToWin(state: AgentState): boolean {
 function headStartMs({ identity }: AgentState): number {
   const { part, of, leastMs } = HEAD_START;
   return Math.max(leastMs, Math.floor((identity.config.tokenTimeoutMs * part) / of));
+}
+
+/** Fences the peer, confirms that it is off, or clears the history of fencings. */
+export function acceptFencingRequest(
+  state: AgentState,
+  asker: Asker,
+  request: ApiRequest & { readonly kind: "fencing" },
+  now: Instant,
+): AgentStep {
+  const { what, node, by: client } = request;
+  const { peer, local } = state.identity;
+  const fail = (text: string): AgentStep => answer(state, asker, { kind: "failed", text }, now);
+  if (what === "forget") return forgetRecords(state, asker, now);
+  const isOnline = node === local.name || (node === peer.name && hasPeer(state));
+  if (what === "confirm" && isOnline) {
+    return fail(`node "${node}" is online, so its resources must not be taken over`);
+  }
+  if (node !== peer.name) {
+    const why =
+      node === local.name ? "cannot fence itself, and the other node is offline" : "unknown";
+    return fail(`node "${node}": ${why}`);
+  }
+  if (what !== "confirm") return fenceForPerson(state, { method: what, client, asker }, now);
+  const notes = [`Node: ${node} confirmed fenced`];
+  return inTurn(state, [
+    (next) => confirmByPerson(next, client, now),
+    (next) => answer(next, asker, { kind: "done", notes }, now),
+  ]);
+}
+
+function forgetRecords(state: AgentState, asker: Asker, now: Instant): AgentStep {
+  const fencing = { ...state.fencing, records: [] };
+  return inTurn({ ...state, fencing }, [
+    (next) => send(next, { kind: "fencings", records: [] }, now),
+    (next) => answer(next, asker, { kind: "done", notes: [] }, now),
+  ]);
 }

@@ -96,7 +96,6 @@ function tellPeer(state: AgentState, now: Instant): AgentStep {
   return send(noted, { kind: "watchdog", facts: here, isResetting }, now);
 }
 
-/** Takes in the heartbeat process's report of the watchdog. */
 export function acceptWatchdog(state: AgentState, facts: WatchdogFacts): AgentStep {
   const noted = { ...state, selfFencing: { ...state.selfFencing, here: facts } };
   const { timeoutMs, problem } = facts;

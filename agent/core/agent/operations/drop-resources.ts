@@ -25,7 +25,7 @@ export function giveUpResources(
     const stop = planStop(state, id, now);
     return stop !== null && isForEveryNode(state.cib, id) ? { ...stop, operation: "demote" } : stop;
   };
-  return dropBy(state, { resources, plan }, now);
+  return dropBy(state, resources, plan, now);
 }
 
 /** Stops resources on this node at once, all together. */
@@ -34,27 +34,23 @@ export function dropResources(
   resources: readonly ResourceId[],
   now: Instant,
 ): AgentStep {
-  return dropBy(state, { resources, plan: (id) => planStop(state, id, now) }, now);
+  return dropBy(state, resources, (id) => planStop(state, id, now), now);
 }
 
 function dropBy(
   state: AgentState,
-  drop: {
-    readonly resources: readonly ResourceId[];
-    readonly plan: (id: ResourceId) => OperationRequest | null;
-  },
+  resources: readonly ResourceId[],
+  plan: (id: ResourceId) => OperationRequest | null,
   now: Instant,
 ): AgentStep {
-  const orders = drop.resources
-    .map(drop.plan)
+  const orders = resources
+    .map(plan)
     .filter((order): order is OperationRequest => order !== null)
     .filter((order) => !isUnderWay(state, order));
   const names = orders.map((order) => order.resource).join(" ");
   const begun = inTurn(
     { ...state, isDropping: true },
-    orders.map((order) => (next: AgentState) => {
-      return beginOperation(next, order, { purpose: { kind: "drop" }, now });
-    }),
+    orders.map((order) => (next: AgentState) => beginOperation(next, order, { kind: "drop" }, now)),
   );
   if (orders.length === 0) return begun;
   const line = log("warning", "resourcesDropped", { resources: names });

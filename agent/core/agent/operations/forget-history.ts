@@ -32,7 +32,7 @@ export function forgetOn(state: AgentState, wanted: Wanted, now: Instant): Agent
   const { local, peer } = state.identity;
   if (resource !== null && targetsOf(state, resource).length === 0) {
     const problems = [unknownResource(state.cib, resource)];
-    return answer(state, { to: asker, now }, { kind: "refused", problems });
+    return answer(state, asker, { kind: "refused", problems }, now);
   }
   const isFor = (name: string): boolean => node === null || node === name;
   const cleaned = cleanedNotes(state, wanted);
@@ -40,7 +40,7 @@ export function forgetOn(state: AgentState, wanted: Wanted, now: Instant): Agent
     (next) =>
       isFor(peer.name) ? forgetThere(next, { what, resource }, now) : withoutEffects(next),
     (next) => (isFor(local.name) ? forget(next, { what, resource }, now) : withoutEffects(next)),
-    (next) => answer(next, { to: asker, now }, { kind: "done", notes: cleaned }),
+    (next) => answer(next, asker, { kind: "done", notes: cleaned }, now),
   ]);
 }
 
@@ -54,7 +54,7 @@ export function forget(
     if (isProbedAgain(next.localHistory, id, what)) return forgetHere(next, id, now);
     const history = applyForgetting(next.localHistory, id, what);
     if (history === next.localHistory) return withoutEffects(next);
-    return changeHistory(next, id, { change: () => history, now });
+    return changeHistory(next, id, () => history, now);
   });
   return inTurn(state, [...parts, planAgain]);
 }

@@ -3,23 +3,33 @@
  * it gave way to the peer. Their monitors then find them gone. That is no failure of the address,
  * and must not ban it from this node when the peer is lost as well.
  */
-import { isAddressAgent, type OperationRequest } from "../../model/index.ts";
-import type { AgentState } from "../state/agent-state.ts";
 
-type Called = Pick<OperationRequest, "agent" | "parameters">;
+import type { Instant } from "../../../../base/index.ts";
+import { uncountMonitor } from "../../history/index.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { inTurn, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { changeHistory, wasLetGo } from "./local-operations.ts";
 
-/** The heartbeat process has let go of the address. */
-export function noteLetGo(state: AgentState, ip: string): AgentState {
+function noteLetGo(state: AgentState, ip: string): AgentState {
   return state.letGo.includes(ip) ? state : { ...state, letGo: [...state.letGo, ip] };
 }
 
-/** True when the address of this resource has gone for that reason. */
-export function wasLetGo({ letGo }: AgentState, { agent, parameters }: Called): boolean {
-  return isAddressAgent(agent) && letGo.includes(parameters["ip"] ?? "");
-}
-
-/** The address is back: its next failure counts. */
-export function noteHeldAgain(state: AgentState, called: Called): AgentState {
-  if (!wasLetGo(state, called)) return state;
-  return { ...state, letGo: state.letGo.filter((ip) => ip !== called.parameters["ip"]) };
+/**
+ * Notes a released address. If only the heartbeat process was paused, the monitor has already found
+ * the address gone, and that failure is taken back.
+ */
+export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentStep {
+  const noted = noteLetGo(state, ip);
+  const entry = state.localHistory.resources.find(
+    ({ lastCall }) =>
+      lastCall !== undefined && wasLetGo(noted, lastCall) && !wasLetGo(state, lastCall),
+  );
+  if (entry === undefined) return withoutEffects(noted);
+  const history = uncountMonitor(state.localHistory, entry);
+  if (history === state.localHistory) return withoutEffects(noted);
+  return inTurn(noted, [
+    (next) => changeHistory(next, entry.resource, () => history, now),
+    planAgain,
+  ]);
 }

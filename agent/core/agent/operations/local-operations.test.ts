@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { countFailures, recordResult } from "../../history/index.ts";
+import { countFailures } from "../../../../test/count-failures.ts";
+import { recordResult } from "../../history/index.ts";
 import {
   emptyHistory,
   type NodeHistory,
@@ -132,7 +133,7 @@ suite("a start that follows a stop", () => {
   function toldOf(state: AgentState, operation: string): boolean | undefined {
     const purpose = { kind: "action", transitionId: 1, actionId: 1, from: "here" } as const;
     const order = { ...ORDER, operation };
-    const { effects } = beginOperation(state, order, { purpose, now: NOW });
+    const { effects } = beginOperation(state, order, purpose, NOW);
     const run = effects.find((effect) => effect.kind === "runOperation");
     return run?.kind === "runOperation" ? run.order.followsStop : assert.fail("nothing is run");
   }
@@ -152,7 +153,7 @@ suite("a stop of a server that left its clients waiting", () => {
       const slowServers = [{ ...slow, isBeingStopped: false }];
       const state = { ...stateWith(emptyHistory("ip2"), false), localHistory, slowServers };
       const purpose = { kind: "survey" } as const;
-      const { effects } = beginOperation(state, { ...ORDER, operation }, { purpose, now: NOW });
+      const { effects } = beginOperation(state, { ...ORDER, operation }, purpose, NOW);
       const run = effects.find((effect) => effect.kind === "runOperation");
       assert.ok(run?.kind === "runOperation");
       assert.equal(run.order.followsHang, expected);
@@ -165,7 +166,7 @@ suite("a start that was left undone", () => {
     const before = historyOf({ operation: "monitor", outcome: { kind: "exited", status: 7 } });
     const state = { ...stateWith(emptyHistory("ip2"), false), localHistory: before };
     const purpose = { kind: "action", transitionId: 1, actionId: 1, from: "here" } as const;
-    const { state: begun } = beginOperation(state, ORDER, { purpose, now: NOW });
+    const { state: begun } = beginOperation(state, ORDER, purpose, NOW);
     assert.notDeepEqual(recordsOf(begun.localHistory), recordsOf(before));
     const outcome = { kind: "notSpawned", reason: "left undone" } as const;
     const [orderId = 0] = begun.orders.keys();
@@ -193,7 +194,7 @@ suite("a start that fails after its ring has ended", () => {
     test(name, () => {
       const state = stateWith(emptyHistory("ip2"), true);
       const purpose = { kind: "action", transitionId: 1, actionId: 1, from: "here" } as const;
-      const { state: begun } = beginOperation(state, order, { purpose, now: NOW });
+      const { state: begun } = beginOperation(state, order, purpose, NOW);
       const outcome = { kind: "exited", status: 1 } as const;
       const [orderId = 0] = begun.orders.keys();
       const told = { orderId, outcome, ranForMs: 9, reason: "refused", wasRepaired: false };
@@ -239,7 +240,7 @@ suite("an address that has gone", () => {
 
   function report(state: AgentState, asked: Partial<OperationRequest>, status: number): AgentState {
     const purpose = { kind: "survey" } as const;
-    const { state: begun } = beginOperation(state, { ...ORDER, ...asked }, { purpose, now: NOW });
+    const { state: begun } = beginOperation(state, { ...ORDER, ...asked }, purpose, NOW);
     const orderId = [...begun.orders.keys()].at(-1) ?? 0;
     const outcome = { kind: "exited", status } as const;
     const told = { orderId, outcome, ranForMs: 1, reason: "", wasRepaired: false };

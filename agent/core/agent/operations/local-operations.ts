@@ -29,45 +29,47 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { withoutPeer } from "../state/asker.ts";
 import type { OpenOrder, OperationsPart, Purpose } from "../state/operations-part.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
-import { planAgain } from "../updates/plan-updates.ts";
+import { planAgain, withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { endAction } from "./end-action.ts";
-import { noteHeldAgain, wasLetGo } from "./let-go.ts";
 
 /**
  * A start within this time after the resource's stop is the second half of a move or of a restart.
  */
 const STOP_FRESH_MS = 1000;
 
+type Called = Pick<OperationRequest, "agent" | "parameters">;
+
 /** Begins one operation on this node and notes it in the history while it is under way. */
 export function beginOperation(
   state: AgentState,
   order: OperationRequest,
-  context: { readonly purpose: Purpose; readonly now: Instant },
+  purpose: Purpose,
+  now: Instant,
 ): AgentStep {
-  const { purpose, now } = context;
   const replaced = (next: AgentState): AgentStep =>
     closeOrders(next, (open) => isReplacedBy(open, order), now);
-  return inTurn(state, [replaced, (next) => openOrder(next, order, { purpose, now })]);
+  return inTurn(state, [replaced, (next) => openOrder(next, order, purpose, now)]);
 }
 
 function openOrder(
   state: AgentState,
   order: OperationRequest,
-  context: { readonly purpose: Purpose; readonly now: Instant },
+  purpose: Purpose,
+  now: Instant,
 ): AgentStep {
   const { id: orderId, taken } = takeId(state);
   const open: OpenOrder = {
     orderId,
     order,
     callId: orderId,
-    purpose: context.purpose,
+    purpose,
     hasReported: false,
   };
   const orders = new Map(state.orders).set(orderId, open);
   const begun: AgentState = { ...taken, orders };
   const told = {
-    ...(followsStop(state, order, context.now) ? { followsStop: true } : {}),
+    ...(followsStop(state, order, now) ? { followsStop: true } : {}),
     ...(order.operation === "stop" && hangsHere(state, order.resource)
       ? { followsHang: true }
       : {}),
@@ -78,12 +80,12 @@ function openOrder(
     outcome: { kind: "pending" },
     ranForMs: 0,
     reason: "",
-    now: context.now,
+    now,
     wallMs: 0,
   });
   return inTurn(pending, [
     (next) => perform(next, run),
-    (next) => shareResource(next, order.resource, context.now),
+    (next) => shareResource(next, order.resource, now),
   ]);
 }
 
@@ -134,7 +136,7 @@ export function acceptReport(
   const orders = new Map(state.orders);
   if (open.order.intervalMs > 0) orders.set(open.orderId, { ...open, hasReported: true });
   else orders.delete(open.orderId);
-  const recorded = recordReport({ ...state, orders }, open, { report, clock });
+  const recorded = recordReport({ ...state, orders }, open, report, clock);
   const counted = report.wasRepaired ? countRepair(recorded, open.order.resource) : recorded;
   return inTurn(counted, [
     (next) => perform(next, describeReport(open, report)),
@@ -146,13 +148,8 @@ export function acceptReport(
 function recordReport(
   state: AgentState,
   open: OpenOrder,
-  {
-    report,
-    clock,
-  }: {
-    readonly report: OperationReport;
-    readonly clock: { readonly now: Instant; readonly wallMs: number };
-  },
+  report: OperationReport,
+  clock: { readonly now: Instant; readonly wallMs: number },
 ): AgentState {
   if (report.wasHeldBack !== true) return recordOutcome(state, open, { ...report, ...clock });
   const { order } = open;
@@ -167,7 +164,6 @@ export function isExpected(order: OperationRequest, { outcome }: OperationReport
   return !isFailure({ ...order, outcome });
 }
 
-/** Sends this node's history of one resource to the peer. */
 export function shareResource(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   const history = state.localHistory.resources.find((entry) => entry.resource === resource);
   const failcounts = state.localHistory.failcounts.filter((entry) => entry.resource === resource);
@@ -187,11 +183,12 @@ export function shareResource(state: AgentState, resource: ResourceId, now: Inst
 /** Ends the recurring operations of a resource, in the executor and in the state. */
 export function cancelRecurring(
   state: AgentState,
-  which: { readonly resource: ResourceId; readonly matches: (order: OperationRequest) => boolean },
+  resource: ResourceId,
+  matches: (order: OperationRequest) => boolean,
   now: Instant,
 ): AgentStep {
   const isMeant = (order: OperationRequest): boolean =>
-    order.resource === which.resource && order.intervalMs > 0 && which.matches(order);
+    order.resource === resource && order.intervalMs > 0 && matches(order);
   const ended = [...state.orders.values()].filter(({ order }) => isMeant(order));
   const effects = ended.map(({ order }): AgentEffect => {
     const { resource, operation, intervalMs } = order;
@@ -219,16 +216,18 @@ function closeOrders(
   const unreported = closed.filter(({ hasReported }) => !hasReported);
   return inTurn(
     { ...state, orders },
-    unreported.map(({ purpose }) => (next: AgentState): AgentStep => {
-      return endAction(next, purpose, { isOk: true, now });
-    }),
+    unreported.map(
+      ({ purpose }) =>
+        (next: AgentState): AgentStep =>
+          endAction(next, purpose, { isOk: true, now }),
+    ),
   );
 }
 
 /** Forgets all that this node knows of a resource, so that it is probed again. */
 export function forgetHere(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   return inTurn(state, [
-    (next) => cancelRecurring(next, { resource, matches: () => true }, now),
+    (next) => cancelRecurring(next, resource, () => true, now),
     (next) =>
       withoutEffects({ ...next, localHistory: forgetResource(next.localHistory, resource) }),
     (next) => shareResource(next, resource, now),
@@ -239,10 +238,11 @@ export function forgetHere(state: AgentState, resource: ResourceId, now: Instant
 export function changeHistory(
   state: AgentState,
   resource: ResourceId,
-  context: { readonly change: (history: NodeHistory) => NodeHistory; readonly now: Instant },
+  change: (history: NodeHistory, resource: ResourceId) => NodeHistory,
+  now: Instant,
 ): AgentStep {
-  const localHistory = context.change(state.localHistory);
-  return shareResource({ ...state, localHistory }, resource, context.now);
+  const localHistory = change(state.localHistory, resource);
+  return shareResource({ ...state, localHistory }, resource, now);
 }
 
 interface Result {
@@ -371,4 +371,29 @@ export function finishOperation(
       return endAction(next, open.purpose, { isOk: isOk && !hasFound, reason, now: clock.now });
     },
   ]);
+}
+
+/** True when the address of this resource has gone for that reason. */
+export function wasLetGo({ letGo }: AgentState, { agent, parameters }: Called): boolean {
+  return isAddressAgent(agent) && letGo.includes(parameters["ip"] ?? "");
+}
+
+/** The address is back: its next failure counts. */
+function noteHeldAgain(state: AgentState, called: Called): AgentState {
+  if (!wasLetGo(state, called)) return state;
+  return { ...state, letGo: state.letGo.filter((ip) => ip !== called.parameters["ip"]) };
+}
+
+/** Sets attributes of this node that last until its agent restarts; "" removes one. */
+export function setAttributes(
+  state: AgentState,
+  values: Readonly<Record<string, string>>,
+): AgentState {
+  const merged = Object.entries({ ...state.localHistory.attributes, ...values });
+  const attributes = Object.fromEntries(merged.filter(([, value]) => value !== ""));
+  return withPlanDue({ ...state, localHistory: { ...state.localHistory, attributes } });
+}
+
+export function shareAttributes(state: AgentState, now: Instant): AgentStep {
+  return send(state, { kind: "attributes", attributes: state.localHistory.attributes }, now);
 }

@@ -23,7 +23,6 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 
-/** Takes in the peer's history of one resource. */
 export function acceptHistory(
   state: AgentState,
   message: PeerMessage & { readonly kind: "history" },
@@ -56,7 +55,6 @@ export function greetHistory(state: AgentState, hello: Hello, now: Instant): Age
   return withPeerHistory(state, addLocks(told, state.peerHistory, isActive));
 }
 
-/** The state with another history of the peer. */
 export function withPeerHistory(state: AgentState, peerHistory: NodeHistory): AgentState {
   return { ...state, peerHistory };
 }

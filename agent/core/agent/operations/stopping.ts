@@ -29,8 +29,7 @@ import { answerEach } from "../updates/answer.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 import { dropResources } from "./drop-resources.ts";
-import { changeHistory } from "./local-operations.ts";
-import { setAttributes, shareAttributes } from "./node-attributes.ts";
+import { changeHistory, setAttributes, shareAttributes } from "./local-operations.ts";
 
 /**
  * Begins to stop this node; a second request joins the first. The attributes make the scheduler
@@ -87,10 +86,11 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
   const names = untold.map(({ resource }) => resource).join(" ");
   return inTurn(state, [
     (next) => perform(next, log("warning", "resourcesLeftActive", { resources: names })),
-    ...untold.map(({ resource }) => (next: AgentState): AgentStep => {
-      const change = (history: NodeHistory) => markLeftActive(history, resource);
-      return changeHistory(next, resource, { change, now });
-    }),
+    ...untold.map(
+      ({ resource }) =>
+        (next: AgentState): AgentStep =>
+          changeHistory(next, resource, markLeftActive, now),
+    ),
   ]);
 }
 
@@ -153,7 +153,7 @@ function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep
     ...kept.map(({ resource }) => (next: AgentState): AgentStep => {
       const change = (history: NodeHistory) =>
         unmarkLeftActive(releaseLocks(history, resource), resource);
-      return changeHistory(next, resource, { change, now });
+      return changeHistory(next, resource, change, now);
     }),
     (next) => answerAll(next, { kind: "failed", text }, now),
     (next) => withoutEffects({ ...next, stopping: null }),
@@ -162,7 +162,7 @@ function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep
 }
 
 function answerAll(state: AgentState, reply: ApiReply, now: Instant): AgentStep {
-  return answerEach(state, { to: state.stopping?.askers ?? [], now }, reply);
+  return answerEach(state, state.stopping?.askers ?? [], reply, now);
 }
 
 /** Copies of a clone are managed or not, each by itself. */

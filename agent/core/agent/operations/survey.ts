@@ -29,9 +29,11 @@ export function settleSurvey(state: AgentState, now: Instant): AgentStep {
     const probe = unmanaged.has(primitive.id) ? order : { ...order, removesDouble: true };
     return instanceIds(state.cib, primitive).map((resource) => ({ ...probe, resource }));
   });
-  const parts = orders.map((order): Part => {
-    return (next) => beginOperation(next, order, { purpose: { kind: "survey" }, now });
-  });
+  const parts = orders.map(
+    (order): Part =>
+      (next) =>
+        beginOperation(next, order, { kind: "survey" }, now),
+  );
   const surveyEndsAt = now + SURVEY_MAX_MS;
   return inTurn({ ...state, survey: "running", surveyEndsAt }, [
     ...parts,

@@ -2,7 +2,7 @@
 
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { isAboutToDecide } from "../../arbitration/index.ts";
-import type { Action } from "../../model/index.ts";
+import type { Action, Decision, ResourceState, Transition } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import {
   abortWalk,
@@ -23,11 +23,9 @@ import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { endProspect } from "../updates/takeover-updates.ts";
-import { addressesAtOnce } from "./addresses-at-once.ts";
-import { promoteAfterProbes } from "./promote-after-probes.ts";
+import { addressesAtOnce, startsBehind, startsForPeer } from "./addresses-at-once.ts";
+import { isProbeOf, promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
-import { startsBehind, startsForPeer } from "./starts-together.ts";
-import { wordsOfDecisions } from "./words-of-decisions.ts";
 
 /** Most plans in one period before a pause: a plan without effect must not loop. */
 const PLANS_IN_SPAN_MAX = 32;
@@ -141,4 +139,24 @@ export function planAfterRing(
 function settleSteadiness(state: AgentState, now: Instant): AgentState {
   const until = avoidedUntil(state);
   return until === null || now < until ? state : withPlanDue({ ...state, peerEnds: [] });
+}
+
+/**
+ * A summary of a plan, for the log and the timeline: `move virtual_ip, move webserver`. `before` is
+ * what the plan before it knew of the resources.
+ */
+export function wordsOfDecisions(
+  { actions, decisions }: Pick<Transition, "actions" | "decisions">,
+  before: readonly Pick<ResourceState, "resource" | "activeOn">[],
+): string {
+  const ranThere = ({ resource, to }: Decision): boolean =>
+    before.some((one) => one.resource === resource && one.activeOn.some((node) => node === to));
+  // After a cleanup nothing is known of a resource that runs: it is probed, not started.
+  const isLookedAt = (decision: Decision): boolean =>
+    ranThere(decision) && actions.some((action) => isProbeOf(action, decision.resource ?? ""));
+  return decisions
+    .filter(({ what }) => what !== "leave")
+    .filter((decision) => decision.what !== "start" || !isLookedAt(decision))
+    .map(({ what, resource, from }) => `${what} ${resource ?? from ?? ""}`.trim())
+    .join(", ");
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Action, Decision } from "../../model/index.ts";
-import { wordsOfDecisions } from "./words-of-decisions.ts";
+import { wordsOfDecisions } from "./settle-plan.ts";
 
 const START: Decision = {
   what: "start",

@@ -139,7 +139,7 @@ suite("what is active here and must not be elsewhere", () => {
     );
     const idle = history("idle", [["start", 0]]);
     const all = { node: "a", resources: [...resources, idle], failcounts: [], attributes: {} };
-    assert.deepEqual(listActive(all, { cib, now: 1000 }), [
+    assert.deepEqual(listActive(all, cib, 1000), [
       { resource: "ip", forMs: 1000 },
       { resource: "db", forMs: 900 },
       { resource: "part:1", forMs: 1000 },

@@ -52,7 +52,6 @@ export function listActiveIds({ resources }: NodeHistory): readonly ResourceId[]
   return resources.filter(isActive).map(({ resource }) => resource);
 }
 
-/** True when the operation has ended with status 0. */
 export function hasSucceeded({ outcome }: Pick<OperationRecord, "outcome">): boolean {
   return outcome.kind === "exited" && outcome.status === OCF_STATUS.ok;
 }
@@ -73,9 +72,9 @@ export function isPromoted({ records }: ResourceHistory): boolean {
  */
 export function listActive(
   history: NodeHistory,
-  context: { readonly cib: Cib; readonly now: Instant },
+  cib: Cib,
+  now: Instant,
 ): readonly ActiveResource[] {
-  const { cib, now } = context;
   return history.resources
     .filter((entry) => isActive(entry) && isExclusive(cib, entry))
     .map((entry) => {

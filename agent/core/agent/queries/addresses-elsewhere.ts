@@ -25,7 +25,6 @@ export function listAddresses(view: Viewpoint): readonly Primitive[] {
   return listPrimitivesFor(view).filter(({ agent }) => isAddressAgent(agent));
 }
 
-/** The ids of the resources that are an address. */
 function listAddressIds(cib: Cib): readonly ResourceId[] {
   return listPrimitives(cib).flatMap(({ id, agent }) => (isAddressAgent(agent) ? [id] : []));
 }
@@ -74,9 +73,9 @@ export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
  * follows says nothing before it has ended.
  */
 function hasFailed(history: ResourceHistory): boolean {
-  const ended = history.records.filter(({ operation, outcome }) => {
-    return operation !== "stop" || outcome.kind !== "pending";
-  });
+  const ended = history.records.filter(
+    ({ operation, outcome }) => operation !== "stop" || outcome.kind !== "pending",
+  );
   const newest = newestRecord({ ...history, records: ended });
   if (newest === null || newest.outcome.kind === "pending") return false;
   const { operation, outcome } = newest;

@@ -20,7 +20,6 @@ import { withoutTroubledPlaces } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
 import { usesWatchdog } from "./self-fencing.ts";
 
-/** The scheduler's input, as this node knows it. */
 export function schedulerInput(state: AgentState, now: Instant): SchedulerInput {
   const { local, peer } = state.identity;
   const presence = hasPeer(state) ? "online" : decidePresence(state.arbitration);

@@ -12,12 +12,10 @@ import { schedulerInput } from "./ask-scheduler.ts";
 import { type CloneFacts, cloneOf } from "./clone-instances.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 
-/** The ring as it would be without the peer. */
 function asIfAlone(state: AgentState): AgentState {
   return { ...state, ring: state.ring && { ...state.ring, hasPeer: false } };
 }
 
-/** True when this node's tokens have to carry the claim now. */
 export function decideClaim(state: AgentState, now: Instant): boolean {
   if (!isClaiming(state.arbitration) || hasOtherFiles(state)) return false;
   if (countVotes(state, now).isWaiting) return false;

@@ -13,7 +13,7 @@ import { cloneOf, instanceIds, isForEveryNode, runsEverywhere } from "./clone-in
 import { listDeadNics } from "./dead-nics.ts";
 import { migrationThreshold } from "./effective-values.ts";
 import { inspectedResources } from "./inspected.ts";
-import { listUnfenceable } from "./unfenceable.ts";
+import { listUnfenceable } from "./usable-devices.ts";
 
 const NOW = 5000;
 const WALL_MS = Date.UTC(2030, 0, 1);

@@ -32,7 +32,6 @@ export function viewAt(state: AgentState, wallMs: number): Viewpoint {
   return viewOf(state, wallMs - state.wallAheadMs);
 }
 
-/** The cluster properties that apply now. */
 export function propertiesOf({ cib, wallAheadMs }: AgentState, now: Instant): NameValues {
   return propertiesAt(cib, now + wallAheadMs);
 }

@@ -21,7 +21,6 @@ export function mustFencePeer({ cib, arbitration }: AgentState): boolean {
   return arbitration.reason !== "started" || readBoolean(cib.properties, "startup-fencing", true);
 }
 
-/** True when fencing is on and there is a device. */
 export function hasFencing(cib: Cib): boolean {
   return isStonithEnabled(cib) && listDevices(cib).length > 0;
 }

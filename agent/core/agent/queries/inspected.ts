@@ -83,7 +83,6 @@ export function warnOfUnusedEntries(state: AgentState, next: Cib): readonly stri
   return [`Warning: drift-ignore: ${names} ${verb} nothing that is compared now`];
 }
 
-/** The key of a difference in `differsSince`. */
 export function differenceKey({ kind, name }: Pick<Difference, "kind" | "name">): string {
   return `${kind} ${name}`;
 }

@@ -10,7 +10,6 @@ export function digestNewer(cib: Cib): string {
   return digestText(canonicalJson(splitNewer(cib).newer));
 }
 
-/** The configuration as the peer can read it. */
 export function cibForPeer(state: AgentState, cib: Cib): Cib {
   return isAllKnown(state) ? cib : splitNewer(cib).known;
 }

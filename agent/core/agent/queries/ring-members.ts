@@ -7,12 +7,10 @@ import type { AgentState } from "../state/agent-state.ts";
 import type { Identity } from "../state/identity.ts";
 import type { RingChange, RingPart } from "../state/ring-part.ts";
 
-/** True when the peer is a member of this ring. */
 export function hasPeer({ ring }: Pick<RingPart, "ring">): boolean {
   return ring?.hasPeer ?? false;
 }
 
-/** True when the new ring has both nodes. */
 export function isRingOfTwo({ members }: RingChange): boolean {
   return members.length > 1;
 }
@@ -48,7 +46,6 @@ export function isMeetingStranger({ identity, meeting }: AgentState): boolean {
   return areStrangers(here, { nodeId: identity.peer.id, hello: peerHello });
 }
 
-/** The present votes, and whether they make a quorum. */
 export function countVotes(state: AgentState, now: Instant): Quorum {
   const { config, startedAt } = state.identity;
   return decideQuorum(

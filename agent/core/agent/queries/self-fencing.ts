@@ -22,7 +22,6 @@ export function usesWatchdog({ identity, cib }: Pick<AgentState, "identity" | "c
   return identity.config.watchdog !== undefined && wantsWatchdog(cib);
 }
 
-/** True unless the property `stonith-enabled` switches fencing off. */
 export function isStonithEnabled({ properties }: Cib): boolean {
   return readBoolean(properties, "stonith-enabled", true);
 }

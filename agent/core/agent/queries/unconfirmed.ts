@@ -10,7 +10,6 @@ export function namesOf({ commands }: Unconfirmed): string {
   return commands.map((one) => (one === "" ? "a change" : quote(one))).join(", ");
 }
 
-/** A finding for the changes that wait for a confirmation. */
 export function explainUnconfirmed({ cibNotes }: AgentState): readonly Finding[] {
   const { unconfirmed } = cibNotes;
   if (unconfirmed === null) return [];

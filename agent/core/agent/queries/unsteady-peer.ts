@@ -42,7 +42,6 @@ export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
     });
 }
 
-/** A finding that explains why resources avoid the peer. */
 export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {
   if (avoidedUntil(state) === null || !hasPeer(state)) return [];
   const { name } = state.identity.peer;

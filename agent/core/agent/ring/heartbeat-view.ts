@@ -1,7 +1,8 @@
-/** Notes what the heartbeat process reports of itself, its links and the peer's tokens. */
+/** The exchange with the heartbeat process: what it reports, and what its tokens are to say. */
 
-import { canonicalJson } from "../../../../base/index.ts";
-import type { HeartbeatReport } from "../../model/index.ts";
+import { canonicalJson, type Instant } from "../../../../base/index.ts";
+import { compareCibVersion, type HeartbeatReport, type TokenFacts } from "../../model/index.ts";
+import { decideClaim } from "../queries/claim.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { describeVersions, findPeerVersions } from "../status/describe-versions.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
@@ -41,4 +42,25 @@ export function noteRefused(
   if (theirs === null || isKnown) return withoutEffects(noted);
   const text = describeVersions(state.identity, { theirs, ours });
   return perform(noted, log("warning", "versionRefused", { text }));
+}
+
+/** Tells the peer, through the tokens, what this node is and holds. */
+export function settleFacts(state: AgentState, now: Instant): AgentStep {
+  // Only the `leave` effect announces a leave: such a token lets the peer take over at once.
+  const facts: TokenFacts = {
+    state: "member",
+    configHash: state.identity.configHash,
+    cibVersion: state.cib.version,
+    holds: [],
+    release: state.identity.release,
+  };
+  const claims = decideClaim(state, now);
+  if (isAdvertised(facts, state.advertised) && claims === state.claims)
+    return withoutEffects(state);
+  return perform({ ...state, advertised: facts, claims }, { kind: "advertise", facts, claims });
+}
+
+function isAdvertised(a: TokenFacts, b: TokenFacts | null): boolean {
+  if (b === null) return false;
+  return a.state === b.state && compareCibVersion(a.cibVersion, b.cibVersion) === 0;
 }

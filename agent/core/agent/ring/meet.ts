@@ -41,7 +41,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     stamp: stampOf(state.cib),
     memberForMs: now - state.identity.startedAt,
     wasDc: isDcHere(state),
-    active: listActive(state.localHistory, { cib: state.cib, now }),
+    active: listActive(state.localHistory, state.cib, now),
     history: packHistory(state.localHistory, now),
     release: state.identity.release,
     answersDeep: true,

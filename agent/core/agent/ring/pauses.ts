@@ -9,7 +9,6 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
 
-/** This node, or only its agent, was paused. */
 export function notePause(state: AgentState, pause: Pause, now: Instant): AgentStep {
   const { gapMs, beganAt, isAgentAlone } = pause;
   const pauses = { ...state.pauses, here: { pause, at: now }, toldIn: null };
@@ -27,7 +26,6 @@ export function settlePauses(state: AgentState, now: Instant): AgentStep {
   return send(told, { kind: "stoodStill", pause: here.pause, agoMs: now - here.at }, now);
 }
 
-/** The peer reports that it was paused. */
 export function acceptPeerPause(
   state: AgentState,
   { pause, agoMs }: { readonly pause: Pause; readonly agoMs: number },

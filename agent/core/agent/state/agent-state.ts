@@ -33,7 +33,6 @@ export interface AgentState
   readonly wallAheadMs: number;
 }
 
-/** A new state of the agent, with the effects to perform. */
 export type AgentStep = Step<AgentState, AgentEffect>;
 
 /** A part of a step, to be run on the state that the former part left. */

@@ -89,7 +89,6 @@ export interface Losses {
   readonly told: { readonly ring: RingState | null; readonly text: string } | null;
 }
 
-/** The configuration and all pending changes. */
 export interface ChangesPart {
   readonly cib: Cib;
   readonly cibNotes: CibNotes;

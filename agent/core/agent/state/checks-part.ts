@@ -24,7 +24,6 @@ export interface OpenCheck {
   readonly endsAt: Instant;
 }
 
-/** The inspections of both nodes, and the requests that wait for them. */
 export interface Inspections {
   readonly here: KnownInspection | null;
   /** The peer's inspection in this ring; null: none has arrived yet. */
@@ -50,7 +49,6 @@ export interface Inspections {
   readonly checks: readonly OpenCheck[];
 }
 
-/** Nothing has been inspected yet. */
 const NOT_INSPECTED: Inspections = {
   here: null,
   there: null,
@@ -92,7 +90,6 @@ export interface DeepQuestions {
   } | null;
 }
 
-/** No deep check has failed. */
 const NO_DEEP_QUESTIONS: DeepQuestions = { held: [], asked: null, looking: null };
 
 /** A server that leaves connections waiting. */
@@ -115,7 +112,6 @@ export interface ChecksPart {
   readonly slowServers: readonly SlowServer[];
 }
 
-/** Nothing has been checked yet. */
 export const NOTHING_CHECKED: ChecksPart = {
   inspections: NOT_INSPECTED,
   deepQuestions: NO_DEEP_QUESTIONS,

@@ -33,10 +33,8 @@ export interface StruckDrill extends AnyDrill {
   readonly phase: "struck";
 }
 
-/** The drill that is under way. */
 export interface DrillPart {
   readonly drill: WatchedDrill | StruckDrill | null;
 }
 
-/** No drill. */
 export const NO_DRILL: DrillPart = { drill: null };

@@ -12,7 +12,6 @@ export type FencingWaiter =
   | { readonly kind: "action"; readonly purpose: Purpose }
   | { readonly kind: "person"; readonly asker: Asker };
 
-/** Fencings, and what is known of the watchdogs. */
 export interface FencingPart {
   readonly fencing: Fencing;
   readonly fencingWaiters: readonly FencingWaiter[];
@@ -26,7 +25,6 @@ export interface FencingPart {
   readonly selfFencing: SelfFencing;
 }
 
-/** All that is known of the watchdogs of both hosts. */
 interface SelfFencing {
   /** Null: the heartbeat process has not said yet. */
   readonly here: WatchdogFacts | null;
@@ -48,7 +46,6 @@ interface SelfFencing {
   readonly heardUntil: Instant;
 }
 
-/** No node is to be fenced. */
 export function initialFencing(now: Instant): FencingPart {
   return {
     fencing: NO_FENCING,
@@ -59,7 +56,6 @@ export function initialFencing(now: Instant): FencingPart {
   };
 }
 
-/** An agent that has just started: no watchdog is fed. */
 function initialSelfFencing(now: Instant): SelfFencing {
   const unknown = { here: null, there: null, told: null, peerResetsSince: null } as const;
   return { ...unknown, feeding: "off", isResetting: false, heardUntil: now };

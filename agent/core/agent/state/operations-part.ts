@@ -75,7 +75,6 @@ export interface OperationsPart {
   readonly stopping: Stopping | null;
 }
 
-/** Nothing is known of either node. */
 export function initialOperations({ local, peer }: Identity): OperationsPart {
   return {
     localHistory: emptyHistory(local.name),

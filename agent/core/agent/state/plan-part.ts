@@ -13,7 +13,6 @@ export interface SlowStart {
   readonly isHere: boolean;
 }
 
-/** The plan, and how far it is carried out. */
 export interface PlanPart {
   readonly walk: Walk | null;
   readonly plan: Transition | null;
@@ -30,7 +29,6 @@ export interface PlanPart {
   };
 }
 
-/** Nothing has been planned. */
 export function initialPlan(now: Instant): PlanPart {
   const planRate = { at: now, count: 0, restsUntilAt: now };
   return { walk: null, plan: null, isPlanDue: false, slowStarts: [], peerEnds: [], planRate };

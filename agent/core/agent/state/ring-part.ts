@@ -17,7 +17,6 @@ import type {
 } from "../../model/index.ts";
 import type { Hello } from "../../replication/index.ts";
 
-/** The heartbeat process's report of a new ring. */
 export type RingChange = HeartbeatReport & { readonly kind: "ringChanged" };
 
 /** The membership that the heartbeat process reported last. */
@@ -93,7 +92,6 @@ export interface DownNic {
 /** Commit id of the CIB that a DC sends at the beginning of a ring. */
 export const SYNC_COMMIT_ID = 0;
 
-/** The heartbeat process has said nothing yet. */
 export function initialRing(now: Instant): RingPart {
   return {
     ring: null,
@@ -118,7 +116,6 @@ export function initialRing(now: Instant): RingPart {
   };
 }
 
-/** A meeting in which no hello has been sent yet. */
 export function newMeeting(now: Instant): Meeting {
   return {
     beganAt: now,

@@ -42,20 +42,17 @@ export interface Release {
   readonly resources: readonly { readonly resource: ResourceId; readonly digest: string }[];
 }
 
-/** Time at which the peer was lost, and time of the next announcement. */
 interface Announcing {
   readonly apartSinceAt: Instant;
   readonly nextAt: Instant;
 }
 
-/** A takeover that is withheld. */
 interface Withheld {
   readonly sinceAt: Instant;
   /** The reason that was logged last, and when; null: none yet. */
   readonly said: { readonly reason: string; readonly at: Instant } | null;
 }
 
-/** Nothing is known of the peer. */
 export function initialTakeover(identity: Identity, now: Instant): TakeoverPart {
   return {
     arbitration: initialArbitration(identity.config.tokenTimeoutMs, now),

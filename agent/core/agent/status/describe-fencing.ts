@@ -12,7 +12,7 @@ import {
 import { propertiesOf } from "../queries/effective-values.ts";
 import { lacksDevice } from "../queries/fencing-due.ts";
 import { isStonithEnabled } from "../queries/self-fencing.ts";
-import { listUnfenceable, type Unfenceable } from "../queries/unfenceable.ts";
+import { listUnfenceable, type Unfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** Why a node would start nothing, in a few words, and the code of the finding that says so too. */

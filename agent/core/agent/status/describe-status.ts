@@ -36,7 +36,7 @@ import { cloneOf, instanceIds } from "../queries/clone-instances.ts";
 import { migrationThreshold, nodeAttributes, propertiesOf } from "../queries/effective-values.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { isStonithEnabled, usesWatchdog } from "../queries/self-fencing.ts";
-import { listUnfenceable } from "../queries/unfenceable.ts";
+import { listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";

@@ -49,7 +49,7 @@ export function announcingDeadline(state: AgentState): Instant | null {
 }
 
 function announce(state: AgentState, now: Instant): AgentStep {
-  const active = listActive(state.localHistory, { cib: state.cib, now });
+  const active = listActive(state.localHistory, state.cib, now);
   const resources = active.map(({ resource }) => resource);
   return resources.length === 0
     ? withoutEffects(state)

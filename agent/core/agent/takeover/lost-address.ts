@@ -29,7 +29,7 @@ export function reprobeAfterFailure(
   const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
   if (state.kept.ids.includes(resource)) return withoutEffects(doubted);
   // Its monitor would repair it here once the nodes meet, although the peer may have it by then.
-  return cancelRecurring(doubted, { resource, matches: () => true }, now);
+  return cancelRecurring(doubted, resource, () => true, now);
 }
 
 function isTelling({ operation, intervalMs }: OperationRequest): boolean {

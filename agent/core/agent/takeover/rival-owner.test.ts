@@ -5,7 +5,7 @@ import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { NodeName, Primitive } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { acceptRival } from "./rival-owner.ts";
+import { acceptRival } from "./yield-to-peer.ts";
 
 const NOW = 5_000_000;
 const PEER_MAC = "02:00:00:00:02:00";

@@ -49,7 +49,6 @@ export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant)
   return { ...notePeerSign(state, now), ownAtLoss, arbitration, witness };
 }
 
-/** A probe of the service network ended. */
 export function acceptProbe(
   state: AgentState,
   probed: { readonly probeId: number; readonly answers: readonly ProbeAnswer[] },

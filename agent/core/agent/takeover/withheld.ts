@@ -15,7 +15,6 @@ const SAID_AFTER_MS = 1000;
 /** Least time between two reasons. */
 const SAID_EVERY_MS = 10_000;
 
-/** Notes and logs whether a takeover is withheld. */
 export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   const { withheld, ring, survey, identity } = state;
   const isLost = ring !== null && !hasPeer(state) && survey === "done";

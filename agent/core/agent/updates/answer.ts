@@ -6,25 +6,21 @@ import { inTurn, perform, withoutEffects } from "./effects.ts";
 import { send } from "./ring-updates.ts";
 
 /** Answers the asker: a client of this node, or the peer's client through the peer. */
-export function answer(
-  state: AgentState,
-  context: { readonly to: Asker; readonly now: Instant },
-  reply: ApiReply,
-): AgentStep {
-  const { from, requestId } = context.to;
+export function answer(state: AgentState, to: Asker, reply: ApiReply, now: Instant): AgentStep {
+  const { from, requestId } = to;
   if (from === "gone") return withoutEffects(state);
   if (from === "here") return perform(state, { kind: "reply", requestId, reply });
-  return send(state, { kind: "forwardReply", requestId, reply }, context.now);
+  return send(state, { kind: "forwardReply", requestId, reply }, now);
 }
 
-/** Gives each of the askers the same answer. */
 export function answerEach(
   state: AgentState,
-  { to, now }: { readonly to: readonly Asker[]; readonly now: Instant },
+  to: readonly Asker[],
   reply: ApiReply,
+  now: Instant,
 ): AgentStep {
   return inTurn(
     state,
-    to.map((asker) => (next: AgentState) => answer(next, { to: asker, now }, reply)),
+    to.map((asker) => (next: AgentState) => answer(next, asker, reply, now)),
   );
 }

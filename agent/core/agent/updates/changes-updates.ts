@@ -3,7 +3,6 @@
 import type { AgentState } from "../state/agent-state.ts";
 import type { Losses } from "../state/changes-part.ts";
 
-/** The turn of a node has ended. */
 export function noteTurnEnd(
   state: AgentState,
   { isOk, reason = "" }: { readonly isOk: boolean; readonly reason?: string },
@@ -19,7 +18,6 @@ export function forgetUnshared(state: AgentState): AgentState {
   return { ...state, unshared: [] };
 }
 
-/** The peer says which changes are lost there. */
 export function notePeerLosses(state: AgentState, there: Losses["there"]): AgentState {
   return { ...state, losses: { ...state.losses, there } };
 }

@@ -6,7 +6,6 @@ export function withoutEffects(state: AgentState): AgentStep {
   return { state, effects: [] };
 }
 
-/** A step that performs effects only. */
 export function perform(state: AgentState, ...effects: readonly AgentEffect[]): AgentStep {
   return { state, effects };
 }
@@ -25,7 +24,6 @@ export function withWallAhead(state: AgentState, wallAheadMs: number): AgentStat
   return { ...state, wallAheadMs };
 }
 
-/** A line of the log. */
 export function log(
   level: "info" | "warning" | "error",
   event: LogEventName,

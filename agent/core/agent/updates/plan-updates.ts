@@ -9,7 +9,6 @@ export function withPlanDue(state: AgentState): AgentState {
   return state.isPlanDue ? state : { ...state, isPlanDue: true };
 }
 
-/** Requests a new plan, as a step. */
 export function planAgain(state: AgentState): AgentStep {
   return withoutEffects(withPlanDue(state));
 }

@@ -21,7 +21,6 @@ export function send(state: AgentState, message: PeerMessage, now: Instant): Age
   return { state: { ...state, channel: sent.state }, effects: packetsOf(sent.effects) };
 }
 
-/** The packets among the effects of a channel. */
 export function packetsOf(effects: readonly ChannelEffect[]): readonly AgentEffect[] {
   return effects.filter((effect) => effect.kind === "sendPacket");
 }
