@@ -9,10 +9,10 @@ import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
-import { type ClusterFiles, readClusterFiles } from "./shell/cluster-files/index.ts";
 import { type OpenDisk, openDisk } from "./shell/disk/index.ts";
 import { openJournal } from "./shell/journal/index.ts";
 import { type EventLog, openLog } from "./shell/log/index.ts";
+import { type ClusterFiles, readClusterFiles } from "./shell/read-cluster-files.ts";
 import { isSupervised } from "./shell/supervisor/index.ts";
 
 const EXIT_REFUSED = 2;

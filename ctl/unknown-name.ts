@@ -10,7 +10,6 @@ import { refuseAll } from "./ctl-error.ts";
 
 const NODES: NamedKind = { one: "node", many: "nodes" };
 
-/** `resource id 'x' not found`, with a hint. */
 export function unknownResource(id: string, known: Cib | ClusterStatus): string {
   if ("constraints" in known && known.constraints.some((one) => one.id === id)) {
     return `'${id}' is a constraint, expected a resource; show it with: lbctl constraint --full`;
@@ -18,7 +17,6 @@ export function unknownResource(id: string, known: Cib | ClusterStatus): string 
   return `resource id '${id}' not found; ${suggestNames(id, resourceIds(known), RESOURCES)}`;
 }
 
-/** `node 'x' is not in this cluster`, with a hint. */
 export function unknownNode(name: string, nodes: readonly string[]): string {
   return `node '${name}' is not in this cluster; ${suggestNames(name, nodes, NODES)}`;
 }
@@ -37,7 +35,6 @@ export function unknownTag(id: string, known: readonly string[]): string {
   return `tag '${id}' does not exist; ${suggestNames(id, known, { one: "tag", many: "tags" })}`;
 }
 
-/** `no cluster property 'x'`, with a hint. */
 export function unknownProperty(name: string, known: readonly string[]): string {
   const kind = { one: "property", many: "properties", listedBy: "lbctl property describe" };
   return `no cluster property '${name}'; ${suggestNames(name, known, kind)}`;

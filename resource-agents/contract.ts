@@ -119,7 +119,6 @@ export interface DeepFinding {
   readonly groups: readonly string[] | null;
 }
 
-/** The result of an action that did what it was asked for. */
 export const SUCCEEDED: ResourceAgentResult = { status: OCF_STATUS.ok, reason: "" };
 
 /** A result other than success. `reason` is made one line of at most 500 characters. */
@@ -342,7 +341,6 @@ export type Watch =
   /** An existing file or link; triggers when it is removed or replaced. */
   | { readonly kind: "file"; readonly path: string };
 
-/** What `checkReadiness` finds. */
 export type ReadinessFinding = Obstacle;
 
 /** Marks a remedy that shows more about a problem, and fixes nothing. */

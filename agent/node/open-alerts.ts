@@ -12,8 +12,8 @@ import {
 import { readDurationMs, readText } from "../core/configuration/index.ts";
 import type { AlertCall, Finding } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
-import { type AlertPorts, runAlert } from "../shell/alerts/index.ts";
 import type { AlertTest } from "../shell/api/index.ts";
+import { type AlertPorts, runAlert } from "../shell/run-alert.ts";
 import type { NodeSettings } from "./node-parts.ts";
 
 const TIMEOUT_MS = 30_000;

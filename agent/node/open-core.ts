@@ -15,6 +15,7 @@ import {
 } from "../core/agent/index.ts";
 import { openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
+import { openProber } from "../shell/address-prober.ts";
 import {
   type LinkQuestions,
   type OpenAddressTable,
@@ -23,17 +24,16 @@ import {
 } from "../shell/addresses/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { openClock } from "../shell/clock/index.ts";
-import { openDeepLooks } from "../shell/deep-looks/index.ts";
-import { openDrillFaults } from "../shell/drill-faults/index.ts";
+import { openDeepLooks } from "../shell/deep-looks.ts";
+import { openDrillFaults } from "../shell/drill-faults.ts";
 import { type Executor, openExecutor } from "../shell/executor/index.ts";
-import { openFenceDevices } from "../shell/fence-devices/index.ts";
+import { openFenceDevices } from "../shell/fence-devices.ts";
 import { type Hints, openHints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
-import { openMonitorTrials } from "../shell/monitor-trials/index.ts";
-import { openProber } from "../shell/prober/index.ts";
-import { openReportParts } from "../shell/reports/index.ts";
-import { type OpenRequests, openAttributeWriter } from "../shell/requests/index.ts";
+import { openMonitorTrials } from "../shell/monitor-trials.ts";
+import { type OpenRequests, openAttributeWriter } from "../shell/open-requests.ts";
+import { openReportParts } from "../shell/report-parts.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { closeNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";

@@ -24,7 +24,7 @@ import {
   type PeerEvents,
 } from "../shell/journal/index.ts";
 import type { LogEvent } from "../shell/log/index.ts";
-import type { OpenRequests } from "../shell/requests/index.ts";
+import type { OpenRequests } from "../shell/open-requests.ts";
 
 export interface OpenEvents {
   /** Takes what was written to the log. */

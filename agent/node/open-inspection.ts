@@ -16,7 +16,6 @@ import {
   renderProblem,
 } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
-import { type ClusterFiles, readClusterFiles } from "../shell/cluster-files/index.ts";
 import { openCibCheck } from "../shell/disk/index.ts";
 import {
   FileStamps,
@@ -26,6 +25,7 @@ import {
   listClosedPorts,
   openInspector,
 } from "../shell/inspector/index.ts";
+import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
 
 type InUse = Pick<ClusterFiles, "configHash" | "authkeys">;
 

@@ -8,7 +8,7 @@ import type { StepRecorder } from "../driver/index.ts";
 import { Recorder } from "../recording/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 import type { WriteLog } from "../shell/log/index.ts";
-import { openRecordingFiles, type RecordingFiles } from "../shell/recordings/index.ts";
+import { openRecordingFiles, type RecordingFiles } from "../shell/recording-files.ts";
 
 /** Longest time for which the event loop may be held up at once. */
 const TURN_MAX_MS = 1;
@@ -30,7 +30,6 @@ export interface OpenRecorder extends StepRecorder {
   close(hasFailed: boolean): Promise<void>;
 }
 
-/** The parts of the host that recordings need. */
 export interface RecorderPorts {
   readonly folder: string;
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;

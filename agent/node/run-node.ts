@@ -9,7 +9,7 @@ import { messageOf } from "../../base/index.ts";
 import { type AgentState, looksTheSame } from "../core/agent/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
-import { openRequests } from "../shell/requests/index.ts";
+import { openRequests } from "../shell/open-requests.ts";
 import { openSupervisor, raisePriority, SignsOfLife } from "../shell/supervisor/index.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";

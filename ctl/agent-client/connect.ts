@@ -52,7 +52,6 @@ const ALIVE_EVERY_MS = 5_000;
 const LONG_TIMEOUT_MS = 600_000;
 const LONG_COMMANDS: ReadonlySet<Command["kind"]> = new Set(["stopNode", "reloadResource"]);
 
-/** The result of a change, or of its dry run. */
 export interface Applied {
   readonly cibVersion: string;
   readonly notes: readonly string[];

@@ -101,7 +101,6 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["event", NO_EQUIVALENT],
 ]);
 
-/** Reason why a setting of `totem` is left out. */
 export function totemReason(name: string): string {
   if (name.startsWith("knet_")) return KNET;
   return TOTEM.get(name) ?? UNKNOWN;
@@ -113,12 +112,10 @@ export function interfaceReason(name: string): string {
   return INTERFACE.get(name) ?? UNKNOWN;
 }
 
-/** Reason why a setting of `quorum` is left out. */
 export function quorumReason(name: string): string {
   return QUORUM.get(name) ?? UNKNOWN;
 }
 
-/** Reason why a section is left out with everything in it. */
 export function sectionReason(name: string): string {
   return SECTIONS.get(name) ?? UNKNOWN;
 }

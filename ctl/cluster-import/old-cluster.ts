@@ -38,7 +38,6 @@ export function badOldConfig(path: string, found: string, expected: string): Pro
   return { code: "bad-old-config", path, found, expected };
 }
 
-/** Where the reader of one file puts its results. */
 export interface FileReading {
   readonly lines: ImportLines;
   /** Invalid values, which refuse the import. */

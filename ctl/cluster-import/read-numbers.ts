@@ -7,7 +7,6 @@ interface PlacedValue {
   readonly line: number;
 }
 
-/** Most links that a cluster may have. */
 export const LINKS_MAX = CLUSTER_LIMITS.linksMax;
 
 /** Largest number that the old cluster managers read: 32 bits. */

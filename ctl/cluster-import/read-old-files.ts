@@ -13,7 +13,6 @@ import { readClusterConf } from "./read-cluster-conf.ts";
 import { readCorosync } from "./read-corosync.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";
 
-/** A file's name as it was typed, and its text. */
 export interface GivenFile {
   readonly file: string;
   readonly text: string;

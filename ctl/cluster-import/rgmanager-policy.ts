@@ -24,7 +24,6 @@ const REASONS: ReadonlyMap<string, string> = new Map([
 
 const KNOWN = ["name", "domain", "autostart", "recovery", "max_restarts", "restart_expire_time"];
 
-/** Settings that apply to every member of a service. */
 export interface ServicePolicy {
   readonly meta: NameValues;
   /** The `on-fail` of the monitors; null: the default. */

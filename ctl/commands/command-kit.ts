@@ -155,7 +155,6 @@ export function printHelp(parent: Command, words: readonly string[]): void {
   printHelp(command, others);
 }
 
-/** The refusal for words whose first is not a command of this family. */
 export function unknownCommand(family: Command, words: readonly string[]): Error {
   const [word = ""] = words;
   const path = `lbctl ${wordsOf(family)}`.trimEnd();
@@ -321,14 +320,11 @@ export async function applyAndReport(
     readonly apply?: ApplyOptions;
   },
 ): Promise<Applied> {
-  return doAndWait(session, agent, {
-    options: work.options,
-    act: async () => {
-      const isForced = isGiven(work.options, "force");
-      const applied = await agent.apply(work.changes, { isForced, ...work.apply });
-      printNotes(session, applied.notes);
-      return applied;
-    },
+  return doAndWait(session, agent, work.options, async () => {
+    const isForced = isGiven(work.options, "force");
+    const applied = await agent.apply(work.changes, { isForced, ...work.apply });
+    printNotes(session, applied.notes);
+    return applied;
   });
 }
 
@@ -340,19 +336,20 @@ export function runAndReport(
   options: Options,
 ): Promise<void> {
   const act = async (): Promise<void> => printNotes(session, await agent.runCommand(command));
-  return doAndWait(session, agent, { options, act });
+  return doAndWait(session, agent, options, act);
 }
 
 /** Calls `act`; with `--wait` it then waits for the cluster and reports what happened. */
 export async function doAndWait<Result>(
   { terminal }: Session,
   agent: AgentClient,
-  work: { readonly options: Options; readonly act: () => Promise<Result> },
+  options: Options,
+  act: () => Promise<Result>,
 ): Promise<Result> {
-  const waitMs = parseWait(work.options["wait"]);
-  if (waitMs === null) return work.act();
+  const waitMs = parseWait(options["wait"]);
+  if (waitMs === null) return act();
   const before = await agent.getStatus();
-  const result = await work.act();
+  const result = await act();
   await waitAndReport(agent, terminal, { before, limitMs: waitMs });
   return result;
 }

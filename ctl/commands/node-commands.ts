@@ -89,7 +89,7 @@ function switchNodes(
         printNotes(session, await agent.runCommand(command));
       }
     };
-    await doAndWait(session, agent, { options, act });
+    await doAndWait(session, agent, options, act);
   });
 }
 

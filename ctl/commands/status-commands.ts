@@ -180,7 +180,7 @@ export function addQuorumCommands(program: Command, session: Session): void {
           printNotes(session, await agent.runCommand({ kind: "unblockQuorum" }));
           session.terminal.out("Waiting for nodes canceled");
         };
-        await doAndWait(session, agent, { options, act });
+        await doAndWait(session, agent, options, act);
       }),
   });
 }

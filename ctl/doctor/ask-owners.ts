@@ -2,11 +2,10 @@
 
 import { hostname } from "node:os";
 import type { Finding } from "../../agent/core/model/index.ts";
-import { addressFamily } from "../../base/index.ts";
+import { addressFamily, asList, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import { askTool } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
-import { asList, parseJson } from "./parse-json.ts";
 
 const ARPING_MAX_MS = 5000;
 const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
@@ -18,7 +17,9 @@ export async function askOwners(addresses: readonly string[]): Promise<readonly 
 
 async function askOwner(ip: string): Promise<readonly Finding[]> {
   const node = hostname();
-  const [route] = asList(parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? ""));
+  const [route] = asList(parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? "")).filter(
+    isObject,
+  );
   if (route?.["type"] === "local") {
     const text = `${ip} is already on this host; only the cluster should add it`;
     return [doctorFinding("address-taken", { node, text, fix: `ip address show to ${ip}` })];

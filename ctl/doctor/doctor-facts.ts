@@ -2,17 +2,19 @@
  * Reads the facts that the checks of a host need, from /proc, /sys and read-only programs. A fact
  * that cannot be read is unknown and yields no finding.
  */
-import { readdirSync, readFileSync } from "node:fs";
+
 import http from "node:http";
 import https from "node:https";
 import { hostname, release } from "node:os";
+import { asList, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import {
   type HostsLine,
+  listFolder,
   readHostsLines,
+  readText,
   readUnitState,
 } from "../../resource-agents/host-checks/index.ts";
-import { asList, parseJson } from "./parse-json.ts";
 
 const COMMAND_MAX_MS = 10_000;
 const PAGE_MAX_MS = 2000;
@@ -96,7 +98,7 @@ export async function readDoctorFacts(
     hasWatchdog: listFolder("/dev").some((name) => /^watchdog\d*$/.test(name)),
     pages: pages.flat(),
     versions,
-    nonlocalBind: readText("/proc/sys/net/ipv4/ip_nonlocal_bind"),
+    nonlocalBind: readText("/proc/sys/net/ipv4/ip_nonlocal_bind").trim(),
   };
 }
 
@@ -127,22 +129,27 @@ async function readNics(port: number): Promise<readonly NicLook[]> {
 export function parseAddresses(
   text: string,
 ): readonly Pick<NicLook, "name" | "mtu" | "addresses">[] {
-  return asList(parseJson(text)).flatMap((nic) => {
-    const addresses = asList(nic["addr_info"])
-      .filter(({ scope }) => scope === "global")
-      .map((one) => ({
-        ip: String(one["local"]),
-        length: Number(one["prefixlen"]),
-        isLeased: one["dynamic"] === true,
-      }));
-    if (addresses.length === 0) return [];
-    return [{ name: String(nic["ifname"]), mtu: Number(nic["mtu"]), addresses }];
-  });
+  return asList(parseJson(text))
+    .filter(isObject)
+    .flatMap((nic) => {
+      const addresses = asList(nic["addr_info"])
+        .filter(isObject)
+        .filter(({ scope }) => scope === "global")
+        .map((one) => ({
+          ip: String(one["local"]),
+          length: Number(one["prefixlen"]),
+          isLeased: one["dynamic"] === true,
+        }));
+      if (addresses.length === 0) return [];
+      return [{ name: String(nic["ifname"]), mtu: Number(nic["mtu"]), addresses }];
+    });
 }
 
 /** The kernel uses the larger of the interface's own value and the value for `all`. */
 function readSwitch(nic: string, name: string): number {
-  const values = [nic, "all"].map((each) => readText(`/proc/sys/net/ipv4/conf/${each}/${name}`));
+  const values = [nic, "all"].map((each) =>
+    readText(`/proc/sys/net/ipv4/conf/${each}/${name}`).trim(),
+  );
   return Math.max(...values.map(Number));
 }
 
@@ -170,7 +177,7 @@ async function readZone(nic: string, port: number): Promise<NicLook["zone"]> {
 }
 
 async function readSelinux(): Promise<SelinuxLook | null> {
-  if (readText("/sys/fs/selinux/enforce") !== "1") return null;
+  if (readText("/sys/fs/selinux/enforce").trim() !== "1") return null;
   const [log, proxy] = await Promise.all([
     askTool("ausearch", ["-m", "avc", "-ts", "today", "--raw"]),
     askTool("getsebool", ["httpd_can_network_connect"]),
@@ -213,21 +220,4 @@ async function readVersions(): Promise<DoctorFacts["versions"]> {
 /** The first thing in a text that looks like a version. */
 export function parseVersion(text: string): string {
   return /\d+(?:\.\d+)+[\w.-]*|\d{6,}/.exec(text)?.[0] ?? "?";
-}
-
-/** The trimmed text of a file; "" when it cannot be read. */
-export function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8").trim();
-  } catch {
-    return "";
-  }
-}
-
-function listFolder(path: string): readonly string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
 }

@@ -8,16 +8,23 @@ import { parseCib } from "../../agent/core/configuration/index.ts";
 import type { Finding } from "../../agent/core/model/index.ts";
 import { type ClusterConfig, listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
 import { CLUSTER_LIMITS, findLocalNode } from "../../agent/wire/index.ts";
-import { addressFamily, canonicalAddress, digestText, isMulticast } from "../../base/index.ts";
+import {
+  addressFamily,
+  canonicalAddress,
+  digestText,
+  isMulticast,
+  isObject,
+  parseJson,
+} from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
 import { refused } from "../ctl-error.ts";
 import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-texts.ts";
 import { resolveNodes } from "../host/resolve-nodes.ts";
 import type { Paths } from "../paths.ts";
-import { type NicLook, readText } from "./doctor-facts.ts";
+import type { NicLook } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 import { localAddressTo } from "./meet-peer.ts";
 import type { Way } from "./meeting.ts";
-import { isObject, parseJson } from "./parse-json.ts";
 
 /** Bytes of an IP header and a UDP header. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;

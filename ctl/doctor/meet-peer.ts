@@ -5,8 +5,8 @@ import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { addressFamily, canonicalAddress } from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
 import { CtlError, EXIT, refused, systemCode } from "../ctl-error.ts";
-import { readText } from "./doctor-facts.ts";
 import type { HostReport } from "./doctor-finding.ts";
 import {
   hear,

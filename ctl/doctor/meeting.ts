@@ -5,6 +5,7 @@
  *
  *     calling ──first packet──▶ measuring ──both have all results──▶ parting ──10 ticks──▶ over
  */
+
 import {
   COUNT,
   FLAG,
@@ -17,8 +18,8 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
+import { isObject, parseJson } from "../../base/index.ts";
 import { HOST_REPORT, type HostReport } from "./doctor-finding.ts";
-import { isObject, parseJson } from "./parse-json.ts";
 
 /** Time between two packets on each way. */
 export const TICK_MS = 50;

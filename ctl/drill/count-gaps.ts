@@ -37,7 +37,6 @@ export interface Counted {
   readonly servedAt: number | null;
 }
 
-/** The counts before the first request. */
 export const NOTHING_COUNTED: Counted = {
   requests: 0,
   lostRequests: 0,

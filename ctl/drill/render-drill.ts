@@ -1,4 +1,3 @@
-/** The output of `lbctl drill run` and `lbctl drill history`. */
 import { type Failover, type PastDrill, renderSeconds } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import { renderDay, renderTime } from "../render/history/render-timeline.ts";

@@ -1,4 +1,3 @@
-/** The output of `lbctl drill probe`. */
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import { renderTime } from "../render/history/render-timeline.ts";
 import type { Counted, Gap } from "./count-gaps.ts";

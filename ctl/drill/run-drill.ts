@@ -44,7 +44,6 @@ export interface DrillReport extends DrillPlan {
 /** The calls of the agent that a drill needs. */
 export type DrillAgent = Pick<AgentClient, "drill" | "getStatus" | "listEvents">;
 
-/** Everything that a drill needs besides the agent. */
 export interface DrillRun {
   readonly plan: DrillPlan;
   readonly url: URL;

@@ -23,7 +23,6 @@ const START_LIMIT_MS = 120_000;
 const POLL_MS = 20;
 const LOG_TAIL_BYTES = 8192;
 
-/** True when systemd runs this host and knows the unit. */
 export function hasUnit(): boolean {
   return hasSystemd() && runHost("systemctl", ["cat", UNIT]).isDone;
 }
@@ -134,7 +133,6 @@ export async function waitForEnd(pid: number, limitMs: number): Promise<void> {
   }
 }
 
-/** An agent that starts, and how to tell that it is up or has ended. */
 interface StartWatch {
   readonly paths: Pick<Paths, "socket" | "agentLog">;
   readonly isUp: AskIsUp;

@@ -125,7 +125,6 @@ export function makeAuthkey(): string {
   return encodeAuthkeys({ authkeyHex: makeAuthkeyHex(), otherAuthkeyHex: null });
 }
 
-/** A new shared secret in hexadecimal. */
 export function makeAuthkeyHex(): string {
   return randomBytes(AUTHKEY_BYTES).toString("hex");
 }

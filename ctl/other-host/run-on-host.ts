@@ -15,7 +15,6 @@ import { modernWords } from "../parse/old-words.ts";
 import { takeFile } from "../parse/take-file.ts";
 import { buildProgram, report } from "../program.ts";
 import type { Session } from "../session.ts";
-import { findHost, type ThereLine } from "./find-host.ts";
 
 /** Options and words of the help that stand for a file or a folder of this host. */
 const FILE_OPTION = /<(?:file|folder)>/;
@@ -30,6 +29,16 @@ const SSH_FAILED = 255;
 const NOT_FOUND = 127;
 /** Tells `lbctl` there that a person can answer, though it has no terminal. */
 const ANSWERS = "LBCTL_ANSWERS=yes";
+
+interface ThereLine {
+  /** The destination for ssh: a host name, alias or address, optionally with a user. */
+  readonly host: string;
+  readonly words: readonly string[];
+}
+
+const OPTION = "--host";
+/** Valid host names: they cannot be taken for shell syntax or for an option of ssh. */
+const NAME = /^[\p{L}\p{N}_[:][\p{L}\p{N}_.:@%[\]-]*$/u;
 
 /** Runs the command line there and returns its exit status; null: it names no host. */
 export async function runOnHost(args: readonly string[], session: Session): Promise<number | null> {
@@ -158,4 +167,25 @@ function lastLine(log: string): string {
     if (systemCode(error) !== "ENOENT") throw error;
   }
   return "cannot connect with ssh";
+}
+
+/**
+ * Takes `--host NAME` or `--host=NAME` out of a command line, wherever it stands before `--`. Null:
+ * there is none. Throws for a second one, and for an invalid name.
+ */
+function findHost(args: readonly string[]): ThereLine | null {
+  const end = args.indexOf("--");
+  const options = end === -1 ? args : args.slice(0, end);
+  const at = options.findIndex((word) => word === OPTION || word.startsWith(`${OPTION}=`));
+  if (at === -1) return null;
+  const isJoined = args[at] !== OPTION;
+  const host = isJoined ? args[at]?.slice(OPTION.length + 1) : options[at + 1];
+  if (host === undefined || !NAME.test(host)) {
+    const found = host === undefined ? "none" : JSON.stringify(host);
+    throw refused(`${OPTION}: found ${found}, expected a host name that ssh accepts`);
+  }
+  const words = [...args.slice(0, at), ...args.slice(at + (isJoined ? 1 : 2))];
+  const second = findHost(words);
+  if (second !== null) throw refused(`${OPTION} ${second.host}: given twice, first as ${host}`);
+  return { host, words };
 }

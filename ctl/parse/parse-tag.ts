@@ -11,7 +11,6 @@ export function parseTagCreate(words: readonly string[]): Change {
   return { kind: "createTag", id, members };
 }
 
-/** `tag update TAG [add ID...] [remove ID...]`. */
 export function parseTagUpdate(
   words: readonly string[],
   place: { readonly before?: string; readonly after?: string },

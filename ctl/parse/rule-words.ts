@@ -1,10 +1,8 @@
 /** The keywords of rules, and quoting for texts that would be mistaken for one. */
 import { type Comparison, VALUE_TYPES } from "../../agent/core/model/index.ts";
 
-/** Comparisons of a node attribute with a value. */
 export const COMPARISONS = ["lt", "lte", "gt", "gte", "eq", "ne"] as const satisfies Comparison[];
 
-/** Tests of whether a node attribute exists. */
 export const PRESENCES = ["defined", "not_defined"] as const satisfies Comparison[];
 
 /** Keywords that make a value the name of a parameter or of a meta attribute. */

@@ -16,7 +16,6 @@ import {
 
 export { renderResource } from "./render-resource.ts";
 
-/** Parts of a status that the list of a clone needs. */
 type CloneContext = Pick<ClusterStatus, "failures" | "nodes">;
 
 /** Roles in the order of crm_mon. */

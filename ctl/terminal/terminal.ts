@@ -6,7 +6,6 @@ import type { Terminal } from "../session.ts";
 
 /** The width that every terminal has; longer lines are wrapped on a screen. */
 const COLUMNS_MAX = 80;
-/** Colours of lines that stand out. */
 export const TONE_COLOURS: Readonly<Record<Tone, "red" | "yellow" | "green">> = {
   bad: "red",
   warning: "yellow",

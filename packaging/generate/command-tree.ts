@@ -33,7 +33,6 @@ export function readCommandTree(): TreeCommand {
   return readCommand(describedProgram(), []);
 }
 
-/** A command and all its subcommands, each before its own subcommands. */
 export function flatten(command: TreeCommand): readonly TreeCommand[] {
   return [command, ...command.commands.flatMap(flatten)];
 }

@@ -48,7 +48,6 @@ const STATUSES: Readonly<Record<keyof typeof OCF_STATUS, string>> = {
   unknown: "not returned by agents: stands for an operation that has no result yet",
 };
 
-/** The exit codes of `lbctl` and of resource agents, with their meanings. */
 export function renderExitCodesPage(): string {
   const exits = new Map(Object.entries(EXITS));
   const statuses = new Map(Object.entries(STATUSES));

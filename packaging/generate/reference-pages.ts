@@ -56,7 +56,6 @@ export function renderPropertyList(): string {
   ]);
 }
 
-/** Meta attributes of resources and options of operations. */
 export function renderOptionsPage(): string {
   return page([
     "# Options of resources and operations",

@@ -44,7 +44,6 @@ export async function explainStatus(server: Server): Promise<string | null> {
   return refusal === null ? null : explainPort(url, refusal);
 }
 
-/** The message for a port that gave no answer. */
 export function explainPort(url: URL, reason: string): string {
   return `port ${portOf(url)}: ${reason}`;
 }

@@ -11,7 +11,6 @@ import {
 import type { ApacheSettings } from "./settings.ts";
 import { CONFIG_FILES_DEFAULT } from "./settings.ts";
 
-/** Options of httpd that take a value. */
 const LETTERS_WITH_VALUE = "CcDdEefk";
 /** Options with which httpd prints or tests something and ends: `-T` is not one of them. */
 const ASKING_LETTERS = /^[tSMvVhlL]$/;

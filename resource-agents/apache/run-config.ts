@@ -43,7 +43,6 @@ export interface RunDump {
   readonly certificates: readonly string[];
 }
 
-/** A configuration, or the server's complaint when it refuses it. */
 export type RunConfigResult =
   | { readonly kind: "config"; readonly config: RunConfig }
   | { readonly kind: "refused"; readonly reason: string };
@@ -68,7 +67,6 @@ export function lastRunConfig(settings: ServerFiles): RunConfig | null {
   return lastKnown.get(serverKey(settings)) ?? null;
 }
 
-/** The key under which facts about this server are cached. */
 export function serverKey({ binary, configFile }: ServerFiles): string {
   return JSON.stringify([binary, configFile]);
 }

@@ -7,7 +7,6 @@ import { lastRunConfig, type RunConfig, readRunConfig, serverKey } from "./run-c
 import { readServerEnvironment } from "./server-environment.ts";
 import type { ApacheSettings } from "./settings.ts";
 
-/** Everything that an action knows about its server. */
 export interface Server {
   readonly context: ResourceAgentContext;
   readonly settings: ApacheSettings;

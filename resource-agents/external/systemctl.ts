@@ -10,7 +10,6 @@ export const SYSTEMD_RUNS = "/run/systemd/system";
 /** The part of a `ResourceAgentContext` that a question to systemd needs. */
 export type SystemctlContext = Pick<ResourceAgentContext, "run">;
 
-/** The state of a unit as systemd sees it, in its own words. */
 export interface UnitState {
   readonly kind: "unit";
   /** The unit's own name, which differs when an alias was asked for. */

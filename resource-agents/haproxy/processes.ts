@@ -30,7 +30,6 @@ export function findHaproxyProcesses(identity: HaproxyIdentity): ServerProcesses
   return sortOut(listProcesses(identity.binary).filter(({ args }) => isOfConfig(args, identity)));
 }
 
-/** Options of haproxy whose value is the next word. */
 const OPTIONS_WITH_VALUE: ReadonlySet<string> = new Set([
   "-f",
   "-p",

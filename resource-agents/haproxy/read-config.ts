@@ -34,7 +34,6 @@ export interface Bind {
   readonly isFree: boolean;
 }
 
-/** The facts of a configuration that an agent needs. */
 export interface HaproxyConfig {
   /** In the order of reading. */
   readonly files: readonly string[];

@@ -25,7 +25,6 @@ const SOCKET_SINCE = [1, 9] as const;
  */
 const MODES: ReadonlySet<string> = new Set(["-W", "-Ws", "-D", "-db", "-c"]);
 
-/** Everything that an action knows about its server. */
 export interface HaproxyServer {
   readonly context: ResourceAgentContext;
   readonly settings: HaproxySettings;

@@ -86,7 +86,6 @@ export function isConfigTest(pid: number, binary: string): boolean {
   return readProcess(pid, binary)?.args.some((word) => /^-[qvV]*[tT]/.test(word)) ?? false;
 }
 
-/** The key under which facts about this server are cached. */
 function serverKey({ binary, configFile }: NginxIdentity): string {
   return JSON.stringify(["nginx", binary, configFile]);
 }

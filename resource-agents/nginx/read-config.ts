@@ -47,7 +47,6 @@ export interface StatusPage {
   readonly host: string | null;
 }
 
-/** The facts of a configuration that an agent needs. */
 export interface NginxConfig {
   /** In the order of reading. */
   readonly files: readonly string[];

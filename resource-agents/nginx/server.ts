@@ -20,7 +20,6 @@ const TEST_TIMEOUT_MS = 10_000;
 /** The beginning of a line of the server: its name, or the time when it goes to a log. */
 const PREFIX = /^(?:nginx: |[0-9]{4}\/[0-9/]+ [0-9:]+ )/;
 
-/** Everything that an action knows about its server. */
 export interface NginxServer {
   readonly context: ResourceAgentContext;
   readonly settings: NginxSettings;
@@ -44,7 +43,6 @@ export async function describeKnownNginx(
   return { context, settings, config: readNginxConfig(settings, knownBuild(settings.binary)) };
 }
 
-/** The command line arguments that select this server. */
 function serverWords({ configFile, options }: NginxSettings): string[] {
   return ["-c", configFile, ...options];
 }

@@ -26,7 +26,6 @@ export type SettingsResult<Settings> =
   | { readonly kind: "settings"; readonly settings: Settings }
   | { readonly kind: "refused"; readonly problems: readonly string[] };
 
-/** A function of an agent that gets the checked parameters. */
 export type WithSettings<Settings, Result = ResourceAgentResult> = (
   context: ResourceAgentContext,
   settings: Settings,
@@ -79,7 +78,6 @@ export function readPath(reading: Reading, name: string, defaults: readonly stri
   return given ?? defaults.find((path) => existsSync(path)) ?? defaults.at(-1) ?? "";
 }
 
-/** Lowest and highest value that a parameter may have. */
 export interface Bounds {
   readonly min: number;
   readonly max: number;

@@ -1,5 +1,3 @@
-/** Parameters that the agents of httpd, nginx and HAProxy share. */
-
 import { describeParameter, type ResourceAgentParameter } from "../contract.ts";
 
 /**

@@ -4,7 +4,6 @@ import { stampFile } from "../host-checks/index.ts";
 /** The text that each server prints before its version. HAProxy was HA-Proxy up to 2.3. */
 const VERSION = /^(?:Server version: |nginx version: |(?=HA-?Proxy version ))(.+)$/m;
 
-/** The version of a server's binary, which decides what options there are. */
 export interface ServerVersion {
   /** The binary's own words, by which two hosts are compared. */
   readonly text: string;

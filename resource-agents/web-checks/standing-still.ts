@@ -74,7 +74,6 @@ async function untilStill(
   }
 }
 
-/** The activity of the processes so far. */
 interface Sample {
   readonly threads: readonly string[];
   /** Changes whenever one of the threads runs; null: not known. */

@@ -84,6 +84,7 @@ const rows: readonly Row[] = [
   [checkModulesAreClosed, "agent/main.ts", 'import { a } from "./core/agent/plan.ts";', 1],
   [checkModulesAreClosed, "agent/main.ts", 'import { a } from "./shell/udp/socket.ts";', 1],
   [checkModulesAreClosed, "agent/main.ts", 'import { a } from "./shell/udp/index.ts";', 0],
+  [checkModulesAreClosed, "agent/main.ts", 'import { a } from "./shell/udp.ts";', 0],
   [checkModulesAreClosed, "agent/main.ts", 'import { a } from "./core/agent";', 1],
   [checkModulesAreClosed, "agent/core/voting/a.ts", "", 1],
   // Purity of the core.

@@ -237,6 +237,8 @@ export function checkModulesAreClosed(files: readonly SourceFile[]): readonly Fi
 }
 
 function isPrivateOf(target: string, importer: string): boolean {
+  // A port that is one file needs no folder and no index.
+  if (/^agent\/shell\/[^/]+$/.test(target)) return false;
   const module = MODULES.exec(target)?.[0];
   return module !== undefined && !importer.startsWith(module) && !target.endsWith("/index.ts");
 }

@@ -7,7 +7,7 @@ import { PROPERTIES } from "../../agent/core/configuration/index.ts";
 import type { Cib } from "../../agent/core/model/index.ts";
 import { canonicalJson, compareText } from "../../base/index.ts";
 import { readCibDocument, renderPcsScript, writeCib } from "../../ctl/cib-xml/index.ts";
-import { withSingleRules } from "../../ctl/cib-xml/pcs/pcs-readable.ts";
+import { withSingleRules } from "../../ctl/cib-xml/pcs/render-pcs-script.ts";
 import { attributeOf, childOf, parseXml, type XmlElement } from "../../ctl/cib-xml/xml-document.ts";
 
 /** What one check of one case found. `unknown`: Pacemaker itself gives no answer to compare. */

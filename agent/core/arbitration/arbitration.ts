@@ -106,7 +106,6 @@ export interface ProbeOrder {
   readonly questions: number;
 }
 
-/** The peer's presence, as the scheduler sees it. */
 export type PeerPresence = "online" | "offline" | "held";
 
 /** A node that has just started: the peer's state is unknown. */

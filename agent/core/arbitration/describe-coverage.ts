@@ -10,7 +10,6 @@ import {
   WITHOUT_END_MS,
 } from "../model/index.ts";
 
-/** The settings that decide it. */
 export interface CoverageFacts {
   readonly tokenTimeoutMs: number;
   /** True when a lost node is fenced before any of its resources starts elsewhere. */

@@ -108,7 +108,6 @@ export function freeId(cib: Cib, wanted: string): string {
 /** Makes a free id from the wanted one and reserves it, so the next call gives another. */
 export type IdMaker = (wanted: string) => string;
 
-/** Makes several free ids for one change. */
 export function idMaker(cib: Cib): IdMaker {
   const taken = new Set(listIds(cib).map(({ id }) => id));
   return (wanted) => {

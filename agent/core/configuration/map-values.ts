@@ -1,4 +1,3 @@
-/** Maps all names and values of a configuration. */
 import type {
   Cib,
   Clone,

@@ -80,7 +80,6 @@ export function checkValues(
   });
 }
 
-/** Problems of values whose names are free, such as agent parameters. */
 export function checkFreeValues(path: string, values: NameValues): readonly Problem[] {
   const hidden = Object.entries(values)
     .filter(([, text]) => isShownValue(text))

@@ -11,7 +11,6 @@ import {
 } from "../model/index.ts";
 import type { FenceDevice, FencingLevel } from "./fencing-steps.ts";
 
-/** Facts that are needed besides the configuration. */
 export interface DeviceQuestion {
   readonly target: NodeName;
   /** Attributes of the target. */

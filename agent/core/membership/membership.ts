@@ -272,7 +272,6 @@ export function suspicionMs({ tokenTimeoutMs }: MembershipSettings): number {
   return Math.floor(isQuick(tokenTimeoutMs) ? (3 * tokenTimeoutMs) / 10 : tokenTimeoutMs / 2);
 }
 
-/** True while both nodes are in the ring. */
 export function isPaired(state: Membership): boolean {
   return state.memberIds.length === 2;
 }

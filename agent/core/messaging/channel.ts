@@ -74,7 +74,6 @@ export interface Channel {
   readonly isAckDue: boolean;
 }
 
-/** A state with the effects so far. */
 export type ChannelStep = Step<Channel, ChannelEffect>;
 
 /** The packet of one fragment, with the latest acknowledgement. */

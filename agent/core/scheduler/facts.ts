@@ -88,7 +88,6 @@ export interface Node {
 /** A primitive, a group or a clone; instances of clones and members of groups are children. */
 export interface Resource extends Configured, Observed, Constrained {}
 
-/** Facts about a resource that follow from its definition. */
 export interface Configured {
   /** With `:N` for an instance of a clone, also of an anonymous one; `baseId` is without. */
   readonly id: string;
@@ -117,7 +116,6 @@ export interface Configured {
   readonly utilization: ReadonlyMap<string, number>;
 }
 
-/** Facts about a resource that the histories add. */
 export interface Observed {
   /** Id under which the histories know it, where that is not its own. */
   readonly historyId: string | null;

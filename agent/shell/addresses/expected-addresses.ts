@@ -1,5 +1,5 @@
 import { canonicalIp } from "../hints/index.ts";
-import { listOwnAddresses } from "../host/index.ts";
+import { listOwnAddresses } from "../host-lists.ts";
 import { type Place, placeKey } from "./address-place.ts";
 
 /** Shortest time between two questions, in milliseconds: the answers stay valid that long. */

@@ -1,7 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 
 import { makeUrgent } from "../../../resource-agents/index.ts";
-import { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
+import { type BatchOutputLine, LINES_OF_CHILD_MAX, spawnIpBatch } from "../batch-output.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** Longest time for one answer; after it the child is replaced, and the next one is asked. */
@@ -41,7 +41,6 @@ export class IpBatch {
   readonly #log: WriteLog;
   #child: ChildProcess | null = null;
   #waiting: Waiting[] = [];
-  #output = new BatchOutput(OUTPUT_MAX_CHARACTERS);
   #lines = 0;
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
@@ -85,26 +84,18 @@ export class IpBatch {
   }
 
   #start(): ChildProcess {
-    // The shell merges stdout and stderr, so that they wake this process once, and then execs ip.
-    const child = spawn("/bin/sh", ["-c", "exec ip -json -force -batch - 2>&1"], {
-      stdio: ["pipe", "pipe", "ignore"],
+    const child = spawnIpBatch([], OUTPUT_MAX_CHARACTERS, (sayings) => {
+      if (child !== this.#child) return;
+      if (sayings === null) this.#giveUp(child);
+      else for (const saying of sayings) this.#onSaying(child, saying);
     });
     makeUrgent(child);
     this.#child = child;
-    this.#output = new BatchOutput(OUTPUT_MAX_CHARACTERS);
     this.#lines = 0;
-    child.stdout.setEncoding("utf8").on("data", (text: string) => this.#onText(child, text));
-    child.stdin.on("error", () => {}); // The `exit` event reports its end.
+    child.stdin?.on("error", () => {}); // The `exit` event reports its end.
     child.on("error", (error) => this.#fail(child, error.message));
     child.on("exit", (status, signal) => this.#fail(child, signal ?? `exit status ${status}`));
     return child;
-  }
-
-  #onText(child: ChildProcess, text: string): void {
-    if (child !== this.#child) return;
-    const sayings = this.#output.read(text);
-    if (sayings === null) this.#giveUp(child);
-    else for (const saying of sayings) this.#onSaying(child, saying);
   }
 
   #onSaying(child: ChildProcess, saying: BatchOutputLine): void {

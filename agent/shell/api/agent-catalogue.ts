@@ -23,7 +23,6 @@ export const VALIDATE_TIMEOUT_MS = 10_000;
 
 const RESOURCE_AGENTS_LISTED_MAX = 1000;
 
-/** The resource that an agent is asked to check, with its parameters. */
 export interface ValidateCall {
   readonly resource: string;
   readonly parameters: Readonly<Record<string, string>>;

@@ -17,7 +17,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import { withinMs } from "../clock/index.ts";
-import { TRIAL_MAX_MS } from "../monitor-trials/index.ts";
+import { TRIAL_MAX_MS } from "../monitor-trials.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 
 /** A change with more monitors is an import: the first ones serve as a sample. */

@@ -15,11 +15,10 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import { withinMs } from "../clock/index.ts";
-import { READINESS_MAX_MS } from "../monitor-trials/index.ts";
+import { READINESS_MAX_MS } from "../monitor-trials.ts";
 import { type ResourceAgentCatalogue, refusalOf } from "./agent-catalogue.ts";
 import { checkMonitors, type MonitorCheckPorts } from "./check-monitors.ts";
 
-/** Choices that are made before the agents are asked. */
 export interface CheckOptions {
   /** Accepts changes that the agents refuse. */
   readonly isForced: boolean;

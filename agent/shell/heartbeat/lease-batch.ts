@@ -1,8 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 
 import type { KernelAddress } from "../../../resource-agents/contract.ts";
 import { parseShownNics } from "../../../resource-agents/network/shown-nics.ts";
-import { BatchOutput, type BatchOutputLine, LINES_OF_CHILD_MAX } from "../ip-output/index.ts";
+import { type BatchOutputLine, LINES_OF_CHILD_MAX, spawnIpBatch } from "../batch-output.ts";
 
 export type IpAnswer =
   /** `problem` is the reason of the first line that failed; null: none did. */
@@ -76,7 +76,6 @@ export class IpBatch {
   #written: WrittenBlock[] = [];
   #timer: NodeJS.Timeout | null = null;
   #waiting: Run[] = [];
-  #output = new BatchOutput(OUTPUT_CHARACTERS_MAX);
   /** Number of lines that the child was given. */
   #lines = 0;
   #startedAt = Number.NEGATIVE_INFINITY;
@@ -85,7 +84,7 @@ export class IpBatch {
   /** `command` is put in front of `ip`, such as `chrt -r 10`. */
   constructor(command: readonly string[], answerTimeoutMs = ANSWER_TIMEOUT_MS) {
     this.#answerTimeoutMs = answerTimeoutMs;
-    this.#command = [...command, "ip", "-json", "-force", "-batch", "-"];
+    this.#command = command;
     this.#start();
   }
 
@@ -166,22 +165,17 @@ export class IpBatch {
   #start(): void {
     if (performance.now() - this.#startedAt < RESTART_AFTER_MS) return;
     this.#startedAt = performance.now();
-    // The shell merges stdout and stderr, so that they wake this process once, and then execs ip.
-    const words = ["-c", 'exec "$@" 2>&1', "sh", ...this.#command];
-    const child = spawn("/bin/sh", words, { stdio: ["pipe", "pipe", "ignore"] });
-    this.#child = child;
-    this.#output = new BatchOutput(OUTPUT_CHARACTERS_MAX);
-    this.#lines = 0;
-    const isCurrent = () => this.#child === child;
-    child.stdin.on("error", () => isCurrent() && this.#fail("ip closed its input"));
-    child.on("error", (error) => isCurrent() && this.#fail(`ip: ${error.message}`));
-    child.on("exit", (status) => isCurrent() && this.#fail(`ip ended with status ${status}`));
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+    const isCurrent = (): boolean => this.#child === child;
+    const child = spawnIpBatch(this.#command, OUTPUT_CHARACTERS_MAX, (sayings) => {
       if (!isCurrent()) return;
-      const sayings = this.#output.read(text);
       if (sayings === null) this.#fail("ip wrote a line that is too long");
       else for (const saying of sayings) this.#note(saying);
     });
+    this.#child = child;
+    this.#lines = 0;
+    child.stdin?.on("error", () => isCurrent() && this.#fail("ip closed its input"));
+    child.on("error", (error) => isCurrent() && this.#fail(`ip: ${error.message}`));
+    child.on("exit", (status) => isCurrent() && this.#fail(`ip ended with status ${status}`));
   }
 
   #note(saying: BatchOutputLine): void {

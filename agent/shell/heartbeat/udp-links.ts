@@ -18,7 +18,8 @@ export interface UdpOptions {
   onPacket(packet: Uint8Array, from: string): void;
   /** Called once every socket is open or is waiting for its address, so no port is taken. */
   onOpened(): void;
-  onWarning(text: string): void;
+  /** `code`: that of the system, such as `EADDRINUSE`. */
+  onWarning(text: string, code: string): void;
   /** Gets one line about a fatal fault. */
   onFatal(text: string): void;
 }
@@ -88,6 +89,7 @@ export function openUdpLinks(options: UdpOptions): UdpLinks {
     close: () => {
       for (const timer of timers) clearTimeout(timer);
       for (const socket of sockets.values()) socket.close();
+      sockets.clear();
     },
   };
 }
@@ -123,7 +125,7 @@ function keepOpen(kept: KeptSocket): void {
     const why =
       fatal ?? (code === "EADDRNOTAVAIL" ? "this host has no such address" : error.message);
     if (why !== kept.problem) {
-      options.onWarning(describe(kept, `${why}; trying again every second`));
+      options.onWarning(describe(kept, `${why}; trying again every second`), code);
     }
     kept.problem = why;
     const timer = setTimeout(() => {

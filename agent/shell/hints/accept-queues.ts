@@ -1,7 +1,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { readListenRows, socketsOf } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
-import { childrenOf } from "../host/index.ts";
+import { childrenOf } from "../host-lists.ts";
 
 /** Interval of the polls of the queues, in step with the agent's other timers. */
 const LOOK_MS = 1000;

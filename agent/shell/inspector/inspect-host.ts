@@ -12,7 +12,7 @@ import {
 } from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, DiskUse, HostInspection, NodeName } from "../../core/model/index.ts";
 import { withinMs } from "../clock/index.ts";
-import { listOwnAddresses } from "../host/index.ts";
+import { listOwnAddresses } from "../host-lists.ts";
 
 export interface HostPlan {
   /** The folder that the configuration is kept in. */

@@ -85,7 +85,6 @@ interface LookTurns {
   readonly resting: readonly OperationRequest[];
 }
 
-/** The facts that are known before an inspection. */
 interface LookHistory {
   /** Number of inspections before this one. */
   readonly pass: number;

@@ -7,7 +7,7 @@ import {
   type ShownFile,
 } from "../../core/model/index.ts";
 import type { FileReader } from "../../ports/index.ts";
-import type { ReadReportPart } from "../reports/index.ts";
+import type { ReadReportPart } from "../report-parts.ts";
 
 const SHOWN_MAX_BYTES = 64 * 1024;
 const READABLE_BY_ALL = 0o004;

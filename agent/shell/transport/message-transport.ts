@@ -1,6 +1,5 @@
 /** The agent's own sockets for messages, beside those of the tokens: bulk never delays a token. */
-import { createSocket, type Socket } from "node:dgram";
-import { isIPv6 } from "node:net";
+
 import type { ClusterConfig, ClusterNode, MessagePacket } from "../../core/model/index.ts";
 import type { Transport } from "../../ports/index.ts";
 import {
@@ -9,9 +8,7 @@ import {
   type MessageCodec,
   type RefusalCause,
 } from "../../wire/index.ts";
-
-/** An address that is not there yet, or went away, is tried again after this time. */
-const BIND_RETRY_MS = 1000;
+import { openUdpLinks, type UdpLinks } from "../heartbeat/index.ts";
 
 export interface TransportSettings {
   readonly config: ClusterConfig;
@@ -53,29 +50,30 @@ class MessageTransport implements OpenTransport {
   readonly #refused: Partial<Record<RefusalCause, number>> = {};
   readonly #settings: TransportSettings;
   readonly #codec: MessageCodec;
-  readonly #sockets = new Map<number, Socket>();
-  readonly #retries = new Set<NodeJS.Timeout>();
+  readonly #links: UdpLinks;
   readonly #upLinks = new Set<number>();
-  readonly #unsettled: Set<number>;
-  /** Links whose port was found taken by another program since they were last open. */
-  readonly #taken = new Set<number>();
-  #isClosed = false;
 
   constructor(settings: TransportSettings, codec: MessageCodec) {
     this.#settings = settings;
     this.#codec = codec;
-    this.#unsettled = new Set(settings.local.addresses.keys());
-    for (const link of settings.local.addresses.keys()) this.#open(link);
+    const { config, local, peer } = settings;
+    this.#links = openUdpLinks({
+      links: local.addresses.map((own, link) => ({ local: own, peer: peer.addresses[link] ?? "" })),
+      port: config.port + 1,
+      multicastGroup: null,
+      onPacket: (bytes) => this.#receive(bytes),
+      onOpened: settings.onOpened,
+      onFatal: settings.onProblem,
+      // The heartbeat process reports the problems of the address itself.
+      onWarning: (line, code) => code === "EADDRINUSE" && settings.onWarning(line),
+    });
   }
 
   send(packet: MessagePacket): void {
     const links = [...this.#settings.peer.addresses.keys()];
     const link = links.find((each) => this.#upLinks.has(each)) ?? links[0] ?? 0;
-    const address = this.#settings.peer.addresses[link];
-    const socket = this.#sockets.get(link);
-    if (address === undefined || socket === undefined) return;
     // A packet that cannot be sent is lost like one on the way: the channel sends it again.
-    socket.send(this.#codec.seal(link, packet), this.#port(), address, () => undefined);
+    this.#links.send(link, this.#codec.seal(link, packet));
   }
 
   noteLink(link: number, isUp: boolean): void {
@@ -88,31 +86,7 @@ class MessageTransport implements OpenTransport {
   }
 
   close(): void {
-    this.#isClosed = true;
-    for (const timer of this.#retries) clearTimeout(timer);
-    for (const socket of this.#sockets.values()) socket.close();
-    this.#sockets.clear();
-  }
-
-  #port(): number {
-    return this.#settings.config.port + 1;
-  }
-
-  #open(link: number): void {
-    const address = this.#settings.local.addresses[link];
-    if (address === undefined || this.#isClosed) return;
-    const socket = createSocket(isIPv6(address) ? "udp6" : "udp4");
-    socket.on("error", (error: NodeJS.ErrnoException) => this.#fail(link, socket, error));
-    socket.on("message", (bytes) => this.#receive(bytes));
-    socket.bind({ address, port: this.#port(), exclusive: true }, () => {
-      this.#sockets.set(link, socket);
-      this.#taken.delete(link);
-      this.#settle(link);
-    });
-  }
-
-  #settle(link: number): void {
-    if (this.#unsettled.delete(link) && this.#unsettled.size === 0) this.#settings.onOpened();
+    this.#links.close();
   }
 
   #receive(bytes: Uint8Array): void {
@@ -124,26 +98,5 @@ class MessageTransport implements OpenTransport {
 
   #refuse(cause: RefusalCause): void {
     this.#refused[cause] = (this.#refused[cause] ?? 0) + 1;
-  }
-
-  #fail(link: number, socket: Socket, error: NodeJS.ErrnoException): void {
-    this.#sockets.delete(link);
-    socket.close();
-    if (error.code === "EADDRINUSE") {
-      const place = `port ${this.#port()} on ${this.#settings.local.addresses[link] ?? ""}`;
-      const line = `${place}: in use by another program; expected it to be free`;
-      if (this.#unsettled.has(link)) {
-        this.#settings.onProblem(line);
-        return;
-      }
-      if (!this.#taken.has(link)) this.#settings.onWarning(`${line}; trying again every second`);
-      this.#taken.add(link);
-    }
-    const timer = setTimeout(() => {
-      this.#retries.delete(timer);
-      this.#open(link);
-    }, BIND_RETRY_MS);
-    this.#retries.add(timer);
-    this.#settle(link);
   }
 }

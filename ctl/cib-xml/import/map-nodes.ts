@@ -22,7 +22,6 @@ export type NodeMap = ReadonlyMap<NodeName, NodeName>;
 /** Parameters of fence devices that list node names; these are reported, not rewritten. */
 const NODE_PARAMETERS: readonly string[] = ["pcmk_host_list", "pcmk_host_map"];
 
-/** Most nodes that a cluster can have. */
 const NODES_MAX = 2;
 
 /** The configuration with the names of the cluster's nodes, and the problems with the mapping. */

@@ -1,4 +1,3 @@
-/** pcs commands that create a constraint. */
 import { optionWords } from "../../../agent/core/configuration/index.ts";
 import {
   type ColocationConstraint,

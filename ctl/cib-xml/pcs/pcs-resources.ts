@@ -1,4 +1,3 @@
-/** pcs commands that create a resource. */
 import { attributesOf } from "../../../agent/core/configuration/index.ts";
 import {
   type Clone,
@@ -16,7 +15,6 @@ import { allOrNull, assignments } from "./pcs-words.ts";
 /** Commands, each a list of words after `pcs -f FILE`. */
 export type Commands = readonly (readonly string[])[];
 
-/** The kinds of agents that pcs knows. */
 const STANDARDS: readonly string[] = ["ocf", "systemd", "lsb", "service", "stonith"];
 
 /** Options that can follow an operation on pcs's command line. */

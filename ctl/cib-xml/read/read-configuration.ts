@@ -1,5 +1,3 @@
-/** Reads the configuration section. */
-
 import { ALERT_META } from "../../../agent/core/configuration/index.ts";
 import {
   ALERT_SUBJECTS,
@@ -47,7 +45,6 @@ import {
   withoutEmpty,
 } from "./reading.ts";
 
-/** A node of the configuration with the id that the status section knows it by. */
 export interface ConfiguredNode {
   readonly id: string;
   readonly node: CibNode;

@@ -1,4 +1,3 @@
-/** Reads constraints. */
 import { attributeNames } from "../../../agent/core/configuration/index.ts";
 import {
   CONSTRAINT_OPTIONS,

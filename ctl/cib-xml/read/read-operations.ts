@@ -1,4 +1,3 @@
-/** Reads the operations of a primitive or template. */
 import { OPERATION_NAMES } from "../../../agent/core/configuration/index.ts";
 import type {
   NameValues,

@@ -12,7 +12,6 @@ import { parseBoolean } from "../../../base/index.ts";
 import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readIntervalText, readWholeNumber } from "./read-scalars.ts";
 
-/** Conditions that the presence of every node depends on. */
 export interface PresenceRules {
   readonly hasFencing: boolean;
   readonly fencesUnseen: boolean;
@@ -49,7 +48,6 @@ interface Evidence {
 
 const DOWN: Standing = { isOnline: false, isPending: false, uncleanReason: null };
 
-/** Reads the rules out of the properties and the root element. */
 export function readPresenceRules(
   properties: NameValues,
   { root, isQuorate, nowMs }: { root: XmlElement; isQuorate: boolean; nowMs: number },

@@ -1,4 +1,3 @@
-/** Reads rules and their expressions. */
 import {
   COMPARISONS,
   type Condition,

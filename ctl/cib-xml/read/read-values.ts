@@ -60,7 +60,6 @@ interface DocumentSet extends Omit<ValueSet, "values"> {
   readonly pairs: readonly Pair[];
 }
 
-/** Cluster properties by name. */
 export const PROPERTY_DEFINITIONS = byName(PROPERTIES);
 
 export const META_DEFINITIONS = byName(META_ATTRIBUTES);

@@ -1,4 +1,3 @@
-/** Writes constraints. */
 import { attributesOf } from "../../../agent/core/configuration/index.ts";
 import type {
   Constraint,

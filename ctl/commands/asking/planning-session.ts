@@ -88,7 +88,6 @@ function planningAgent(session: Session, agent: AgentClient, options: Options): 
   };
 }
 
-/** Throws if the agent would refuse the command. */
 function checkCommand(
   input: SchedulerInput,
   command: ClusterCommand,

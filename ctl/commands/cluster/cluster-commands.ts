@@ -52,7 +52,6 @@ const PEER_WAIT_MS = 1500;
 const GONE = ["ENOENT", "ECONNREFUSED"];
 const REPLACE = ["--force", "replace the files of another cluster"] as const;
 const ALL = ["--all", "on both nodes"] as const;
-/** Options of the commands that write the files of a cluster. */
 const BEGIN = [
   ["--start", "then start lb-agent on this host"],
   ["--enable", "also start lb-agent at boot"],

@@ -139,7 +139,7 @@ function apply(session: Session, words: readonly string[], options: Options): Pr
       }
       if (problems.length > 0) throw failed(...problems);
     };
-    await doAndWait(session, agent, { options, act });
+    await doAndWait(session, agent, options, act);
   });
 }
 

@@ -14,7 +14,6 @@ import { LivePage } from "./live-page.ts";
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 1_000;
 
-/** The parts that a person chose by options. */
 type Chosen = Omit<MonOptions, "thresholds">;
 
 const HOUR_MS = 3_600_000;

@@ -182,7 +182,6 @@ async function unknownResourceAgent(
   return refused(`agent '${name}': ${why}${hint}`);
 }
 
-/** Names and their descriptions in one line each, or the names alone. */
 async function describeEach(
   agents: KnownResourceAgents,
   names: readonly string[],

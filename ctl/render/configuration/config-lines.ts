@@ -1,5 +1,3 @@
-/** Building blocks of the listings of a configuration. */
-
 import type { NameValues, ValueSet } from "../../../agent/core/model/index.ts";
 import { renderScore } from "../../../agent/core/model/index.ts";
 import { titled } from "../listing.ts";

@@ -1,5 +1,3 @@
-/** The results of an import. */
-
 import { visibleLine } from "../../../base/index.ts";
 import type { ImportLine } from "../../cib-xml/index.ts";
 

@@ -17,7 +17,6 @@ export interface Key {
 
 /** The character that the terminal sends for Ctrl-C in raw mode. */
 export const CTRL_C = "\u0003";
-/** The view with which `lbctl mon` starts. */
 export const FIRST_VIEW: View = { isFull: false, offset: 0, filter: "", isTyping: false };
 
 /** The limits of scrolling. */

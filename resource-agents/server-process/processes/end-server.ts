@@ -20,7 +20,6 @@ export interface Family {
   readonly workers: readonly ServerProcess[];
 }
 
-/** The way to find a server's processes, and to ask them to end. */
 export interface ServerEnding {
   readonly find: () => ServerProcesses;
   /** Signals the family and waits, at most until `endsAt`. True when all of it has ended. */

@@ -10,7 +10,6 @@ const REMEMBERED_MAX = 64;
 /** The parent process of each server, as it was found last. */
 const parents = new Map<string, ServerProcess>();
 
-/** The way to identify the parent process of one server. */
 export interface ParentSearch {
   /** Distinguishes this server from the others of its kind. */
   readonly key: string;

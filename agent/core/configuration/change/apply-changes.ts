@@ -68,7 +68,6 @@ type Apply<Kind extends Change["kind"]> = (
   nodes: readonly NodeName[],
 ) => Edit;
 
-/** The function that applies each kind of change. */
 const APPLY: { readonly [Kind in Change["kind"]]: Apply<Kind> } = {
   setProperties,
   setResourceDefaults,

@@ -97,7 +97,6 @@ export function readWord<Choice extends string>(
   return { value: choices[0], problems: [problem] };
 }
 
-/** The problem of an id that a person chose and that is already in use. */
 export function checkGivenId(cib: Cib, path: string, id: string | null): readonly Problem[] {
   const bearer = id === null ? undefined : listIds(cib).find((used) => used.id === id)?.bearer;
   if (id === null || bearer === undefined) return [];

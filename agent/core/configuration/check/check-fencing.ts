@@ -1,4 +1,3 @@
-/** Problems of tags and of fencing levels. */
 import type { Cib, FencingLevel, NodeName, Problem } from "../../model/index.ts";
 import { missingNode, missingResource, namedTwice } from "../change/edit.ts";
 import { listIds } from "../listed-ids.ts";
@@ -7,13 +6,11 @@ import { quote } from "../near-names.ts";
 import { findResource } from "../resource-tree.ts";
 import { checkCount, checkPattern } from "./check-scores.ts";
 
-/** Most fencing levels that one cluster may have. */
 export const FENCING_LEVELS_MAX = 100;
 
 /** Highest index of a fencing level; they are tried from 1 upwards. */
 export const FENCING_INDEX_MAX = 9;
 
-/** Most tags that one cluster may have. */
 export const TAGS_MAX = 200;
 
 /** Problems of tags: without members, named twice in one, and members that do not exist. */

@@ -24,10 +24,8 @@ import { checkCount } from "./check-scores.ts";
 /** Most primitives that one cluster may have. */
 export const PRIMITIVES_MAX = 200;
 
-/** Most templates that one cluster may have. */
 export const TEMPLATES_MAX = 100;
 
-/** Most operations that one primitive may have. */
 export const OPERATIONS_MAX = 32;
 
 const STANDARDS: readonly string[] = ["ocf", "systemd", "lsb", "service", "stonith"];

@@ -17,7 +17,6 @@ import { checkCount, checkScore } from "./check-scores.ts";
 /** Most conditions that one rule may have, not counting those of nested rules. */
 export const CONDITIONS_MAX = 100;
 
-/** Most sets of values that one owner may have. */
 export const VALUE_SETS_MAX = 50;
 
 /** Place of a rule: only rules of defaults may have resource or operation conditions. */

@@ -6,14 +6,12 @@ import { renderValueType } from "../value-types.ts";
 /** Longest pattern, in UTF-16 units. */
 export const PATTERN_LENGTH_MAX = 500;
 
-/** The problem of a score that is not a whole number within ±INFINITY. */
 export function checkScore(path: string, score: number): readonly Problem[] {
   if (Number.isInteger(score) && Math.abs(score) <= INFINITY_SCORE) return [];
   const expected = `must be ${renderValueType({ kind: "score" })}`;
   return [{ code: "bad-score", path: `${path} score`, found: String(score), expected }];
 }
 
-/** The problem of a text that is not a regular expression. */
 export function checkPattern(path: string, pattern: string): readonly Problem[] {
   if (pattern !== "" && pattern.length <= PATTERN_LENGTH_MAX && isPattern(pattern)) return [];
   const expected = `must be a regular expression of at most ${PATTERN_LENGTH_MAX} characters`;

@@ -13,7 +13,6 @@ import { type Draft, memo } from "../memo.ts";
 import { ROLE, type Role } from "../role.ts";
 import { addScores } from "../score.ts";
 
-/** The assignment while it is being made. */
 export interface Assigning extends Assigned {
   readonly assignment: {
     readonly of: (resource: Resource) => PlaceDraft;
@@ -54,7 +53,6 @@ export function beginAssigning(facts: Facts): Assigning {
   return { facts, assignment: { of, roomOn } };
 }
 
-/** Changes the scores of a resource, node by node. */
 export function rescore(place: PlaceDraft, change: (candidate: Candidate) => number): void {
   place.scores = place.scores.map((each) => ({ node: each.node, score: change(each) }));
 }

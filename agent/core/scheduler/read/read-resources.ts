@@ -105,7 +105,6 @@ export function targetOf(resource: Resource): Resource["wanted"] {
   return { role: resource.settings.targetRole, reason };
 }
 
-/** A resource that runs nowhere and has no constraints. */
 function newResource(own: Configured): Draft<Resource> {
   return {
     id: own.id,

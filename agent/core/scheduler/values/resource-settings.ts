@@ -7,7 +7,6 @@ import { readChoice, readCount, readFlag, readMs } from "./scalars.ts";
 /** Meta attributes of a resource of any kind, as `readSettings` reads them. */
 export type Settings = ReturnType<typeof readSettings>;
 
-/** Meta attributes of a clone, as `readCloneSettings` reads them. */
 export type CloneSettings = ReturnType<typeof readCloneSettings>;
 
 /** Facts on which the default of `requires` depends. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { runCommand } from "../../../resource-agents/index.ts";
-import type { DrillFaults } from "../../ports/index.ts";
-import { childrenOf } from "../host/index.ts";
+import type { runCommand } from "../../resource-agents/index.ts";
+import type { DrillFaults } from "../ports/index.ts";
+import { childrenOf } from "./host-lists.ts";
 
 /** Time for the reply and the log to get out before this process or host is gone. */
 const LAST_WORDS_MS = 500;

@@ -1,11 +1,11 @@
 /** Runs one alert agent as a child of its own, within its time limit. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { secretValues, withoutSecrets } from "../../../base/index.ts";
-import type { CommandResult } from "../../../resource-agents/contract.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
-import type { AlertCall, NewsLetter } from "../../core/model/index.ts";
-import { reasonLine } from "../executor/index.ts";
+import { secretValues, withoutSecrets } from "../../base/index.ts";
+import type { CommandResult } from "../../resource-agents/contract.ts";
+import { runCommand } from "../../resource-agents/index.ts";
+import type { AlertCall, NewsLetter } from "../core/model/index.ts";
+import { reasonLine } from "./executor/index.ts";
 
 /** The Pacemaker version whose interface for alert agents is implemented here. */
 const PACEMAKER_VERSION = "2.1.5";

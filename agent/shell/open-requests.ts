@@ -4,8 +4,8 @@ import {
   type ApiRequest,
   type NodeName,
   renderProblem,
-} from "../../core/model/index.ts";
-import type { Replies } from "../../ports/index.ts";
+} from "../core/model/index.ts";
+import type { Replies } from "../ports/index.ts";
 
 /** Requests that may be open at once; more are refused. */
 const OPEN_MAX = 1024;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import {
   failed,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
-} from "../../../resource-agents/contract.ts";
-import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
-import type { OperationRequest } from "../../core/model/index.ts";
-import { openMonitorTrials } from "./index.ts";
+} from "../../resource-agents/contract.ts";
+import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
+import type { OperationRequest } from "../core/model/index.ts";
+import { openMonitorTrials } from "./monitor-trials.ts";
 
 const ORDER: OperationRequest = {
   resource: "web",

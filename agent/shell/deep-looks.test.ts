@@ -4,10 +4,10 @@ import {
   type DeepFinding,
   type ResourceAgentContext,
   SUCCEEDED,
-} from "../../../resource-agents/contract.ts";
-import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
-import type { OperationRequest } from "../../core/model/index.ts";
-import { openDeepLooks } from "./index.ts";
+} from "../../resource-agents/contract.ts";
+import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
+import type { OperationRequest } from "../core/model/index.ts";
+import { openDeepLooks } from "./deep-looks.ts";
 
 const ORDER: OperationRequest = {
   resource: "web",

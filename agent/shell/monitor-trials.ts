@@ -1,14 +1,14 @@
-import { OCF_STATUS } from "../../../base/index.ts";
+import { OCF_STATUS } from "../../base/index.ts";
 import {
   failed,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
-} from "../../../resource-agents/contract.ts";
-import { type OperationRequest, renderResourceAgentName } from "../../core/model/index.ts";
-import type { MonitorTrials } from "../../ports/index.ts";
-import { type ActionPorts, findAction, runAction } from "../executor/index.ts";
+} from "../../resource-agents/contract.ts";
+import { type OperationRequest, renderResourceAgentName } from "../core/model/index.ts";
+import type { MonitorTrials } from "../ports/index.ts";
+import { type ActionPorts, findAction, runAction } from "./executor/index.ts";
 
 /** An operator waits for the answer. A monitor that needs its longer timeout is accepted. */
 export const TRIAL_MAX_MS = 20_000;

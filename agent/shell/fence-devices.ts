@@ -1,9 +1,10 @@
-import { secretValues, withoutSecrets } from "../../../base/index.ts";
-import { fenceNode, runCommand, waitMs } from "../../../resource-agents/index.ts";
-import type { FenceOrder, FenceOutcome } from "../../core/model/index.ts";
-import type { FenceDevices } from "../../ports/index.ts";
-import { reasonLine } from "../executor/index.ts";
-import type { WriteLog } from "../log/index.ts";
+/** Runs fence agents against the other node. */
+import { secretValues, withoutSecrets } from "../../base/index.ts";
+import { fenceNode, runCommand, waitMs } from "../../resource-agents/index.ts";
+import type { FenceOrder, FenceOutcome } from "../core/model/index.ts";
+import type { FenceDevices } from "../ports/index.ts";
+import { reasonLine } from "./executor/index.ts";
+import type { WriteLog } from "./log/index.ts";
 
 export interface FenceDeviceParts {
   readonly log: WriteLog;

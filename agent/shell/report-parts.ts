@@ -1,9 +1,9 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../../base/index.ts";
-import type { CommandResult } from "../../../resource-agents/contract.ts";
-import type { runCommand } from "../../../resource-agents/index.ts";
-import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../../core/model/index.ts";
+import { messageOf } from "../../base/index.ts";
+import type { CommandResult } from "../../resource-agents/contract.ts";
+import type { runCommand } from "../../resource-agents/index.ts";
+import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../core/model/index.ts";
 
 /** The requester waits a minute for the first part. */
 const MAKE_MAX_MS = 50_000;

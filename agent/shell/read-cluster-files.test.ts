@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { digestText } from "../../../base/index.ts";
-import { encodeClusterFile, parseClusterFile } from "../../wire/index.ts";
+import { digestText } from "../../base/index.ts";
+import { encodeClusterFile, parseClusterFile } from "../wire/index.ts";
 import { readClusterFiles } from "./read-cluster-files.ts";
 
 const HOST = { hostName: "ip1", addresses: ["192.168.33.18"] };

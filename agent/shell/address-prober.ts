@@ -1,10 +1,10 @@
 /** Asks the service network who has the addresses that the peer may still hold. */
 import { BlockList, isIPv6 } from "node:net";
-import type { AddressTable } from "../../../resource-agents/contract.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
-import type { ProbeAnswer, ProbeTarget } from "../../core/model/index.ts";
-import type { AddressProber } from "../../ports/index.ts";
-import type { Asking } from "../addresses/index.ts";
+import type { AddressTable } from "../../resource-agents/contract.ts";
+import { runCommand } from "../../resource-agents/index.ts";
+import type { ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
+import type { AddressProber } from "../ports/index.ts";
+import type { Asking } from "./addresses/index.ts";
 
 export interface ProberPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;

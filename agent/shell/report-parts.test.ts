@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { REPORT_PART_BYTES } from "../../core/model/index.ts";
+import { REPORT_PART_BYTES } from "../core/model/index.ts";
 import { openReportParts, type ReportPorts } from "./report-parts.ts";
 
 suite("the report of a node for the other one", () => {

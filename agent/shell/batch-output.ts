@@ -1,3 +1,5 @@
+import { type ChildProcess, spawn } from "node:child_process";
+
 /** The output of `ip -json -force -batch -` for one of its lines. */
 export type BatchOutputLine =
   /** The answer to a question: questions are answered in the order in which they were asked. */
@@ -53,4 +55,21 @@ export class BatchOutput {
     this.#said = "";
     return [{ kind: "failed", line: Number(number), reason }];
   }
+}
+
+/**
+ * Starts an `ip -json -force -batch -` behind `prefix`, such as `chrt -r 10`. `onOutput` gets what
+ * `BatchOutput.read` makes of each text.
+ */
+export function spawnIpBatch(
+  prefix: readonly string[],
+  lengthMax: number,
+  onOutput: (lines: readonly BatchOutputLine[] | null) => void,
+): ChildProcess {
+  // The shell merges stdout and stderr, so that they wake this process once, and then execs ip.
+  const words = ["-c", 'exec "$@" 2>&1', "sh", ...prefix, "ip", "-json", "-force", "-batch", "-"];
+  const child = spawn("/bin/sh", words, { stdio: ["pipe", "pipe", "ignore"] });
+  const output = new BatchOutput(lengthMax);
+  child.stdout.setEncoding("utf8").on("data", (text: string) => onOutput(output.read(text)));
+  return child;
 }

@@ -1,13 +1,14 @@
-import { InvariantError, messageOf } from "../../../base/index.ts";
-import type { ResourceAgent } from "../../../resource-agents/contract.ts";
+/** Finds, at the other node's request, which deep checks of a server fail on this host. */
+import { InvariantError, messageOf } from "../../base/index.ts";
+import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import {
   type DeepFinding,
   type OperationRequest,
   renderResourceAgentName,
-} from "../../core/model/index.ts";
-import type { DeepLooks } from "../../ports/index.ts";
-import { untilAborted } from "../clock/index.ts";
-import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
+} from "../core/model/index.ts";
+import type { DeepLooks } from "../ports/index.ts";
+import { untilAborted } from "./clock/index.ts";
+import { type ActionPorts, questionContext, reasonLine } from "./executor/index.ts";
 
 /** Most names of one kind in a finding, which goes to the peer in one message. */
 const NAMES_MAX = 200;

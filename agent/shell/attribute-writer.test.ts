@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { ApiReply, ApiRequest } from "../../core/model/index.ts";
-import { openAttributeWriter } from "./index.ts";
+import type { ApiReply, ApiRequest } from "../core/model/index.ts";
+import { openAttributeWriter } from "./open-requests.ts";
 
 suite("attributes that resource agents set", () => {
   for (const [reply, expected] of [

@@ -2,8 +2,8 @@ import { readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { codeOf, digestText } from "../../../base/index.ts";
-import type { ClusterConfig, Problem } from "../../core/model/index.ts";
+import { codeOf, digestText } from "../../base/index.ts";
+import type { ClusterConfig, Problem } from "../core/model/index.ts";
 import {
   type Authkeys,
   CLUSTER_FILE_NAMES,
@@ -12,8 +12,8 @@ import {
   parseAuthkeys,
   parseClusterFile,
   readYaml,
-} from "../../wire/index.ts";
-import { listOwnAddresses } from "../host/index.ts";
+} from "../wire/index.ts";
+import { listOwnAddresses } from "./host-lists.ts";
 
 /** A larger file cannot be a cluster.yaml. */
 const FILE_MAX_BYTES = 64 * 1024;

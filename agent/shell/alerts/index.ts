@@ -1,1 +1,0 @@
-export { type AlertPorts, runAlert } from "./run-alert.ts";

@@ -1,1 +1,0 @@
-export { type ClusterFiles, readClusterFiles } from "./read-cluster-files.ts";

@@ -1,1 +1,0 @@
-export { openDrillFaults } from "./drill-faults.ts";

@@ -1,1 +1,0 @@
-export { childrenOf, listOwnAddresses } from "./host-lists.ts";

@@ -1,1 +1,0 @@
-export { openProber } from "./address-prober.ts";

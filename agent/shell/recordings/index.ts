@@ -1,1 +1,0 @@
-export { openRecordingFiles, type RecordingFiles } from "./recording-files.ts";

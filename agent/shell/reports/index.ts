@@ -1,1 +1,0 @@
-export { openReportParts, type ReadReportPart } from "./report-parts.ts";

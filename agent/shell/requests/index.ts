@@ -1,1 +1,0 @@
-export { type OpenRequests, openAttributeWriter, openRequests } from "./open-requests.ts";
