@@ -7,9 +7,9 @@ import {
   renderProblem,
 } from "../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
+import { ownPaths } from "../test/ctl/own-paths.ts";
 import type { AgentClient } from "./agent-client/connect.ts";
 import { CtlError, EXIT } from "./ctl-error.ts";
-import { readPaths } from "./paths.ts";
 import { runProgram } from "./program.ts";
 
 const NODES = ["ip1", "ip2"];
@@ -48,7 +48,7 @@ class Lab {
       close: () => {},
     };
     const exitCode = await runProgram(splitWords(line), {
-      paths: readPaths({}),
+      paths: ownPaths(),
       terminal: {
         out: (text) => {
           printed.out += `${text}\n`;

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { emptyCib } from "../agent/core/model/index.ts";
+import { ownPaths } from "../test/ctl/own-paths.ts";
 import { unreachable } from "./ctl-error.ts";
 import { printKnownIds } from "./known-ids.ts";
-import { readPaths } from "./paths.ts";
 import type { Session } from "./session.ts";
 
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "Dummy" };
@@ -31,7 +31,7 @@ suite("ids for the completion of a shell", () => {
   teardown(() => rmSync(folder, { recursive: true }));
 
   const session = (): Session => ({
-    paths: readPaths({ LB_CLUSTER_LIB: folder }),
+    paths: ownPaths({ LB_CLUSTER_LIB: folder }),
     terminal: {
       out: (text) => said.push(text),
       data: (text) => said.push(text),

@@ -24,9 +24,9 @@ import {
 } from "../agent/wire/index.ts";
 import { loadApiDefinition } from "../proto/api-definition.ts";
 import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
+import { ownPaths } from "../test/ctl/own-paths.ts";
 import { connectAgent } from "./agent-client/connect.ts";
 import { findAgent } from "./agent-client/find-agent.ts";
-import { readPaths } from "./paths.ts";
 import { runProgram } from "./program.ts";
 import type { Session } from "./session.ts";
 
@@ -111,7 +111,7 @@ suite("lbctl over a unix socket, with the real configuration behind it", () => {
   /** Runs a command line and gives its exit code with all that it printed. */
   async function run(line: string, run = folder): Promise<readonly [number, string, string]> {
     const printed = { out: "", err: "" };
-    const paths = readPaths({ LB_CLUSTER_RUN: run, LB_CLUSTER_ETC: join(folder, "etc") });
+    const paths = ownPaths({ LB_CLUSTER_RUN: run, LB_CLUSTER_ETC: join(folder, "etc") });
     const session: Session = {
       paths,
       terminal: {

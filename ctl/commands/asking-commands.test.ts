@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { RELEASE } from "../../agent/core/model/index.ts";
+import { ownPaths } from "../../test/ctl/own-paths.ts";
 import { type ExampleParts, exampleCib, nodeStatus } from "../../test/what-if/example.ts";
-import { readPaths } from "../paths.ts";
 import { runProgram } from "../program.ts";
 
 const DUMMIES = ["a", "b"]
@@ -31,7 +31,7 @@ suite("simulate, verify and explain on a file, without an agent", () => {
     writeFileSync(file, exampleCib(parts));
     const [out, err]: [string[], string[]] = [[], []];
     const status = await runProgram(line.replace("FILE", file).split(" "), {
-      paths: readPaths({ LB_CLUSTER_RUN: folder }),
+      paths: ownPaths({ LB_CLUSTER_RUN: folder }),
       terminal: {
         out: (text) => void out.push(text),
         data: (text) => void out.push(text),

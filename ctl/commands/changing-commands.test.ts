@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
 import { suite, test } from "mocha";
-import { readPaths } from "../paths.ts";
+import { ownPaths } from "../../test/ctl/own-paths.ts";
 import { buildProgram } from "../program.ts";
 
 // Words of commands that show or ask. Families only hold commands, and those of `cluster` concern
@@ -53,7 +53,7 @@ function listCommands(
 
 suite("commands that change something", () => {
   const program = buildProgram({
-    paths: readPaths({}),
+    paths: ownPaths(),
     terminal: { out: () => {}, data: () => {}, err: () => {} },
     withAgent: () => assert.fail("not run"),
   });

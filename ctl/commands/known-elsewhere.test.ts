@@ -3,9 +3,9 @@ import type { Command } from "commander";
 import { suite, test } from "mocha";
 import { emptyCib } from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { ownPaths } from "../../test/ctl/own-paths.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { describedProgram } from "../describe/described-program.ts";
-import { readPaths } from "../paths.ts";
 import { runProgram } from "../program.ts";
 import { refuseElsewhere } from "./known-elsewhere.ts";
 
@@ -33,7 +33,7 @@ async function run(line: string): Promise<readonly [number, string, string]> {
   };
   const [out, err]: [string[], string[]] = [[], []];
   const status = await runProgram(line.split(" "), {
-    paths: readPaths({}),
+    paths: ownPaths(),
     terminal: {
       out: (text) => void out.push(text),
       data: (text) => void out.push(text),

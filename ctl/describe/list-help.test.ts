@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { readPaths } from "../paths.ts";
+import { ownPaths } from "../../test/ctl/own-paths.ts";
 import { buildProgram, runProgram } from "../program.ts";
 import { openSession } from "../session.ts";
 import { listHelp } from "./list-help.ts";
@@ -13,7 +13,7 @@ suite("help that the build keeps", () => {
     for (const path of ["", "resource", "resource delete", "tag list", "stonith level clear"]) {
       const said: string[] = [];
       const terminal = { out: (line: string) => said.push(line), data: () => {}, err: () => {} };
-      const session = { ...openSession(terminal), paths: readPaths({}) };
+      const session = { ...openSession(terminal), paths: ownPaths() };
       const words = path === "" ? [] : path.split(" ");
       assert.equal(await runProgram([...words, "--help"], session), 0, path);
       assert.deepEqual(said, [texts[path]], path);

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { readPaths } from "../paths.ts";
+import { ownPaths } from "../../test/ctl/own-paths.ts";
 import { collectHost } from "./collect-host.ts";
 
 const NOON = Date.parse("2026-12-23T12:00:00Z");
@@ -32,7 +32,7 @@ suite("what a host has for a report", () => {
   const collect = (sinceMs = 0, untilMs = NOON) =>
     collectHost(
       {
-        paths: readPaths({
+        paths: ownPaths({
           LB_CLUSTER_ETC: join(folder, "etc"),
           LB_CLUSTER_LIB: join(folder, "lib"),
           LB_CLUSTER_LOG: join(folder, "log"),

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { encodeClusterFile, parseClusterFile } from "../../agent/wire/index.ts";
-import { readPaths } from "../../ctl/paths.ts";
 import { runProgram } from "../../ctl/program.ts";
+import { ownPaths } from "./own-paths.ts";
 
 const FILE = parseClusterFile({
   name: "web",
@@ -44,7 +44,7 @@ export class ClusterFolder {
     const say = (text: string) => void said.push(text);
     const environment = { LB_CLUSTER_ETC: this.#path, LB_CLUSTER_RUN: this.pathOf("run") };
     const status = await runProgram(line.replaceAll("DIR", this.#path).split(" "), {
-      paths: readPaths(environment),
+      paths: ownPaths(environment),
       terminal: { out: say, data: say, err: say },
       withAgent: () => assert.fail("no agent is needed"),
     });

@@ -2,11 +2,11 @@
 import { emptyCib } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../../ctl/agent-client/connect.ts";
 import { answerAs } from "../../ctl/pacemaker-tools/index.ts";
-import { readPaths } from "../../ctl/paths.ts";
 import { runProgram } from "../../ctl/program.ts";
 import type { Session, Terminal } from "../../ctl/session.ts";
 import { type Outlet, openTerminal } from "../../ctl/terminal/terminal.ts";
 import { EXAMPLE_STATUS } from "./example-status.ts";
+import { ownPaths } from "./own-paths.ts";
 
 /** The output of a run, and how it ended. */
 export interface Printed {
@@ -62,7 +62,7 @@ async function printedBy(
   const [out, err]: [string[], string[]] = [[], []];
   const words = typeof line === "string" ? line.split(" ") : line;
   const exitCode = await program(words, {
-    paths: readPaths(environment),
+    paths: ownPaths(environment),
     terminal: {
       ...openTerminal(outletTo(out), outletTo(err)),
       ...(ask === undefined ? {} : { ask }),

@@ -6,7 +6,7 @@ import { setup, suite, teardown, test } from "mocha";
 import { changingAgent } from "../../../test/ctl/changing-agent.ts";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { readPaths } from "../../paths.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);
@@ -34,7 +34,7 @@ suite("lbctl cib", () => {
   ): Promise<readonly [number, string, string]> {
     const printed = { out: "", err: "" };
     const exitCode = await runProgram(["cib", ...words], {
-      paths: readPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: join(folder, "etc") }),
+      paths: ownPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: join(folder, "etc") }),
       terminal: {
         out: (text) => {
           printed.out += `${text}\n`;

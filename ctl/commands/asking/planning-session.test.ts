@@ -3,9 +3,9 @@ import { suite, test } from "mocha";
 import { applyChanges } from "../../../agent/core/configuration/index.ts";
 import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { exampleInput } from "../../../test/what-if/example.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { readPaths } from "../../paths.ts";
 import { runProgram } from "../../program.ts";
 
 /** A status with the nodes of the example. */
@@ -62,7 +62,7 @@ class FakeAgent {
   ): Promise<{ readonly status: number; readonly out: string; readonly err: string }> {
     const [out, err]: [string[], string[]] = [[], []];
     const status = await runProgram(line.split(" "), {
-      paths: readPaths({}),
+      paths: ownPaths(),
       terminal: {
         out: (text) => void out.push(text),
         data: (text) => void out.push(text),

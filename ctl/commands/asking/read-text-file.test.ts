@@ -5,6 +5,7 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
+import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
 import { checkCounts } from "./count-contents.ts";
 import { readCibText, readTextFile } from "./read-text-file.ts";
@@ -103,7 +104,8 @@ test("a hyphen in the place of a file is standard input", () => {
   const root = join(import.meta.dirname, "../../..");
   const run = (input: string, ...words: readonly string[]): string => {
     const argv = ["--import=tsx", "ctl/main.ts", ...words];
-    const options = { cwd: root, input, encoding: "utf8" } as const;
+    const env = { ...process.env, ...NO_CLUSTER };
+    const options = { cwd: root, env, input, encoding: "utf8" } as const;
     const { stdout, stderr } = spawnSync(process.execPath, argv, options);
     return stdout + stderr;
   };

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
-import { readPaths } from "../../paths.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 /** All that `simulate` prints of a document with these resources. */
@@ -19,7 +19,7 @@ async function simulated(resources: string, words: readonly string[] = []): Prom
     const options = propertySet({ "stonith-enabled": "false" });
     writeFileSync(file, cibDocument({ options, resources }).replace('have-quorum="1"', ""));
     await runProgram(["simulate", file, ...words], {
-      paths: readPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: folder }),
+      paths: ownPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: folder }),
       terminal: { out: say, data: say, err: say },
       withAgent: () => assert.fail("no agent is needed"),
     });

@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { CLUSTER_TEXT } from "../../../test/ctl/cluster-folder.ts";
-import { readPaths } from "../../paths.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 const OLD = "0f".repeat(32);
@@ -46,7 +46,7 @@ suite("lbctl cluster authkey", function () {
     };
     const environment = { LB_CLUSTER_ETC: etcOf(host), LB_CLUSTER_RUN: join(folder, host) };
     const status = await runProgram(["cluster", ...words], {
-      paths: readPaths(environment),
+      paths: ownPaths(environment),
       terminal: { out: say, data: say, err: say },
       withAgent: () => assert.fail("no agent is needed"),
     });

@@ -18,8 +18,8 @@ import { ownAddress } from "../../../test/ctl/own-address.ts";
 import "../../cluster-import/index.ts";
 import "yaml";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { parseConfigText } from "../../host/cluster-texts.ts";
-import { readPaths } from "../../paths.ts";
 import { runProgram } from "../../program.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);
@@ -50,7 +50,7 @@ suite("lbctl cluster import", function () {
   async function run(...words: readonly string[]): Promise<readonly [number, string, string]> {
     const printed = { out: "", err: "" };
     const exitCode = await runProgram(["cluster", "import", ...words], {
-      paths: readPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: etc }),
+      paths: ownPaths({ LB_CLUSTER_RUN: folder, LB_CLUSTER_ETC: etc }),
       terminal: {
         out: (text) => {
           printed.out += `${text}\n`;

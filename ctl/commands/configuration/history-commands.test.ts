@@ -7,8 +7,8 @@ import { nextVersion } from "../../../agent/core/configuration/index.ts";
 import { type Change, type Cib, emptyCib } from "../../../agent/core/model/index.ts";
 import { sealCib } from "../../../agent/wire/index.ts";
 import { ownAddress } from "../../../test/ctl/own-address.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
-import { readPaths } from "../../paths.ts";
 import { runProgram } from "../../program.ts";
 import { openTerminal } from "../../terminal/terminal.ts";
 
@@ -67,7 +67,7 @@ suite("taking back changes of the configuration", () => {
     let shown = "";
     const outlet = { isTTY: true, columns: 80, write: (text: string) => (shown += text) };
     const session = {
-      paths: readPaths({ LB_CLUSTER_LIB: folder }),
+      paths: ownPaths({ LB_CLUSTER_LIB: folder }),
       terminal: openTerminal(outlet, outlet),
       withAgent: () => assert.fail("no agent is needed"),
     };

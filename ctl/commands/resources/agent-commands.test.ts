@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { readPaths } from "../../paths.ts";
+import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 /** An agent with something of everything that is shown. */
@@ -43,7 +43,7 @@ suite("the agents of this host, without a daemon", () => {
   async function run(...words: readonly string[]) {
     const [out, err]: [string[], string[]] = [[], []];
     const status = await runProgram(words, {
-      paths: readPaths({}),
+      paths: ownPaths(),
       terminal: {
         out: (text) => void out.push(text),
         data: (text) => void out.push(text),
