@@ -143,7 +143,7 @@ async function refusesUnknown(bench: Bench): Promise<void> {
   const given = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]);
   const own = { OCF_ROOT, OCF_RESOURCE_INSTANCE: "conformance", ...Object.fromEntries(given) };
   const env = { ...process.env, ...own };
-  const result = spawnSync("ip", ["netns", "exec", host.hostName, ...words], { env });
+  const result = spawnSync("ip", [...host.enter, ...words], { env });
   const accepted = accepts(agent, "unknownAction", [3]);
   assert.ok(accepted.includes(result.status ?? -1), `status ${result.status}`);
 }

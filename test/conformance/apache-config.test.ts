@@ -251,8 +251,7 @@ suite("configurations of a real httpd", function () {
   /** RHEL's layout in a copy of /etc that only the agents' process sees. */
   function layOutLikeRhel(): void {
     const copy = join(web.folder, "etc");
-    execFileSync("cp", ["-a", "/etc", copy]);
-    execFileSync("rm", ["-rf", join(copy, "apache2")]);
+    execFileSync("cp", ["-a", host.etc, copy]);
     for (const name of ["httpd/conf", "httpd/conf.d", "sysconfig"]) {
       mkdirSync(join(copy, name), { recursive: true });
     }

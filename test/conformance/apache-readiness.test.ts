@@ -204,7 +204,7 @@ suite("readiness and drift of a real httpd", function () {
   test("a unit that systemd starts at boot warns", async () => {
     const copy = join(web.folder, "etc");
     const wants = join(copy, "systemd/system/multi-user.target.wants");
-    execFileSync("cp", ["-a", "/etc", copy]);
+    execFileSync("cp", ["-a", host.etc, copy]);
     mkdirSync(wants, { recursive: true });
     symlinkSync("/usr/lib/systemd/system/httpd.service", join(wants, "httpd.service"));
     host.mountCommand(`mount --bind ${copy} /etc`);

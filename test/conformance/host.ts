@@ -2,11 +2,12 @@
  * A host for the conformance tests: a network namespace of its own, with a second one as its link.
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { buildSync } from "esbuild";
+import { RESET_NETWORK, writeHostEtc } from "../lab/index.ts";
 import type { ActorReply, ActorRequest } from "./actor.ts";
 
 const ACTION_TIMEOUT_MS = 60_000;
@@ -14,6 +15,8 @@ const ACTION_TIMEOUT_MS = 60_000;
  * Longest time of an action that waits neither for its time limit nor for a client that never asks.
  */
 export const SOON_MS = 30_000;
+/** `ip netns exec` has made a mount namespace: nobody else sees these mounts. */
+const ON_OWN_DISK = 'mount -n --bind "$0/run" /run; mount -n --bind "$0/etc" /etc; exec "$@"';
 let hostsMade = 0;
 
 /** The fields of a request that differ from their defaults. */
@@ -21,12 +24,18 @@ export type ActionOptions = Partial<Omit<ActorRequest, "agent" | "action">>;
 
 /**
  * Two namespaces joined by eth0: `host`, where the agents run (10.99.0.1/24, fd99::1/64), and
- * `peer` (10.99.0.2/24, fd99::2/64). `close` ends and removes all of it.
+ * `peer` (10.99.0.2/24, fd99::2/64). The host has /etc and /run of its own. `close` ends and
+ * removes all of it.
  */
 export class TestHost {
   readonly folder: string;
   readonly hostName: string;
   readonly peerName: string;
+  /** The folder that is /etc on the host. */
+  readonly etc: string;
+  /** Arguments of `ip` that run the words after them on the host. */
+  readonly enter: readonly string[];
+  readonly #disk = mkdtempSync(join(tmpdir(), "lb-conformance-disk-"));
   readonly #actor: ChildProcess;
   readonly #replies: Interface;
   #waiting: ((reply: ActorReply) => void) | null = null;
@@ -37,9 +46,13 @@ export class TestHost {
     this.folder = mkdtempSync(join(tmpdir(), "lb-conformance-"));
     this.hostName = `lbra-${process.pid}-${hostsMade}-h`;
     this.peerName = `lbra-${process.pid}-${hostsMade}-p`;
+    this.etc = join(this.#disk, "etc");
+    writeHostEtc(this.etc, hostname(), [{ name: hostname(), address: "127.0.1.1" }]);
+    mkdirSync(join(this.#disk, "run", "lock"), { recursive: true });
+    this.enter = ["netns", "exec", this.hostName, "sh", "-ec", ON_OWN_DISK, this.#disk];
     this.#makeLink();
     const actor = bundle("test/conformance/actor.ts", join(this.folder, "actor.cjs"));
-    this.#actor = spawn("ip", ["netns", "exec", this.hostName, process.execPath, actor], {
+    this.#actor = spawn("ip", [...this.enter, process.execPath, actor], {
       stdio: ["pipe", "pipe", "inherit"],
     });
     if (this.#actor.stdout === null) throw new Error("actor without standard output");
@@ -71,7 +84,7 @@ export class TestHost {
 
   /** Runs a command in the host's namespace; its standard output. Throws when it fails. */
   command(...words: readonly string[]): string {
-    return run("ip", ["netns", "exec", this.hostName, ...words]);
+    return run("ip", [...this.enter, ...words]);
   }
 
   /** The same in the peer's namespace. */
@@ -99,12 +112,14 @@ export class TestHost {
     this.#actor.kill("SIGKILL");
     run("ip", ["netns", "del", this.hostName]);
     run("ip", ["netns", "del", this.peerName]);
-    rmSync(this.folder, { recursive: true, force: true });
+    for (const path of [this.folder, this.#disk]) rmSync(path, { recursive: true, force: true });
   }
 
   #makeLink(): void {
-    run("ip", ["netns", "add", this.hostName]);
-    run("ip", ["netns", "add", this.peerName]);
+    for (const name of [this.hostName, this.peerName]) {
+      run("ip", ["netns", "add", name]);
+      run("ip", ["netns", "exec", name, "sh", "-ec", RESET_NETWORK]);
+    }
     const peer = ["peer", "name", "eth0", "netns", this.peerName];
     run("ip", ["link", "add", "eth0", "netns", this.hostName, "type", "veth", ...peer]);
     for (const [index, name] of [this.hostName, this.peerName].entries()) {

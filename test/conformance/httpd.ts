@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const BINARIES = ["/usr/sbin/httpd", "/usr/sbin/apache2"];
-const MODULE_FOLDERS = ["/usr/lib/apache2/modules", "/etc/httpd/modules"];
+const MODULE_FOLDERS = ["/usr/lib/apache2/modules", "/usr/lib64/httpd/modules"];
 
 /** This machine's httpd; the first of the names where there is none. */
 export const HTTPD = BINARIES.find((path) => existsSync(path)) ?? "/usr/sbin/httpd";

@@ -121,7 +121,7 @@ suite("lb-ocf as an OCF executable", function () {
 
   function invoke(words: readonly string[], environment: Record<string, string> = {}) {
     const env = { ...process.env, LB_OCF: program, HA_RSCTMP: host.folder, ...environment };
-    const args = ["netns", "exec", host.hostName, ...words];
+    const args = [...host.enter, ...words];
     return spawnSync("ip", args, { encoding: "utf8", env });
   }
 });

@@ -71,7 +71,7 @@ const MUTED = `exec 3<> <(:); head -c 65536 /dev/zero >&3; exec "$@" >&3 2>&3`;
  * agents start theirs. Its process id.
  */
 export function startMuted(host: TestHost, words: readonly string[]): number {
-  const args = ["netns", "exec", host.hostName, "bash", "-c", MUTED, "bash", ...words];
+  const args = [...host.enter, "bash", "-c", MUTED, "bash", ...words];
   const child = spawn("ip", args, { detached: true, stdio: "ignore" });
   if (child.pid === undefined) throw new Error(`${words.join(" ")}: not started`);
   return child.pid;

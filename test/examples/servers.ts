@@ -1,5 +1,6 @@
 /** The real servers on the lab's hosts, each in the layout of a distribution. */
 import { type Host, killQuietly, pause } from "../lab/index.ts";
+import { fetchFile } from "../packaging/fetched-file.ts";
 import type { Layout } from "./installed-example.ts";
 import { must, until, writeFile } from "./site.ts";
 
@@ -33,6 +34,13 @@ const RHEL_MODULES = [
   "proxy_http",
   "proxy_wstunnel",
 ];
+
+/** What Debian's package enables when it is installed. */
+const DEBIAN_ENABLING =
+  "a2enmod -q mpm_event authz_host auth_basic access_compat authn_file authz_user alias dir " +
+  "autoindex env mime negotiation setenvif filter deflate status reqtimeout && " +
+  "a2enconf -q charset localized-error-pages other-vhosts-access-log security serve-cgi-bin && " +
+  "a2ensite -q 000-default";
 
 /**
  * nginx.conf as the distributions have it, but for a user that Debian has. The lab's own one reads
@@ -87,7 +95,7 @@ const HTTPD_STATUS = {
 
 /** httpd, after making the host's layout. */
 export async function prepareHttpd(host: Host, layout: Layout): Promise<Server> {
-  if (layout === "debian") await must(host, "mkdir -p /var/lib/apache2 /var/log/apache2");
+  if (layout === "debian") await writeDebianHttpd(host);
   else await writeRhelHttpd(host);
   const command =
     layout === "debian"
@@ -110,6 +118,13 @@ export async function pretendOldHttpd(host: Host, folder: string): Promise<void>
   await must(host, `sed -i '${line}' $(grep -l '<IfVersion < 2.4.47>' ${folder}/*)`);
 }
 
+/** The files of Debian's package: those of this machine may have been changed. */
+async function writeDebianHttpd(host: Host): Promise<void> {
+  if (host.readFile("/etc/apache2/apache2.conf") !== undefined) return;
+  const packaged = fetchFile({ packageName: "apache2", path: "etc/apache2" });
+  await must(host, `mkdir -p /var/lib/apache2 && cp -R ${packaged} /etc && ${DEBIAN_ENABLING}`);
+}
+
 async function writeRhelHttpd(host: Host): Promise<void> {
   await must(host, "mkdir -p /etc/httpd/conf.d /etc/httpd/conf.modules.d");
   const lines = RHEL_MODULES.map((name) => `LoadModule ${name}_module modules/mod_${name}.so`);
@@ -122,9 +137,9 @@ async function writeRhelHttpd(host: Host): Promise<void> {
 
 /** nginx, after making the host's layout. */
 export async function prepareNginx(host: Host, layout: Layout): Promise<Server> {
-  await must(host, "mkdir -p /var/log/nginx /var/lib/nginx");
+  const packaged = fetchFile({ packageName: "nginx-common", path: "etc/nginx" });
+  await must(host, `mkdir -p /var/log/nginx /var/lib/nginx && cp -R ${packaged} /etc`);
   await writeFile(host, "/etc/nginx/nginx.conf", NGINX_CONF[layout]);
-  if (layout === "debian") await must(host, "rm -f /etc/nginx/sites-enabled/default");
   return {
     test: "nginx -t",
     start: "nginx",

@@ -1,6 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import type { HostLink } from "./host.ts";
 import type { Namespaces } from "./namespaces.ts";
+import { typedOutside } from "./ordinary-user.ts";
 import {
   mustRun,
   type RunOptions,
@@ -44,7 +45,7 @@ export class Client {
 
   /** The command line that opens a shell in the client's network, for people. */
   enterCommand(): string {
-    return [...this.#enter(), "bash"].join(" ");
+    return typedOutside([...this.#enter(), "bash"]);
   }
 
   #enter(): string[] {

@@ -1,33 +1,21 @@
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { type NamedAddress, writeHostEtc } from "./host-etc.ts";
 import { httpdConf, httpdFlavour } from "./httpd-files.ts";
+import { ordinaryUser } from "./ordinary-user.ts";
 import { haproxyCfg, nginxConf } from "./server-files.ts";
 
-/** A name in a host's /etc/hosts. */
-export interface NamedAddress {
-  readonly name: string;
-  readonly address: string;
-}
-
 /**
- * Lays the files that a host keeps over a crash into `folder`: `etc`, which is laid over the
- * machine's (names and httpd of its own), and `var` (empty but for what httpd and the agent need).
+ * Lays the files that a host keeps over a crash into `folder`: `etc`, with servers of its own, and
+ * `var` (empty but for what httpd and the agent need).
  */
 export function writeHostFiles(folder: string, name: string, names: readonly NamedAddress[]): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const etc = join(folder, "etc");
-  mkdirSync(etc);
-  writeFileSync(join(etc, "resolv.conf"), ""); // No name server is reachable from a host.
-  writeFileSync(join(etc, "hostname"), `${name}\n`);
-  writeFileSync(join(etc, "hosts"), hostsFile(names));
+  writeHostEtc(etc, name, names);
   writeHttpd(etc);
   writeOthers(etc);
   writeVar(join(folder, "var"), name);
-}
-
-function hostsFile(names: readonly NamedAddress[]): string {
-  const lines = names.map(({ name, address }) => `${address} ${name}`);
-  return ["127.0.0.1 localhost", "::1 localhost ip6-localhost", ...lines, ""].join("\n");
 }
 
 function writeHttpd(etc: string): void {
@@ -40,10 +28,10 @@ function writeHttpd(etc: string): void {
 }
 
 function writeOthers(etc: string): void {
-  const flavour = httpdFlavour();
+  const workers = ordinaryUser() === undefined ? httpdFlavour() : null;
   for (const folder of ["nginx", "haproxy"]) mkdirSync(join(etc, folder), { recursive: true });
-  writeFileSync(join(etc, "nginx", "nginx.conf"), nginxConf(flavour.user));
-  writeFileSync(join(etc, "haproxy", "haproxy.cfg"), haproxyCfg(flavour));
+  writeFileSync(join(etc, "nginx", "nginx.conf"), nginxConf(workers?.user ?? "root"));
+  writeFileSync(join(etc, "haproxy", "haproxy.cfg"), haproxyCfg(workers));
 }
 
 function writeVar(root: string, name: string): void {

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { monotonicMs, pause } from "./clock.ts";
 import { HOST_INIT_SCRIPT } from "./init-script.ts";
 import { endNamespaces, makeNamespaces, type Namespaces } from "./namespaces.ts";
+import { typedOutside } from "./ordinary-user.ts";
 import { type HostProcess, processesOf } from "./processes.ts";
 import {
   killQuietly,
@@ -175,7 +176,7 @@ export class Host {
   /** The command line that opens a shell inside, for people. */
   enterCommand(): string {
     const shell = `env -i TERM="$TERM" HOME=${LAB_HOME} LANG=C.UTF-8 PATH=${this.#plan.path} bash`;
-    return this.#argv(shell, []).join(" ");
+    return typedOutside(this.#argv(shell, []));
   }
 
   /** Switches the host off for good. */

@@ -1,10 +1,20 @@
 /**
+ * For a shell in a new network namespace, which begins with the machine's IPv4 settings: puts those
+ * that decide about addresses back to the kernel's defaults.
+ */
+export const RESET_NETWORK = `
+for setting in rp_filter arp_filter arp_ignore arp_announce arp_accept arp_notify proxy_arp \\
+  accept_local promote_secondaries forwarding; do
+  for link in all default lo; do echo 0 >/proc/sys/net/ipv4/conf/$link/$setting; done
+done`;
+
+/**
  * PID 1 of a namespace set, for bash. It reaps whatever ends under it (bash does so while it waits
  * in `read`) and ends when the lab's process ends, because the pipe to its standard input closes
  * then; the kernel kills everything else in the pid namespace. So a lab cannot outlive its process
  * however that ends, except with LAB_KEEP=1.
  */
-const TAIL = `
+const TAIL = `${RESET_NETWORK}
 echo "ready $pid"
 if [ "$LAB_KEEP" = 1 ]; then
   exec </dev/null >/dev/null 2>&1
@@ -23,24 +33,18 @@ ${TAIL}`;
 
 /**
  * For a host. Its folder LAB_FOLDER holds etc/ and var/, which stay over a crash; /run and /tmp are
- * new at each boot. etc/ has only what differs from the machine's, laid over it; where the kernel
- * refuses that (the folder is on an overlay itself), the rest is copied into it once. Paths of
- * LAB_VISIBLE that lie below a replaced folder (the checkout, node) are bound into the replacement.
+ * new at each boot. Paths of LAB_VISIBLE that lie below a replaced folder (the checkout, node) are
+ * bound into the replacement.
  * The replacements are made aside and moved into place at the end, in the order of LAB_REPLACED,
  * where the one that holds LAB_FOLDER itself comes last.
  */
 export const HOST_INIT_SCRIPT = `
 set -eu
 read -r pid _ </proc/self/stat
-echo "$LAB_NAME" >/proc/sys/kernel/hostname
+hostname "$LAB_NAME" # Not through /proc, which only the machine's root may write.
 cd "$LAB_FOLDER"
-mkdir -p live/etc live/var live/run live/tmp live/cgroup work
-if mount -n -t overlay -o "lowerdir=/etc,upperdir=$PWD/etc,workdir=$PWD/work" lab live/etc; then
-  if [ -d /etc/lb-cluster ] && [ ! -e etc/lb-cluster ]; then rm -rf live/etc/lb-cluster; fi
-else
-  if [ ! -e copied ]; then cp -an /etc/. etc/ || true; rm -rf etc/lb-cluster; touch copied; fi
-  mount -n --bind etc live/etc
-fi
+mkdir -p live/etc live/var live/run live/tmp live/cgroup
+mount -n --bind etc live/etc
 mount -n --bind var live/var
 mount -n -t tmpfs -o mode=755,size=64m tmpfs live/run
 mount -n -t tmpfs -o mode=1777,size=256m tmpfs live/tmp

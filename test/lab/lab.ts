@@ -1,7 +1,8 @@
 import { dirname, join } from "node:path";
 import { Client } from "./client.ts";
 import { Host, type HostLink, type HostPlan } from "./host.ts";
-import { type NamedAddress, writeHostFiles } from "./host-files.ts";
+import type { NamedAddress } from "./host-etc.ts";
+import { writeHostFiles } from "./host-files.ts";
 import { PLAIN_INIT_SCRIPT } from "./init-script.ts";
 import { endNamespaces, makeNamespaces, type Namespaces } from "./namespaces.ts";
 import { repositoryRoot } from "./repository-root.ts";
@@ -156,8 +157,9 @@ interface LabParts {
 }
 
 /**
- * Makes two hosts, switched on, and a client. Needs root. What an earlier run left behind after it
- * was killed goes first. Should this process end in any way, so does the lab, unless it is kept.
+ * Makes two hosts, switched on, and a client. Needs root, if only of a user namespace. What an
+ * earlier run left behind after it was killed goes first. Should this process end in any way, so
+ * does the lab, unless it is kept.
  */
 export async function openLab(options: LabOptions = {}): Promise<Lab> {
   if (process.getuid?.() !== 0) throw new Error("lab: making hosts needs root");

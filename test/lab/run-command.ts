@@ -1,6 +1,7 @@
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { monotonicMs } from "./clock.ts";
+import { ordinaryUser } from "./ordinary-user.ts";
 import { wakeNsenter } from "./processes.ts";
 
 /** How to run a command: standard input, time limit, and environment in place of the default. */
@@ -39,7 +40,9 @@ export const LAB_HOME = "/var/root";
  */
 export function labEnvironment(path: string): Record<string, string> {
   const term = process.env["TERM"] ?? "dumb";
-  return { PATH: path, HOME: LAB_HOME, LANG: "C.UTF-8", TERM: term };
+  // tsx names its cache after the user id: that of the machine's root is not for others to fill.
+  const cache = ordinaryUser() === undefined ? {} : { TSX_DISABLE_CACHE: "1" };
+  return { PATH: path, HOME: LAB_HOME, LANG: "C.UTF-8", TERM: term, ...cache };
 }
 
 /** Starts a command in a process group of its own; `killGroup` ends it with what it started. */

@@ -22,13 +22,12 @@ http {
 `;
 }
 
-/** HAProxy on port 80, answering with the page itself. `user` and `group` run the worker. */
-export function haproxyCfg({ user, group }: { readonly user: string; readonly group: string }) {
+/** HAProxy on port 80, answering with the page itself. `worker` null: it stays who started it. */
+export function haproxyCfg(worker: { readonly user: string; readonly group: string } | null) {
+  const account = worker === null ? "" : `  user ${worker.user}\n  group ${worker.group}\n`;
   return `# Written by the lab.
 global
-  user ${user}
-  group ${group}
-  maxconn 2000
+${account}  maxconn 2000
 defaults
   mode http
   option httpclose

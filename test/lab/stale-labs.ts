@@ -1,10 +1,20 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { endNamespacesNow, startTimeOf } from "./namespaces.ts";
+import { ordinaryUser } from "./ordinary-user.ts";
 import { repositoryRoot } from "./repository-root.ts";
 
-/** Where labs keep their folders: on the real disk, so that a sync costs what it costs. */
-export const LABS_FOLDER = "/var/tmp/lb-cluster-lab";
+const USER = ordinaryUser();
+/** Where this user's labs keep their folders: on the real disk, where a sync costs what it costs. */
+export const LABS_FOLDER = `/var/tmp/lb-cluster-lab${USER === undefined ? "" : `-${USER}`}`;
 
 /** A process, told from a later one of the same pid by its start time. */
 interface ProcessMark {
@@ -106,11 +116,11 @@ export function removeLab(folder: string, initPids: readonly number[]): void {
 }
 
 function foldersIn(labs: string): string[] {
-  try {
-    return readdirSync(labs).map((name) => join(labs, name));
-  } catch {
-    return []; // No lab was ever made here.
-  }
+  const owner = lstatSync(labs, { throwIfNoEntry: false })?.uid;
+  if (owner === undefined) return []; // No lab was ever made here.
+  // Anybody can make this name in /var/tmp, and what is found in it gets deleted.
+  if (owner !== process.getuid?.()) throw new Error(`lab: ${labs} belongs to another user`);
+  return readdirSync(labs).map((name) => join(labs, name));
 }
 
 function readLabRecord(folder: string): LabRecord | undefined {

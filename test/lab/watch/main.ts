@@ -4,6 +4,7 @@
 import { setPriority } from "node:os";
 import { createInterface } from "node:readline";
 import { monotonicMs } from "../clock.ts";
+import { ordinaryUser } from "../ordinary-user.ts";
 import { addressReader, sampleOwners } from "./owners.ts";
 import { probeOnce } from "./prober.ts";
 import { encodeOwners, encodeProbe, type WatchPlan } from "./records.ts";
@@ -14,7 +15,8 @@ const NICENESS = -10;
 
 function main(): void {
   const plan = parsePlan(process.argv[2] ?? "");
-  if (process.getuid?.() === 0) setPriority(NICENESS); // Nobody else may.
+  // Only the machine's root may.
+  if (process.getuid?.() === 0 && ordinaryUser() === undefined) setPriority(NICENESS);
   const holds = addressReader(plan.address);
   const state = { hosts: plan.hosts, owners: "none yet", output: "" };
   createInterface({ input: process.stdin })

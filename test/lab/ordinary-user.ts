@@ -1,0 +1,16 @@
+import { readFileSync } from "node:fs";
+
+/**
+ * The machine's id of the user who is root here only by `unshare --map-root-user`; undefined for
+ * anybody else. Such a user namespace has one user and one group, so no server can change to another.
+ */
+export function ordinaryUser(): number | undefined {
+  const [, id] = /^\s*0\s+(\d+)\s+1\s*$/.exec(readFileSync("/proc/self/uid_map", "utf8")) ?? [];
+  return id === undefined ? undefined : Number(id);
+}
+
+/** An `nsenter` command line of the lab as a person types it, outside of the lab's process. */
+export function typedOutside([nsenter, ...words]: readonly string[]): string {
+  const user = ordinaryUser() === undefined ? [] : ["-U", "--preserve-credentials"];
+  return [nsenter, ...user, ...words].join(" ");
+}
