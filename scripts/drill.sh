@@ -1,22 +1,28 @@
 #!/usr/bin/env bash
 # Sets the machine up (packages, build) and runs the drill; see `npm run drill -- --help`.
+# An ordinary user runs it as the root of a user namespace. Exit 3: something needs the real root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-purpose=drill server=apache previous=
+PATH=$PATH:/usr/sbin:/sbin
+needs=(drill) has_lab=yes previous=
 for option in "$@"; do
-  case "$option" in nginx | haproxy) if [ "$previous" = --server ]; then server=$option; fi ;; esac
-  case "$option" in --server=nginx | --server=haproxy) server=${option#*=} ;; esac
+  for word in "$previous=$option" "$option"; do
+    case $word in
+      --server=nginx | --server=haproxy | --with=fencing | --with=witness) needs+=("${word#*=}") ;;
+      # These need no more than the npm packages; the servers of Vagrant's hosts are on the hosts.
+      --help | -h | --hosts=vagrant) needs[0]=sim has_lab=no ;;
+      --clean | --clean=*) needs[0]=sim ;;
+    esac
+  done
   previous=$option
-  # These need no more than the npm packages.
-  case "$option" in --help | -h | --clean) purpose=none ;; esac
-  # Their servers are on the hosts.
-  case "$option" in vagrant | --hosts=vagrant) purpose=sim ;; esac
 done
-if [ "$purpose" = none ] && [ ! -d node_modules ]; then purpose=sim; fi
-if [ "$purpose" != none ]; then bash scripts/setup.sh "$purpose" "$server" >&2; fi
-for option in "${@#--with=}"; do
-  case $purpose/$option in
-    drill/fencing | drill/witness) bash scripts/setup.sh drill "$option" >&2 ;;
-  esac
-done
-exec node --import=tsx test/drill/main.ts "$@"
+bash scripts/setup.sh "${needs[@]}" >&2
+
+drill=(node --import=tsx test/drill/main.ts "$@")
+if [ "$(id -u)" -eq 0 ] || [ "$has_lab" = no ]; then exec "${drill[@]}"; fi
+if ! refusal=$(unshare --map-root-user --net --mount true 2>&1); then
+  echo "drill: this user may not make user namespaces ($refusal); run the drill as root" >&2
+  exit 3
+fi
+# tsx names its cache after the user id: that of the machine's root is not for others to fill.
+TSX_DISABLE_CACHE=1 exec unshare --map-root-user "${drill[@]}"

@@ -2,7 +2,7 @@
 # Puts in place what a purpose needs: system packages, npm packages, the built programs. Does only
 # what is missing, so calling it again costs nothing.
 #   test      everything that `npm test` runs
-#   drill     two hosts made of namespaces, with httpd; SERVER: also nginx, haproxy,
+#   drill     two hosts made of namespaces, with httpd; each SERVER: also nginx, haproxy,
 #             keepalived, fencing (IPMI) or witness (etcd)
 #   sim       Node.js alone
 #   planner   crm_simulate, which the scheduler is compared with
@@ -11,12 +11,13 @@
 #   package   the tools that make packages
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
-# Usage: scripts/setup.sh [PURPOSE [SERVER]]
-# exit 1: something failed, 3: not root.
+# Usage: scripts/setup.sh [PURPOSE [SERVER...]]
+# No unit is enabled afterwards that was not before. Without root, missing packages are only named.
+# exit 1: something failed, 3: root is needed.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 purpose=${1:-test}
-server=${2:-}
+servers=("${@:2}")
 node_least=20.19
 
 say() { printf 'setup: %s\n' "$*"; }
@@ -29,16 +30,18 @@ case $purpose in
       "package, systemd or vagrant"
     ;;
 esac
-case $server in
-  "" | apache | nginx | haproxy | keepalived | fencing | witness) ;;
-  *)
-    fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing or" \
-      "witness"
-    ;;
-esac
-# Making network namespaces needs root; so does installing what is missing, for any purpose.
+for server in "${@:2}"; do
+  case $server in
+    apache | nginx | haproxy | keepalived | fencing | witness) ;;
+    *)
+      fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing or" \
+        "witness"
+      ;;
+  esac
+done
+# These need root even where nothing is missing.
 case $purpose in
-  test | drill | import | systemd | vagrant)
+  test | import | systemd | vagrant)
     if [ "$(id -u)" -ne 0 ]; then
       say "must be run as root: it installs packages and makes network namespaces" >&2
       exit 3
@@ -49,7 +52,9 @@ esac
 log=$(mktemp)
 policy=/usr/sbin/policy-rc.d
 wrote_policy=no
+is_installing=no
 cleanup() {
+  if [ "$is_installing" = yes ]; then disable_new_units; fi
   rm -f "$log"
   if [ "$wrote_policy" = yes ]; then rm -f "$policy"; fi
 }
@@ -99,6 +104,8 @@ test,fencing,systemd              ipmi_sim            openipmi               Ope
 test,fencing                      ipmitool            ipmitool               ipmitool
 test,drill,import                 ps                  procps                 procps-ng
 test,drill,import                 nsenter             util-linux             util-linux
+test,drill,import                 hostname            hostname               hostname
+test,drill,import                 tar                 tar                    tar
 test,drill,import                 mount               mount                  util-linux
 test,drill,import,vagrant         tcpdump             tcpdump                tcpdump
 drill                             apache2             apache2-bin            -
@@ -148,9 +155,11 @@ TABLE
 
 # The lines of the table for this purpose, without their first column.
 packages_wanted() {
-  local purposes rest
+  local purposes rest wanted
   while read -r purposes rest; do
-    case ,$purposes, in *,"$purpose",* | *,"${server:-none}",*) echo "$rest" ;; esac
+    for wanted in "$purpose" ${servers[@]+"${servers[@]}"}; do
+      case ,$purposes, in *,"$wanted",*) echo "$rest" ;; esac
+    done
   done < <(packages_table)
 }
 
@@ -160,10 +169,12 @@ packages_missing() {
   while read -r command debian rhel; do
     package=$debian
     if [ "$column" = rhel ]; then package=$rhel; fi
+    # It cannot capture in the lab of an ordinary user.
+    if [ "$command" = tcpdump ] && [ "$(id -u)" -ne 0 ]; then continue; fi
     if [ "$package" != - ] && ! command -v "$command" >/dev/null; then echo "$package"; fi
   done < <(packages_wanted) | sort -u
   # Debian has two packages with a command of this name; the agents call the one of iputils.
-  if [ "$column" = debian ] && packages_wanted | grep -q '^arping ' &&
+  if [ "$column" = debian ] && grep -q '^arping ' <<<"$(packages_wanted)" &&
     command -v arping >/dev/null && ! arping -V 2>&1 | grep -q iputils; then
     echo iputils-arping
   fi
@@ -173,18 +184,30 @@ packages_missing() {
   fi
 }
 
-# The cluster alone starts a server: a distribution that starts or enables it on installation would
-# take port 80 and bring the server up on both hosts.
+# The links by which systemd or SysV start something at boot. A mask starts nothing.
+list_boot_links() {
+  find /etc/systemd/system /etc/systemd/user -type l ! -lname /dev/null 2>/dev/null || true
+  find /etc/rc?.d/ -type l -name 'S[0-9][0-9]*' 2>/dev/null || true
+}
+
+# Distributions enable what they install, also what comes along as a dependency. At the next boot a
+# server would take port 80 of this machine. SysV links count without their number, which may change.
+disable_new_units() {
+  local link
+  while read -r link; do
+    if grep -qxF "${link/.d\/S[0-9][0-9]/.d/S}" <<<"$links_before"; then continue; fi
+    case $link in
+      # A script without any link would be enabled again by its next upgrade.
+      /etc/rc?.d/*) mv "$link" "${link/.d\/S/.d/K}" ;;
+      *) rm "$link" ;;
+    esac
+  done < <(list_boot_links)
+  if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
+  is_installing=no
+}
+
 install_debian() {
-  local server added=()
-  for server in apache2 nginx haproxy keepalived corosync; do
-    command -v "$server" >/dev/null || added+=("$server.service")
-  done
-  command -v pacemakerd >/dev/null || added+=(pacemaker.service)
-  command -v etcd >/dev/null || added+=(etcd.service)
-  command -v ha_cluster_exporter >/dev/null || added+=(ha_cluster_exporter.service)
-  command -v sshd >/dev/null || added+=(ssh.service)
-  command -v cockpit-bridge >/dev/null || added+=(cockpit.socket)
+  # Keeps packages from starting their servers.
   if [ ! -e "$policy" ]; then
     wrote_policy=yes
     printf '#!/bin/sh\nexit 101\n' >"$policy"
@@ -196,27 +219,30 @@ install_debian() {
   # An update that fails may leave what is needed in the lists that are there.
   "${apt[@]}" update >"$log" 2>&1 || say "apt-get update failed; going on with the lists as they are"
   quietly "installing $*" "${apt[@]}" install --no-install-recommends "$@"
-  if [ "${#added[@]}" -gt 0 ] && command -v systemctl >/dev/null; then
-    systemctl disable "${added[@]}" >/dev/null 2>&1 || true
-  fi
 }
 
 install_packages() {
   PATH=$PATH:/usr/sbin:/sbin
-  local missing=() column=debian
+  local missing=() column=debian installer
   command -v apt-get >/dev/null || column=rhel
   mapfile -t missing < <(packages_missing "$column")
   if [ "${#missing[@]}" -eq 0 ]; then return; fi
-  if [ "$(id -u)" -ne 0 ]; then fail "must be run as root to install ${missing[*]}"; fi
+  installer=$(command -v apt-get || command -v dnf || command -v yum) ||
+    fail "no apt-get, dnf or yum; please install by hand: ${missing[*]}"
+  if [ "$(id -u)" -ne 0 ]; then
+    local words=("${installer##*/}" install)
+    if [ "$column" = debian ]; then words+=(--no-install-recommends); fi
+    say "packages are missing; install them with: sudo ${words[*]} ${missing[*]}" >&2
+    exit 3
+  fi
+  links_before=$(list_boot_links | sed 's|\.d/S[0-9][0-9]|.d/S|')
+  is_installing=yes
   if [ "$column" = debian ]; then
     install_debian "${missing[@]}"
-  elif command -v dnf >/dev/null; then
-    quietly "installing ${missing[*]}" dnf -q -y install "${missing[@]}"
-  elif command -v yum >/dev/null; then
-    quietly "installing ${missing[*]}" yum -q -y install "${missing[@]}"
   else
-    fail "no apt-get, dnf or yum; please install by hand: ${missing[*]}"
+    quietly "installing ${missing[*]}" "$installer" -q -y install "${missing[@]}"
   fi
+  disable_new_units
 }
 
 install_npm_packages() {

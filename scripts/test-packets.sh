@@ -4,6 +4,10 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 case " $* " in *" --wire"*) purpose=drill ;; *) purpose=sim ;; esac
+if [ "$purpose" = drill ] && [ "$(id -u)" -ne 0 ]; then
+  echo "test:packets: --wire must be run as root" >&2
+  exit 3
+fi
 bash scripts/setup.sh "$purpose" >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 exec node --import=tsx test/packets/main.ts "$@"

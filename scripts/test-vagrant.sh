@@ -96,7 +96,7 @@ vagrant up --no-tty --no-color ip1 ip2 >"$work/up.log" 2>&1 ||
 grep 'provision: ' "$work/up.log" || true
 say "both hosts are up"
 status=0
-npm --silent run drill -- --hosts vagrant --slowness "$slowness" --token "$token_ms" \
-  "${scenarios[@]}" || status=$?
+npm --silent run drill -- --hosts vagrant --form ordered --slowness "$slowness" \
+  --token "$token_ms" "${scenarios[@]}" || status=$?
 say "the drill ended with status $status"
 exit "$status"

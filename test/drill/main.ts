@@ -1,6 +1,6 @@
 // `npm run drill`: two hosts and a client, a cluster built by lbctl, scenarios, one table.
 import { stringify } from "yaml";
-import { type Lab, openLab, VIRTUAL_IP } from "../lab/index.ts";
+import { type Lab, openLab, ordinaryUser, VIRTUAL_IP } from "../lab/index.ts";
 import { AddressPings, Watch } from "../lab/watch/index.ts";
 import { buildCluster, describeHosts, groupAddresses, runShown, tokenMsOf } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
@@ -26,6 +26,9 @@ import { judgeRun, renderVerdict } from "./verdict.ts";
 const INTERVAL_MS = 5;
 const ANSWER_MAX_MS = 100;
 const EVENTS_SHOWN_MAX = 25;
+const WITHOUT_ROOT =
+  "\nWithout root the agents get no priority, and a planned move may cut open connections.\n" +
+  "Run the drill as root for figures to rely on.";
 
 /** Runs the drill; the exit status is 0 when every scenario ran and the service came back. */
 async function main(): Promise<number> {
@@ -50,6 +53,7 @@ async function main(): Promise<number> {
   const lab = await openLab({ keep: options.keep, secondLink: options.secondLink });
   try {
     const status = await drill({ pair: lab, place: LAB_PLACE, lab }, options, printer);
+    if (ordinaryUser() !== undefined) printer.say(WITHOUT_ROOT);
     if (options.keep) {
       sayKept(lab, printer);
       await lab.leave();
@@ -231,8 +235,10 @@ function sayRun({ say }: Printer, figures: RunFigures): void {
     const times = `first ${first_ms} ms, last ${last_ms ?? "never"} ms`;
     say(`further addresses answered: ${times}; ${lost} pings lost`);
   }
+  // tcpdump insists on changing its user, and an ordinary user's lab has only one.
+  const none = ordinaryUser() === undefined ? "nobody" : "not watched without root";
   say(
-    `announced: ${announced.join(", ") || "nobody"}; ` +
+    `announced: ${announced.join(", ") || none}; ` +
       `prober's own pause ${figures.prober_pause_ms} ms`,
   );
 }

@@ -56,9 +56,9 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
     .option("--slowness <n>", "the hosts are so many times slower than this machine", parseCount, 1)
     .addOption(new Option("--transport <name>", "how tokens go").choices(["udp", "udpu"]))
     .addOption(
-      new Option("--form <name>", "the server follows the address, or runs on both hosts")
-        .choices(["ordered", "warm"])
-        .default("ordered"),
+      new Option("--form <name>", "the server runs on both hosts, or follows the address")
+        .choices(["warm", "ordered"])
+        .default("warm"),
     )
     .addOption(
       new Option("--server <name>", "what serves").choices([...SERVER_NAMES]).default("apache"),
@@ -124,7 +124,7 @@ function fromParsed(found: Record<string, unknown>): DrillOptions {
     transport: transport === "udp" || transport === "udpu" ? transport : undefined,
     server: SERVER_NAMES.find((name) => name === found["server"]) ?? "apache",
     protection: PROTECTIONS.find((name) => name === found["with"]) ?? "nothing",
-    form: found["form"] === "warm" ? "warm" : "ordered",
+    form: found["form"] === "ordered" ? "ordered" : "warm",
     outputFormat: found["outputFormat"] === "json" ? "json" : "text",
     seconds: typeof seconds === "number" ? seconds : undefined,
     secondLink: found["secondLink"] === true,

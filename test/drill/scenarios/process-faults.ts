@@ -118,8 +118,8 @@ export const switchover: FaultScenario = {
       throw new DrillError(`lbctl node standby ${active.name}: ${result.stderr.trim()}`);
     }
     await observe(context, { ms: 2_000 });
-    // Addresses that are handed over answer all the time: their end is not seen from outside.
-    if (context.pings !== undefined) await lbctl(context, active, ["status", "wait"]);
+    // An address that is handed over answers all the time: the end is not seen from outside.
+    await lbctl(context, active, ["status", "wait"]);
     const tookMs = Math.round(result.endedAt - result.startedAt);
     const notes = [`lbctl node standby ${active.name} took ${tookMs} ms`];
     return { faultAt: result.startedAt, countFrom: "fault", untilAt: monotonicMs(), notes };
