@@ -186,7 +186,8 @@ suite("lbctl cluster import", function () {
 
   test("names that stand for no address are all told of; --addr and --map say more", async () => {
     const conf = join(OLD_CLUSTERS, "cman/cluster.conf");
-    const [exitCode, out, err] = await run(conf, "--dry-run", "--map", "ip1=no-such-a.invalid");
+    const unknown = ["--map", "ip1=no-such-a.invalid", "--map", "ip2=no-such-b.invalid"];
+    const [exitCode, out, err] = await run(conf, "--dry-run", ...unknown);
     assert.equal(exitCode, 2);
     assert.match(out, /node ip1: is node no-such-a\.invalid here/);
     const lines = err.trimEnd().split("\n");
