@@ -5,8 +5,8 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
-import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
+import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
 import { checkCounts } from "./count-contents.ts";
 import { readCibText, readTextFile } from "./read-text-file.ts";
 
