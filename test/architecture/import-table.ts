@@ -166,7 +166,7 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
   { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
   { files: XML, mayImport: ["library:saxes"] },
-  { files: "test/conformance/", mayImport: [AGENTS, ...OUTSIDE] },
+  { files: "test/conformance/", mayImport: [AGENTS, "test/lab/", ...OUTSIDE] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 

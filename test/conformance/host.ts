@@ -7,7 +7,8 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { buildSync } from "esbuild";
-import { RESET_NETWORK, writeHostEtc } from "../lab/index.ts";
+import { addMachineEtc, writeNames } from "../lab/host-etc.ts";
+import { RESET_NETWORK } from "../lab/init-script.ts";
 import type { ActorReply, ActorRequest } from "./actor.ts";
 
 const ACTION_TIMEOUT_MS = 60_000;
@@ -47,7 +48,8 @@ export class TestHost {
     this.hostName = `lbra-${process.pid}-${hostsMade}-h`;
     this.peerName = `lbra-${process.pid}-${hostsMade}-p`;
     this.etc = join(this.#disk, "etc");
-    writeHostEtc(this.etc, hostname(), [{ name: hostname(), address: "127.0.1.1" }]);
+    writeNames(this.etc, hostname(), [{ name: hostname(), address: "127.0.1.1" }]);
+    addMachineEtc(this.etc);
     mkdirSync(join(this.#disk, "run", "lock"), { recursive: true });
     this.enter = ["netns", "exec", this.hostName, "sh", "-ec", ON_OWN_DISK, this.#disk];
     this.#makeLink();

@@ -12,7 +12,7 @@ export const NO_CLUSTER = {
   LB_CLUSTER_LOG: join(NOWHERE, "log"),
 } as const;
 
-/** The paths of a test: those that it does not name lead nowhere, never to this machine's cluster. */
+/** The paths of a test: those that it does not name lead nowhere, not to a real cluster. */
 export function ownPaths(environment: NodeJS.ProcessEnv = {}): Paths {
   return readPaths({ ...NO_CLUSTER, ...environment });
 }

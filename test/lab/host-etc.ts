@@ -28,13 +28,18 @@ const LEFT_OUT = [
 const EMPTY = ["systemd/system", "init.d", "default", "sysctl.d", "corosync", "ssh"];
 
 /** Makes the folder `etc` for a host that knows these names. */
-export function writeHostEtc(etc: string, name: string, names: readonly NamedAddress[]): void {
-  for (const folder of EMPTY) mkdirSync(join(etc, folder), { recursive: true });
-  copyFromMachine(etc);
+export function writeNames(etc: string, name: string, names: readonly NamedAddress[]): void {
+  mkdirSync(etc);
   writeFileSync(join(etc, "resolv.conf"), ""); // No name server is reachable from a host.
-  writeFileSync(join(etc, "nsswitch.conf"), "passwd: files\ngroup: files\nhosts: files dns\n");
   writeFileSync(join(etc, "hostname"), `${name}\n`);
   writeFileSync(join(etc, "hosts"), hostsFile(names));
+}
+
+/** Adds what a host needs to run the programs of this machine. */
+export function addMachineEtc(etc: string): void {
+  for (const folder of EMPTY) mkdirSync(join(etc, folder), { recursive: true });
+  copyFromMachine(etc);
+  writeFileSync(join(etc, "nsswitch.conf"), "passwd: files\ngroup: files\nhosts: files dns\n");
   writeFileSync(join(etc, "group"), groupFile());
 }
 

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type NamedAddress, writeHostEtc } from "./host-etc.ts";
+import { type NamedAddress, writeNames } from "./host-etc.ts";
 import { httpdConf, httpdFlavour } from "./httpd-files.ts";
 import { ordinaryUser } from "./ordinary-user.ts";
 import { haproxyCfg, nginxConf } from "./server-files.ts";
@@ -12,7 +12,7 @@ import { haproxyCfg, nginxConf } from "./server-files.ts";
 export function writeHostFiles(folder: string, name: string, names: readonly NamedAddress[]): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const etc = join(folder, "etc");
-  writeHostEtc(etc, name, names);
+  writeNames(etc, name, names);
   writeHttpd(etc);
   writeOthers(etc);
   writeVar(join(folder, "var"), name);

@@ -10,8 +10,6 @@ export {
   warmCommands,
 } from "./guide-commands.ts";
 export { Host, type HostLink } from "./host.ts";
-export { writeHostEtc } from "./host-etc.ts";
-export { RESET_NETWORK } from "./init-script.ts";
 export { guideHosts, type HostOptions, Lab, type LabOptions, openLab } from "./lab.ts";
 export { ordinaryUser } from "./ordinary-user.ts";
 export type { HostProcess } from "./processes.ts";

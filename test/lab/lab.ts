@@ -1,7 +1,7 @@
 import { dirname, join } from "node:path";
 import { Client } from "./client.ts";
 import { Host, type HostLink, type HostPlan } from "./host.ts";
-import type { NamedAddress } from "./host-etc.ts";
+import { addMachineEtc, type NamedAddress } from "./host-etc.ts";
 import { writeHostFiles } from "./host-files.ts";
 import { PLAIN_INIT_SCRIPT } from "./init-script.ts";
 import { endNamespaces, makeNamespaces, type Namespaces } from "./namespaces.ts";
@@ -209,6 +209,7 @@ async function buildLab(options: LabOptions, building: Building): Promise<Lab> {
   };
   for (const plan of plans) {
     writeHostFiles(plan.folder, plan.name, names);
+    addMachineEtc(join(plan.folder, "etc"));
     const host = new Host(plan, wires, noteInits);
     hosts.push(host);
     await host.boot();

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 /**
  * The machine's id of the user who is root here only by `unshare --map-root-user`; undefined for
- * anybody else. Such a user namespace has one user and one group, so no server can change to another.
+ * anybody else. Such a user namespace has one user and one group, which no server can leave.
  */
 export function ordinaryUser(): number | undefined {
   const [, id] = /^\s*0\s+(\d+)\s+1\s*$/.exec(readFileSync("/proc/self/uid_map", "utf8")) ?? [];

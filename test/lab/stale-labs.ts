@@ -13,7 +13,7 @@ import { ordinaryUser } from "./ordinary-user.ts";
 import { repositoryRoot } from "./repository-root.ts";
 
 const USER = ordinaryUser();
-/** Where this user's labs keep their folders: on the real disk, where a sync costs what it costs. */
+/** The folder of this user's labs: on the real disk, where a sync costs what it costs. */
 export const LABS_FOLDER = `/var/tmp/lb-cluster-lab${USER === undefined ? "" : `-${USER}`}`;
 
 /** A process, told from a later one of the same pid by its start time. */

@@ -13,7 +13,7 @@ const PACKAGES_MAX = 60;
 const EMPTY = ["-o", "Dir::State::status=/dev/null", "-o", "Dir::State::extended_states=/dev/null"];
 /** What the smallest Debian consists of. */
 const BARE = ["apt", "?essential", "?priority(required)"];
-/** Has the packages of the tests but httpd and logd, a HAProxy that its owner enabled, a new clone. */
+/** A machine without httpd and logd, with a HAProxy that its owner enabled, and a new clone. */
 const NEW_MACHINE = `set -e
   DEBIAN_FRONTEND=noninteractive apt-get -q -y purge apache2 apache2-bin cluster-glue
   systemctl enable haproxy

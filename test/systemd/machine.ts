@@ -2,7 +2,8 @@ import type { ChildProcess } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { monotonicMs, pause } from "../lab/clock.ts";
-import { type NamedAddress, writeHostFiles } from "../lab/host-files.ts";
+import type { NamedAddress } from "../lab/host-etc.ts";
+import { writeHostFiles } from "../lab/host-files.ts";
 import { type HostProcess, processesOf } from "../lab/processes.ts";
 import {
   killQuietly,
