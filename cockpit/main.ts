@@ -1,13 +1,11 @@
 /** The page in Cockpit: follows the pair and renders it again when something has changed. */
 import { render } from "preact";
-import type { Permission } from "./bridge/cockpit-api.ts";
-import { lbctlOf } from "./bridge/lbctl.ts";
+import { lbctlOf, type Permission } from "./bridge/lbctl.ts";
 import { followPair } from "./live/follow-pair.ts";
 import { NO_FACTS } from "./live/pair-facts.ts";
 import { TaskRunner } from "./operate/run-task.ts";
-import { followTheme } from "./theme.ts";
 import { type PageFacts, renderPage } from "./view/page.ts";
-import type { Actions } from "./view/task-dialog.ts";
+import type { Actions } from "./view/task-buttons.ts";
 
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);
@@ -45,4 +43,21 @@ function change(news: Partial<PageFacts>): void {
   render(renderPage(facts, actions), root);
   // Keeps the focus in the dialog when the button that was pressed has gone.
   if (document.activeElement === document.body) root.querySelector("dialog")?.focus();
+}
+
+/** Storage key of Cockpit's choice: `light`, `dark` or `auto`. */
+const CHOICE = "shell:style";
+
+function followTheme(): void {
+  const isSystemDark = window.matchMedia("(prefers-color-scheme: dark)");
+  const set = (): void => {
+    const choice = window.localStorage.getItem(CHOICE) ?? "auto";
+    const isDark = choice === "dark" || (choice === "auto" && isSystemDark.matches);
+    document.documentElement.dataset["theme"] = isDark ? "dark" : "light";
+  };
+  set();
+  isSystemDark.addEventListener("change", set);
+  // `storage` comes from other Cockpit windows, `cockpit-style` from the one around this page.
+  window.addEventListener("storage", set);
+  window.addEventListener("cockpit-style", () => set());
 }

@@ -16,6 +16,13 @@ export class CtlError extends Error {
   }
 }
 
+/** The agent ended while it was asked. */
+export class AgentEndedError extends CtlError {
+  constructor() {
+    super(EXIT.unreachable, "lb-agent on this host ended before it had answered");
+  }
+}
+
 /** The cluster or this host could not carry out the command. */
 export function failed(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.failed, ...lines);
@@ -64,14 +71,6 @@ export async function orError<Result>(work: Promise<Result>): Promise<Result | C
 export function systemFailure(code: string, line: string): CtlError {
   if (!["EACCES", "EPERM", "EROFS"].includes(code)) return failed(line);
   return unreachable(process.getuid?.() === 0 ? line : `${line}; run as root`);
-}
-
-/**
- * True if a node refused all names given to `readFiles`, because its release knows none of them.
- * The first release has no code for that, only these words.
- */
-export function isUnknownThere({ message }: CtlError): boolean {
-  return message.includes("none of them is among those");
 }
 
 /** The code of a system error such as `ENOENT`; "" for anything else. */

@@ -211,7 +211,8 @@ Ticket Constraints:
     const whole: unknown = JSON.parse(await mustRun("status --output-format json"));
     const verdict = "virtual_ip and webserver run on p1";
     const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-    assert.deepEqual(whole, { ...EXAMPLE_STATUS, verdict, timeZone });
+    const verdictParts = { state: verdict, past: "", tone: "good" };
+    assert.deepEqual(whole, { ...EXAMPLE_STATUS, verdict, verdictParts, timeZone });
     const part: unknown = JSON.parse(await mustRun("status quorum --output-format=json"));
     assert.deepEqual(part, EXAMPLE_STATUS);
   });

@@ -341,7 +341,7 @@ export type Watch =
   /** An existing file or link; triggers when it is removed or replaced. */
   | { readonly kind: "file"; readonly path: string };
 
-export type ReadinessFinding = Obstacle;
+export type { Obstacle };
 
 /** Marks a remedy that shows more about a problem, and fixes nothing. */
 export const ONLY_SHOWS = { onlyShows: true } as const;
@@ -429,7 +429,7 @@ export interface ResourceAgent {
    * Called repeatedly on the passive node, so it must be cheap, and must not disturb that node more
    * than `validate` does.
    */
-  readonly checkReadiness?: (context: ResourceAgentContext) => Promise<readonly ReadinessFinding[]>;
+  readonly checkReadiness?: (context: ResourceAgentContext) => Promise<readonly Obstacle[]>;
   /**
    * Finds the deep checks of a monitor with these parameters and this check level that fail on this
    * node, whether the resource runs here or not; asked when they have failed on the other node.

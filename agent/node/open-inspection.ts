@@ -10,8 +10,7 @@ import {
 } from "../core/agent/index.ts";
 import {
   type AgentEvent,
-  AUTHKEY_CHANGED,
-  CLUSTER_FILE_CHANGED,
+  type HostInspection,
   renderCibVersion,
   renderProblem,
 } from "../core/model/index.ts";
@@ -79,7 +78,7 @@ export function openInspection(parts: InspectionParts): Inspector {
       stateFolder,
       logFolder,
       checkFiles: () => ({
-        clusterFiles: checkClusterFiles(configFolder, files),
+        ...checkClusterFiles(configFolder, files),
         cibFile: checkCib(),
       }),
       nodes: nodes.map(({ name }) => name),
@@ -100,9 +99,25 @@ export function openInspection(parts: InspectionParts): Inspector {
 }
 
 /** Says why this agent would not start again with its current settings; "": it would. */
-function checkClusterFiles(folder: string, inUse: InUse): string {
+function checkClusterFiles(
+  folder: string,
+  inUse: InUse,
+): Pick<HostInspection, "clusterFiles" | "filesAmiss"> {
   const read = readClusterFiles(folder);
-  if (read.kind === "refused") return read.problems.map(renderProblem).join("; ");
-  if (read.files.configHash !== inUse.configHash) return CLUSTER_FILE_CHANGED;
-  return isDeepStrictEqual(read.files.authkeys, inUse.authkeys) ? "" : AUTHKEY_CHANGED;
+  if (read.kind === "refused") {
+    const names = read.problems.map(({ path }) =>
+      path.endsWith("authkey") ? "authkey" : "cluster.yaml",
+    );
+    const clusterFiles = read.problems.map(renderProblem).join("; ");
+    return { clusterFiles, filesAmiss: { how: "damaged", names: [...new Set(names)] } };
+  }
+  // Older peers recognize these two sentences.
+  if (read.files.configHash !== inUse.configHash) {
+    const clusterFiles =
+      "cluster.yaml was changed; to use it, restart both agents with the same file";
+    return { clusterFiles, filesAmiss: { how: "changed", names: ["cluster.yaml"] } };
+  }
+  if (isDeepStrictEqual(read.files.authkeys, inUse.authkeys)) return { clusterFiles: "" };
+  const clusterFiles = "authkey was changed; to use it, restart lb-agent";
+  return { clusterFiles, filesAmiss: { how: "changed", names: ["authkey"] } };
 }

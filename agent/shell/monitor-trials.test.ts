@@ -82,6 +82,11 @@ suite("trials of monitors", () => {
 
   const looks = [
     ["nothing", [], "7"],
+    [
+      "not its own port",
+      [{ severity: "blocks", problem: "80", remedy: "", code: "port-taken" }],
+      "7",
+    ],
     ["a warning", [{ severity: "warns", problem: "old", remedy: "" }], "7"],
     [
       "a reason",
@@ -102,7 +107,7 @@ suite("trials of monitors", () => {
             checkReadiness: async () => findings,
           }),
           onTried: (askId, problem) => resolve(`${askId} ${problem}`.trim()),
-        }).tryOnce(7, { ...ORDER, operation: "validate-all" });
+        }).tryOnce(7, { ...ORDER, operation: "validate-all", holdsPorts: true });
       });
       assert.equal(await answer, said);
     });

@@ -37,9 +37,9 @@ export function openMonitorTrials(ports: MonitorTrialPorts): MonitorTrials {
 async function tryMonitor(order: OperationRequest, ports: MonitorTrialPorts): Promise<string> {
   const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
   const isForStart = order.operation === "validate-all";
-  const operation = isForStart ? readinessOf : findAction;
-  const act = agent === null ? null : operation(agent, order.operation);
-  if (agent === null || act === null) return "";
+  if (agent === null) return "";
+  const act = isForStart ? readinessOf(agent, order) : findAction(agent, order.operation);
+  if (act === null) return "";
   const timeoutMs = Math.min(order.timeoutMs, isForStart ? READINESS_MAX_MS : TRIAL_MAX_MS);
   const cancel = new AbortController().signal;
   const { outcome, reason } = await runAction(
@@ -60,11 +60,13 @@ async function tryMonitor(order: OperationRequest, ports: MonitorTrialPorts): Pr
 }
 
 /** The agent's own search for what would make a start fail; null: it has none. */
-function readinessOf({ checkReadiness }: ResourceAgent) {
+function readinessOf({ checkReadiness }: ResourceAgent, { holdsPorts }: OperationRequest) {
   if (checkReadiness === undefined) return null;
   return async (context: ResourceAgentContext): Promise<ResourceAgentResult> => {
     const findings = await checkReadiness(context);
-    const [first] = findings.filter(({ severity }) => severity === "blocks");
+    const first = findings.find(
+      ({ severity, code }) => severity === "blocks" && !(holdsPorts && code === "port-taken"),
+    );
     return first === undefined ? SUCCEEDED : failed(OCF_STATUS.error, first.problem);
   };
 }

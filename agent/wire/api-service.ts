@@ -28,6 +28,7 @@ export function checkProtocol(clientVersions: readonly string[], release: string
   if (versions.some((version) => version >= min && version <= max)) return null;
   const spoken = min === max ? `${min}` : `${min} to ${max}`;
   const found = versions.length === 0 ? "no version" : `version ${versions.join(", ")}`;
+  // Clients of every release know this refusal by its first words.
   return (
     `protocol of the client: ${found}, lb-agent ${release} speaks ${spoken}; ` +
     "install the same release of lbctl and lb-agent"

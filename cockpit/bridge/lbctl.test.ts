@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { errorOf, NoAccess } from "./lbctl.ts";
-import { splitLines } from "./split-lines.ts";
+import { errorOf, NoAccess, splitLines } from "./lbctl.ts";
 
 suite("lbctl behind the page", () => {
   const failure = { problem: null, exit_status: 3 };

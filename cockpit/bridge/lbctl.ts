@@ -1,10 +1,8 @@
 /** `lbctl` on the host that Cockpit shows. */
-import type { Cockpit, SpawnFailure } from "./cockpit-api.ts";
 
 /** The user has no permission for the agent's socket, which is unlikely to change soon. */
 export class NoAccess extends Error {}
 
-/** A command that runs. */
 export interface RunningCommand {
   /** Resolves when it succeeds; rejects with an `Error` that holds its message. */
   readonly ended: Promise<void>;
@@ -24,7 +22,6 @@ export interface Lbctl {
   ): RunningCommand;
 }
 
-/** The commands of the host behind this page. */
 export function lbctlOf(cockpit: Cockpit): Lbctl {
   return {
     read: (words) =>
@@ -60,4 +57,56 @@ export function errorOf({ message, problem, exit_status: status }: SpawnFailure)
     );
   }
   return new Error(said === "" ? `lbctl ended with status ${status ?? "unknown"}.` : said);
+}
+
+/** Returns a function that takes a text in pieces and calls `use` for each non-empty line. */
+export function splitLines(use: (line: string) => void): (piece: string) => void {
+  let rest = "";
+  return (piece) => {
+    const lines = `${rest}${piece}`.split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) if (line !== "") use(line);
+  };
+}
+
+/** A program that runs on the host; resolves with its output when it succeeds. */
+export interface SpawnedProgram extends Promise<string> {
+  /** Streams the output as it arrives; the promise then resolves without it. */
+  stream(take: (text: string) => void): SpawnedProgram;
+  /** Ends the program. */
+  close(problem: string): void;
+}
+
+/** The value with which a program's promise is rejected. */
+export interface SpawnFailure {
+  readonly message: string;
+  /** `not-found`, `access-denied`, `terminated` and so on; null: it ended by itself. */
+  readonly problem: string | null;
+  readonly exit_status: number | null;
+}
+
+export interface SpawnOptions {
+  /** `try`: as root where the user has administrative access, and as the user elsewhere. */
+  readonly superuser: "try";
+  /** `message`: standard error becomes the message of the failure; `out`: part of the output. */
+  readonly err: "message" | "out";
+}
+
+/** A right that the user may get or lose while the page is open. */
+export interface Permission {
+  /** Null: not known yet. */
+  readonly allowed: boolean | null;
+  addEventListener(name: "changed", call: () => void): void;
+}
+
+/** The object that cockpit.js puts into the window. */
+export interface Cockpit {
+  spawn(words: readonly string[], options: SpawnOptions): SpawnedProgram;
+  permission(wanted: { readonly admin: true }): Permission;
+}
+
+declare global {
+  interface Window {
+    readonly cockpit: Cockpit;
+  }
 }

@@ -1,9 +1,7 @@
 /** Follows the pair: `lbctl status --follow` reports each change, and then the rest is reread. */
-import type { Cib, ClusterEvent } from "../../agent/core/model/index.ts";
+import { type Cib, type ClusterEvent, listPrimitives } from "../../agent/core/model/index.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
-import { type Lbctl, NoAccess, type RunningCommand } from "../bridge/lbctl.ts";
-import { splitLines } from "../bridge/split-lines.ts";
-import { listAddresses } from "./list-addresses.ts";
+import { type Lbctl, NoAccess, type RunningCommand, splitLines } from "../bridge/lbctl.ts";
 import type { PairFacts, PairStatus } from "./pair-facts.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
@@ -12,7 +10,6 @@ const RETRY_MS = 2_000;
 const NO_ACCESS_RETRY_MS = 30_000;
 const JSON_FORMAT = ["--output-format", "json"];
 
-/** Receives the facts that have changed. */
 type Report = (news: Partial<PairFacts>) => void;
 
 /** Reports everything about the pair, then each change. Returns a function that starts over. */
@@ -101,5 +98,14 @@ async function reportRead(report: Report, read: () => Promise<Partial<PairFacts>
   await read().then(
     (news) => report({ ...news, problem: "" }),
     (error: Error) => report({ problem: error.message }),
+  );
+}
+
+function listAddresses(cib: Cib): ReadonlyMap<string, string> {
+  return new Map(
+    listPrimitives(cib).flatMap(({ id, agent, parameters }) => {
+      const address = parameters["ip"];
+      return agent.type === "IPaddr2" && address !== undefined ? [[id, address]] : [];
+    }),
   );
 }

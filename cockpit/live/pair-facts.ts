@@ -5,7 +5,11 @@ import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 
 /** One document of `lbctl status --follow`. */
 export type PairStatus = ClusterStatus & {
-  readonly verdict: string;
+  readonly verdictParts: {
+    readonly state: string;
+    readonly past: string;
+    readonly tone: "good" | "warning" | "bad";
+  };
   readonly timeZone: string;
   readonly eventsKept: number;
 };

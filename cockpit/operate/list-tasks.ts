@@ -1,7 +1,6 @@
 /** Tasks that the page offers: each is an `lbctl` command whose plan is shown first. */
 import type { ClusterStatus, ResourceStatus } from "../../agent/core/model/index.ts";
 
-/** A command that the user can run. */
 export interface Task {
   /** The label of the button that opens the task, and of the button that runs it. */
   readonly name: string;
@@ -39,7 +38,6 @@ export function listMoveTasks({ nodes, resources }: ClusterStatus): readonly Tas
   });
 }
 
-/** A cleanup for each resource that has failures. */
 export function listCleanupTasks({ failures, failcounts }: ClusterStatus): readonly Task[] {
   const failed = [...failures, ...failcounts].map(({ resource }) => resource.replace(/:\d+$/, ""));
   return [...new Set(failed)].map((id) => taskOf(`Clean up ${id}`, ["resource", "cleanup", id]));

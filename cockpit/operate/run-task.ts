@@ -2,7 +2,6 @@
 import type { Lbctl, RunningCommand } from "../bridge/lbctl.ts";
 import type { Task } from "./list-tasks.ts";
 
-/** A task that is open. */
 export interface OpenTask {
   readonly task: Task;
   /** `refused`: it cannot be done, or its plan cannot be made. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import { hostClock } from "../live/host-clock.ts";
-import { layOutOutages } from "./lay-out-outages.ts";
+import { layOutOutages } from "./draw-outages.ts";
 
 const DAY_MS = 86_400_000;
 const NOW_MS = Date.UTC(2026, 11, 24, 9, 30);

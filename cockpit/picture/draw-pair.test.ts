@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { describePair, fitText } from "./draw-pair.ts";
-import { type Box, layOutPair } from "./lay-out-pair.ts";
+import { type Box, describePair, fitText, layOutPair } from "./draw-pair.ts";
 import type { HostView, ItemView, PairView } from "./view-pair.ts";
 
 const item = (id: string): ItemView => ({ id, note: "", tone: "good" });

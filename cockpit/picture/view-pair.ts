@@ -4,7 +4,6 @@ import type { ClusterStatus, NodeStatus, ResourceStatus } from "../../agent/core
 /** The condition of an item; the picture shows each with a sign as well as a colour. */
 export type Tone = "good" | "warning" | "bad" | "off";
 
-/** A resource at one place. */
 export interface ItemView {
   readonly id: string;
   /** Its address, role or trouble; "": it is started, and there is no more to say. */
@@ -12,7 +11,6 @@ export interface ItemView {
   readonly tone: Tone;
 }
 
-/** One host with what runs there. */
 export interface HostView {
   readonly name: string;
   readonly state: string;
@@ -31,7 +29,6 @@ export interface LinkView {
   readonly isUp: boolean;
 }
 
-/** The whole picture. */
 export interface PairView {
   readonly hosts: readonly HostView[];
   readonly links: readonly LinkView[];

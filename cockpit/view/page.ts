@@ -1,17 +1,15 @@
 /** The whole page. */
 import { h, type JSX } from "preact";
+import type { Finding } from "../../agent/core/model/index.ts";
 import { hostClock } from "../live/host-clock.ts";
 import type { PairFacts, PairStatus } from "../live/pair-facts.ts";
 import type { OpenTask } from "../operate/run-task.ts";
 import { drawOutages } from "../outages/draw-outages.ts";
 import { drawPair } from "../picture/draw-pair.ts";
 import { viewPair } from "../picture/view-pair.ts";
-import { renderFindings, renderVerdict } from "./findings.ts";
-import { renderTasks } from "./task-buttons.ts";
-import { type Actions, renderDialog } from "./task-dialog.ts";
+import { type Actions, renderDialog, renderTasks } from "./task-buttons.ts";
 import { renderTimeline } from "./timeline.ts";
 
-/** Everything that the page is made of. */
 export interface PageFacts {
   readonly pair: PairFacts;
   readonly task: OpenTask | null;
@@ -80,5 +78,37 @@ function renderLost(time: string, lost: string): JSX.Element {
   return h("section", { class: "card verdict bad", role: "alert" }, [
     h("p", {}, `No answer; showing the state as of ${time}.`),
     h("p", { class: "quiet" }, lost),
+  ]);
+}
+
+const SIGNS = { good: "●", warning: "▲", bad: "✕" } as const;
+const STAKES = { service: "bad", failover: "warning", nothing: "off" } as const;
+
+/** The first line of `lbctl status`: does the service run, and what if its node fails now? */
+function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
+  // The age of the last interruption keeps changing, so screen readers must not announce it.
+  const { state, past, tone } = verdictParts;
+  return h("section", { class: `card verdict ${tone}` }, [
+    h("h1", {}, [
+      h("span", { class: `sign ${tone}`, "aria-hidden": true }, SIGNS[tone]),
+      h("span", { "aria-live": "polite" }, state),
+      past,
+    ]),
+  ]);
+}
+
+function renderFindings({ findings }: PairStatus): JSX.Element | null {
+  if (findings.length === 0) return null;
+  return h("section", { class: "card", "aria-labelledby": "findings" }, [
+    h("h2", { id: "findings" }, "What is wrong"),
+    h("ul", { class: "findings" }, findings.map(renderFinding)),
+  ]);
+}
+
+function renderFinding({ code, affects, text, fix, lookAt }: Finding): JSX.Element {
+  const [words, command] = fix === "" ? ["to see more: ", lookAt] : ["to fix: ", fix];
+  return h("li", { class: STAKES[affects], key: `${code} ${text}` }, [
+    text,
+    command === "" ? null : h("div", {}, [words, h("code", {}, command)]),
   ]);
 }

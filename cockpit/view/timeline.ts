@@ -8,7 +8,6 @@ const SHOWN_MAX = 200;
 /** Shown in place of a host name, for events that clients noticed. */
 const CLIENTS = "clients";
 
-/** Renders lines below the date of their day. */
 export function renderTimeline(lines: readonly TimelineLine[], clock: HostClock): JSX.Element {
   if (lines.length === 0) return h("p", { class: "quiet" }, "Nothing has happened.");
   const shown = lines.slice(-SHOWN_MAX).toReversed();

@@ -21,6 +21,7 @@ import type {
   SchedulerInput,
   ShownFile,
 } from "../../agent/core/model/index.ts";
+import { isReleasedWord } from "../../agent/core/model/index.ts";
 import {
   type ApiMessage,
   decodeCib,
@@ -37,7 +38,14 @@ import {
 import { asList, isObject } from "../../base/index.ts";
 import { type ApiDefinition, loadApiDefinition } from "../../proto/api-definition.ts";
 import { readingSocket } from "../../proto/socket-owners.ts";
-import { type CtlError, failed, refused, refusedBy, unreachable } from "../ctl-error.ts";
+import {
+  AgentEndedError,
+  type CtlError,
+  failed,
+  refused,
+  refusedBy,
+  unreachable,
+} from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
 import { type FoundAgent, noAgent } from "./find-agent.ts";
 import { mayNotChange } from "./may-not.ts";
@@ -274,7 +282,7 @@ class Calls {
         return refusedBy(decodeProblems(this.#api.problemList.deserialize(bytes)));
       }
       case GRPC.FAILED_PRECONDITION:
-        return error.details.startsWith("protocol of the client")
+        return isReleasedWord("other-protocol", error.details)
           ? unreachable(error.details)
           : failed(error.details);
       case GRPC.PERMISSION_DENIED:
@@ -282,7 +290,7 @@ class Calls {
       case GRPC.DEADLINE_EXCEEDED:
         return unreachable(`lb-agent on this host did not answer within ${timeoutMs / 1000} s`);
       case GRPC.UNAVAILABLE:
-        return unreachable("lb-agent on this host ended before it had answered");
+        return new AgentEndedError();
       case GRPC.UNIMPLEMENTED:
         return unreachable(
           "lb-agent on this host is a different release and does not support this command",

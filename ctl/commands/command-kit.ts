@@ -1,4 +1,5 @@
 /** Shared helpers that declare commands, read options, show facts and make changes. */
+
 import type { Command } from "commander";
 import { suggestNames } from "../../agent/core/configuration/index.ts";
 import type {
@@ -6,6 +7,7 @@ import type {
   Command as ClusterCommand,
   NameValues,
 } from "../../agent/core/model/index.ts";
+import { isReleasedWord } from "../../agent/core/model/index.ts";
 import { HIDDEN, hideSecrets, visibleLine } from "../../base/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { refused, unreachable } from "../ctl-error.ts";
@@ -358,7 +360,7 @@ export async function doAndWait<Result>(
 export function printNotes({ terminal }: Session, notes: readonly string[]): void {
   for (const note of notes) {
     const line = visibleLine(note);
-    if (note.startsWith("Warning:")) terminal.err(line);
+    if (isReleasedWord("warning-note", note)) terminal.err(line);
     else terminal.out(line);
   }
 }

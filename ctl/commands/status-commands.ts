@@ -20,7 +20,7 @@ import {
   renderStatusNodes,
   renderStatusResources,
 } from "../render/status/render-status.ts";
-import { renderVerdict } from "../render/status/render-verdict.ts";
+import { judgeStatus, renderVerdict } from "../render/status/render-verdict.ts";
 import type { Session } from "../session.ts";
 import { addConflictCommands } from "./cluster/conflict-commands.ts";
 import { addDeviceCommands } from "./cluster/device-commands.ts";
@@ -121,7 +121,12 @@ async function showStatus(session: Session, options: Options): Promise<void> {
   const daemon: DaemonState = { isActive: true, isEnabled: existsSync(UNIT_LINK) };
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
   const shown = showEach(session, options, (status) => ({
-    facts: { ...status, verdict: renderVerdict(status).text, timeZone },
+    facts: {
+      ...status,
+      verdict: renderVerdict(status).text,
+      verdictParts: judgeStatus(status),
+      timeZone,
+    },
     render: (all: ClusterStatus) => renderStatus(all, { isFull, daemon, hidesInactive }),
   }));
   await shown.catch(async (error: unknown) => {

@@ -30,7 +30,6 @@ const CHECKS: readonly Check[] = [
   checkWatchdog,
 ];
 
-/** Finds everything that is wrong on one host. */
 export function checkHost(facts: DoctorFacts): readonly Finding[] {
   return CHECKS.flatMap((check) => check(facts));
 }
@@ -181,7 +180,6 @@ export function checkLinks(
   return [checkFirewall, checkLeases].flatMap((check) => check({ ...facts, nics }));
 }
 
-/** Finds DHCP addresses, which may change. */
 function checkLeases({ name: node, nics }: DoctorFacts): readonly Finding[] {
   return nics.flatMap((nic) =>
     nic.addresses

@@ -40,13 +40,11 @@ export interface RoundTrip {
   readonly longestMs: number;
 }
 
-/** The names of both hosts, as findings show them. */
 interface Names {
   readonly here: string;
   readonly there: string;
 }
 
-/** The measurements of each way in both directions. */
 export function measureWays({ meeting }: Pick<Met, "meeting">): readonly MeasuredWay[] {
   return meeting.ways.flatMap((way, index) => {
     const { local, peer, port, group } = way;

@@ -48,7 +48,6 @@ export interface NicLook {
   readonly zone: { readonly name: string; readonly isOpen: boolean } | null;
 }
 
-/** Everything that is known about a host. */
 export interface DoctorFacts {
   readonly name: string;
   readonly port: number;
@@ -66,7 +65,6 @@ export interface DoctorFacts {
   readonly nonlocalBind: string;
 }
 
-/** The state of SELinux on a host where it is enforcing. */
 export interface SelinuxLook {
   /** Programs that were denied access today. */
   readonly refused: readonly string[];

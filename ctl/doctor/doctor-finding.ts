@@ -79,7 +79,6 @@ export const HOST_REPORT = object({
   findings: list(FINDING, 100),
 });
 
-/** One host's report about itself. */
 export type HostReport = ValueOf<typeof HOST_REPORT>;
 
 /** A finding as reports and the JSON of the command have it. Other releases refuse more members. */
@@ -91,7 +90,6 @@ export function doctorFinding(code: DoctorCode, details: FindingDetails): Findin
   return makeFinding(code, DOCTOR_CODES[code][0], { fix, ...details });
 }
 
-/** The step as a person types it. */
 export function renderStep({ words, input }: FixStep): string {
   const line = commandLine(words);
   return input === undefined ? line : `${commandLine(["echo", input.trimEnd()])} | ${line}`;
@@ -102,13 +100,11 @@ export function withoutAdvice(finding: Finding): Finding {
   return { ...finding, fix: `the output on ${finding.node} says how` };
 }
 
-/** The finding for a report. */
 export function toReported({ code, node, affects, text, fix, lookAt }: Finding): ReportedFinding {
   const why = Object.entries(DOCTOR_CODES).find(([name]) => name === code)?.[1][1] ?? "";
   return { code, host: node, affects, text, why, fix: fix || lookAt };
 }
 
-/** The findings of the other host's report. */
 export function listReported({ findings }: HostReport): readonly Finding[] {
   return findings.map(({ code, host, affects, text, fix }) =>
     makeFinding(code, affects, { node: host, text, fix }),

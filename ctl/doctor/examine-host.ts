@@ -1,18 +1,17 @@
 /** Examines this host, and runs the fixes that a person agrees to. */
 
-import type { Finding } from "../../agent/core/model/index.ts";
-import { RELEASE } from "../../agent/core/model/index.ts";
+import { hostname } from "node:os";
+import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
+import { addressFamily, asList, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import type { Terminal } from "../session.ts";
-import { askOwners } from "./ask-owners.ts";
 import { checkHost, checkLinks, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
-import { type DoctorFacts, readDoctorFacts } from "./doctor-facts.ts";
-import { type HostReport, renderStep, toReported } from "./doctor-finding.ts";
+import { askTool, type DoctorFacts, readDoctorFacts } from "./doctor-facts.ts";
+import { doctorFinding, type HostReport, renderStep, toReported } from "./doctor-finding.ts";
 
 const FIX_MAX_MS = 60_000;
 
-/** The ports, addresses and file to examine. */
 export interface HostPlan {
   /** The first port of the cluster. */
   readonly port: number;
@@ -26,7 +25,6 @@ export interface HostPlan {
   readonly digest: string | undefined;
 }
 
-/** The result of examining this host. */
 export interface ExaminedHost {
   readonly facts: DoctorFacts;
   readonly findings: readonly Finding[];
@@ -58,7 +56,8 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
  */
 export async function fixFindings(
   findings: readonly Finding[],
-  { terminal, isAgreed }: { readonly terminal: Terminal; readonly isAgreed: boolean },
+  terminal: Terminal,
+  isAgreed: boolean,
 ): Promise<boolean> {
   let hasRun = false;
   for (const { text, steps = [] } of findings) {
@@ -77,4 +76,37 @@ export async function fixFindings(
     }
   }
   return hasRun;
+}
+
+const ARPING_MAX_MS = 5000;
+const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
+
+/** Finds addresses that a machine already has, and those outside this host's networks. */
+export async function askOwners(addresses: readonly string[]): Promise<readonly Finding[]> {
+  return (await Promise.all(addresses.map(askOwner))).flat();
+}
+
+async function askOwner(ip: string): Promise<readonly Finding[]> {
+  const node = hostname();
+  const routes = parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? "");
+  const [route] = asList(routes).filter(isObject);
+  if (route?.["type"] === "local") {
+    const text = `${ip} is already on this host; only the cluster should add it`;
+    return [doctorFinding("address-taken", { node, text, fix: `ip address show to ${ip}` })];
+  }
+  const nic = route?.["dev"];
+  if (typeof nic !== "string" || route?.["gateway"] !== undefined) {
+    const text = `no interface has the network of ${ip}`;
+    return [doctorFinding("address-elsewhere", { node, text, fix: "ip address show" })];
+  }
+  // IPv6 has no system tool that asks this question.
+  if (addressFamily(ip) === 6) return [];
+  const words = ["-D", "-c", "2", "-I", nic, ip];
+  const result = await runCommand("arping", words, { timeoutMs: ARPING_MAX_MS });
+  if (result.kind === "notSpawned") return [];
+  const macs = [...new Set([...result.stdout.matchAll(ANSWER)].map(([, mac = ""]) => mac))];
+  if (macs.length === 0) return [];
+  const text = `${macs.join(" and ").toLowerCase()} on the link of ${nic} already has ${ip}`;
+  const fix = `find that machine; remove ${ip} from it, unless it is the active node`;
+  return [doctorFinding("address-taken", { node, text, fix })];
 }

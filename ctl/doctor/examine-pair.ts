@@ -1,13 +1,18 @@
 /** Examines both hosts: through the agents, or by meeting the `lbctl doctor` of the other one. */
-import type { Finding } from "../../agent/core/model/index.ts";
-import { type ClusterStatus, DOCTOR_FILE } from "../../agent/core/model/index.ts";
+
+import {
+  type ClusterStatus,
+  DOCTOR_FILE,
+  type Finding,
+  isReleasedWord,
+} from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { CtlError, isUnknownThere } from "../ctl-error.ts";
-import { askOwners } from "./ask-owners.ts";
+import { CtlError } from "../ctl-error.ts";
 import { checkPeerName } from "./check-host.ts";
 import { checkMeeting, compareHosts, measureTrips, measureWays } from "./check-meeting.ts";
 import type { DoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, listReported, withoutAdvice } from "./doctor-finding.ts";
+import { askOwners } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer } from "./meet-peer.ts";
 import { parseReport } from "./meeting.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
@@ -65,7 +70,7 @@ async function askPeer(agent: Asked, node: string): Promise<HostReport | string>
     return parseReport(file.text) ?? "its release uses a different report format";
   } catch (error) {
     if (!(error instanceof CtlError)) throw error;
-    return isUnknownThere(error)
+    return isReleasedWord("unknown-files", error.message)
       ? "its release does not have lbctl doctor"
       : error.lines.join("; ");
   }

@@ -10,10 +10,10 @@ import { type ClusterConfig, listPrimitives, renderProblem } from "../../agent/c
 import { CLUSTER_LIMITS, findLocalNode } from "../../agent/wire/index.ts";
 import {
   addressFamily,
+  asObject,
   canonicalAddress,
   digestText,
   isMulticast,
-  isObject,
   parseJson,
 } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
@@ -29,7 +29,6 @@ import type { Way } from "./meeting.ts";
 /** Bytes of an IP header and a UDP header. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;
 
-/** One link between the hosts. */
 export interface PeerLink {
   readonly local: string;
   readonly peer: string;
@@ -38,7 +37,6 @@ export interface PeerLink {
 /** The cluster as this host's files describe it. */
 export interface KnownCluster {
   readonly config: ClusterConfig;
-  /** Digest of the file's text. */
   readonly digest: string;
   /** The addresses of its resources; empty if the stored configuration cannot be read. */
   readonly virtualAddresses: readonly string[];
@@ -55,11 +53,10 @@ export async function readCluster({ etc, lib }: Paths): Promise<KnownCluster | n
   return { config, digest: digestText(text), ...readResources(lib) };
 }
 
-/** What the stored configuration says about the resources. */
 export function readResources(lib: string): Pick<KnownCluster, "virtualAddresses" | "statusUrls"> {
   // The file is unreadable if no agent has run yet, or for a user other than root.
   const record = parseJson(readText(join(lib, "cib.json")));
-  const parsed = parseCib(isObject(record) ? (record["content"] ?? null) : null);
+  const parsed = parseCib(asObject(record)["content"] ?? null);
   const primitives = parsed.kind === "cib" ? listPrimitives(parsed.cib) : [];
   const valuesOf = (type: string, name: string): readonly string[] =>
     primitives.flatMap(({ agent, parameters }) =>

@@ -30,7 +30,6 @@ const REFUSAL_PAUSE_MS = 4000;
 /** The kernel's reasons why a link cannot be used: no route, no such address, no interface. */
 export const LINK_DOWN: readonly string[] = ["ENETUNREACH", "EADDRNOTAVAIL", "ENODEV"];
 
-/** Errors that the kernel reported for one way. */
 export interface WayErrors {
   /**
    * `ECONNREFUSED`: nothing listens there. `EHOSTUNREACH`: a firewall there rejects packets.
@@ -41,7 +40,6 @@ export interface WayErrors {
   readonly wasOpen: boolean;
 }
 
-/** The result of a meeting. */
 export interface Met {
   readonly meeting: Meeting;
   readonly errors: readonly WayErrors[];
@@ -49,11 +47,9 @@ export interface Met {
   readonly peerCommand: string;
 }
 
-/** The meeting to hold. */
 export interface MeetingPlan {
   readonly ways: readonly Way[];
   readonly report: HostReport;
-  /** Longest wait for the other host. */
   readonly patienceMs: number;
   /** The command to run on the other host. */
   readonly peerCommand: string;

@@ -18,10 +18,9 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
-import { isObject, parseJson } from "../../base/index.ts";
+import { asObject, parseJson } from "../../base/index.ts";
 import { HOST_REPORT, type HostReport } from "./doctor-finding.ts";
 
-/** Time between two packets on each way. */
 export const TICK_MS = 50;
 /** Time for which ways, stalls and clocks are measured. */
 export const MEASURE_MS = 10_000;
@@ -60,7 +59,6 @@ const HEARD = object({
   tried: COUNT,
 });
 
-/** The packets received on one way. */
 export type Heard = ValueOf<typeof HEARD>;
 
 const SELF = object({
@@ -282,9 +280,7 @@ function joinParts(theirs: ReadonlyMap<number, string>, total: number): HostRepo
 
 /** Parses a report, ignoring members that later releases add; null: invalid. */
 export function parseReport(text: string): HostReport | null {
-  const value = parseJson(text);
-  if (!isObject(value)) return null;
-  const { name, release, settings, findings } = value;
+  const { name, release, settings, findings } = asObject(parseJson(text));
   const known = { name, release, settings, findings };
   return hasShape(HOST_REPORT, known) ? known : null;
 }

@@ -6,7 +6,6 @@ import { type HostReport, type ReportedFinding, toReported } from "./doctor-find
 
 /** Everything that one run found out; the JSON of the command. */
 export interface Examination extends HostReport {
-  /** The hosts that were examined. */
   readonly hosts: readonly string[];
   /** True if nothing endangers the service or a failover. */
   readonly isHealthy: boolean;

@@ -4,6 +4,7 @@ import {
   type Cib,
   type ClusterStatus,
   type DrillScenario,
+  HOST_CRASH,
   isAddressAgent,
   WITHOUT_END_MS,
   withoutNumber,
@@ -38,7 +39,7 @@ export function planDrill(
   const problems = listProblems(scenario, status);
   if (problems.length > 0) return problems;
   const [startMs, stopMs] = [lastTotalMs(status, "start"), lastTotalMs(status, "stop")];
-  const crash = status.coverage?.find(({ failure }) => failure === "host crash");
+  const crash = status.coverage?.find(({ failure }) => failure === HOST_CRASH);
   const noticedMs = crash?.outageMs ?? tokenTimeoutMs;
   const fencedMs = crash?.waitsForDevice === true ? FENCING_MAX_MS : 0;
   const promises: Readonly<Record<DrillScenario, number>> = {
@@ -94,7 +95,7 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
     ];
   }
   const isOpen = status.coverage?.some(
-    ({ failure, outageMs }) => failure === "host crash" && outageMs === WITHOUT_END_MS,
+    ({ failure, outageMs }) => failure === HOST_CRASH && outageMs === WITHOUT_END_MS,
   );
   return scenario === "host-crash" && isOpen === true
     ? ["after a host crash clients would wait for an operator; look at: lbctl status --full"]

@@ -2,9 +2,11 @@
  * Runs a drill through the agents, and measures it. The drill ends even if this process dies: the
  * agents undo what was done when they no longer hear from it.
  */
+
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClusterStatus, DrillOrder, DrillScenario } from "../../agent/core/model/index.ts";
+import { isReleasedWord } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, failed } from "../ctl-error.ts";
 import { type AskedPage, askAgainAndAgain } from "./ask-page.ts";
@@ -121,7 +123,7 @@ async function give(agent: DrillAgent, node: string, order: DrillOrder): Promise
   try {
     return await agent.drill(node, order);
   } catch (error) {
-    if (error instanceof CtlError && /request drill: not/.test(error.message)) {
+    if (error instanceof CtlError && isReleasedWord("unknown-drill", error.message)) {
       throw failed(`${node} runs an older release, which does not support drills; update it`);
     }
     throw error;

@@ -1,6 +1,7 @@
 import { lookup } from "node:dns/promises";
+import type { Problem } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../base/index.ts";
-import { refused, systemCode } from "../ctl-error.ts";
+import { CtlError, EXIT, systemCode } from "../ctl-error.ts";
 import type { NamedNode } from "../parse/parse-setup.ts";
 
 /** Hint for a name that stands for no address. */
@@ -24,6 +25,16 @@ export async function resolveNodes(
   return resolved;
 }
 
+/** A name without a usable address. */
+export class NoAddressError extends CtlError {
+  readonly problem: Problem;
+
+  constructor(node: string, expected: string) {
+    super(EXIT.refused, `node ${node}: ${expected}`);
+    this.problem = { code: "no-address", path: `node ${node}`, found: "", expected };
+  }
+}
+
 interface Asking {
   readonly node: string;
   readonly hint: string;
@@ -36,8 +47,9 @@ async function resolve(asking: Asking, text: string): Promise<string> {
   const usable = found.filter((address) => !isLoopback(address));
   const first = usable.find((address) => addressFamily(address) === 4) ?? usable[0];
   if (first !== undefined) return first;
-  throw refused(
-    `node ${node}: the name ${text} resolves to ${found.join(", ")}, a loopback address; put its ` +
+  throw new NoAddressError(
+    node,
+    `the name ${text} resolves to ${found.join(", ")}, a loopback address; put its ` +
       `real address into /etc/hosts or ${hint}`,
   );
 }
@@ -48,8 +60,9 @@ async function lookupAll({ node, hint }: Asking, text: string): Promise<readonly
   } catch (error) {
     const code = systemCode(error);
     if (code === "") throw error;
-    throw refused(
-      `node ${node}: the name ${text} cannot be resolved on this host (${code}); ` +
+    throw new NoAddressError(
+      node,
+      `the name ${text} cannot be resolved on this host (${code}); ` +
         `put it into /etc/hosts or ${hint}`,
     );
   }

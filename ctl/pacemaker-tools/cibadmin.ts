@@ -1,17 +1,17 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { XmlTree } from "../cib-xml/xml-text.ts";
+import { renderXml, type XmlTree } from "../cib-xml/xml-text.ts";
 import { readCibText } from "../commands/asking/read-text-file.ts";
-import { CtlError, EXIT } from "../ctl-error.ts";
+import { CtlError, EXIT, refusedBy } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
-import { parseTree, readExportedCib, treeText } from "./exported-cib.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
   captureWords,
   type Given,
   notFound,
+  outputOf,
   statusOf,
   type Tool,
   xmlFileOf,
@@ -23,7 +23,6 @@ const PARTS =
 /** Prefix of the lines in which `lbctl cib import` lists things that it leaves out. */
 const LOST = /^(?:dropped|out of scope) +/;
 
-/** `cibadmin`: the configuration as XML. */
 export const CIBADMIN: Tool = {
   name: "cibadmin",
   summary: "shows and replaces the configuration as XML",
@@ -78,7 +77,6 @@ async function query(session: Session, given: Given): Promise<undefined> {
   session.terminal.data(treeText(given.has("no-children") ? { ...found, children: [] } : found));
 }
 
-/** The section with this name; the whole document without one. */
 function findSection(root: XmlTree, scope: string | undefined): XmlTree {
   if (scope === undefined || scope === "cib") return root;
   const configuration = root.children.find(({ name }) => name === "configuration");
@@ -119,7 +117,6 @@ async function importQuietly(path: string, session: Session): Promise<void> {
   for (const line of [...warnings, ...errors]) session.terminal.err(line);
 }
 
-/** The document with one section replaced or added. */
 function putSection(root: XmlTree, section: XmlTree): XmlTree {
   const put = (parent: XmlTree): XmlTree => {
     const others = parent.children.filter(({ name }) => name !== section.name);
@@ -130,4 +127,32 @@ function putSection(root: XmlTree, section: XmlTree): XmlTree {
     child.name === "configuration" ? put(child) : child,
   );
   return { ...root, children };
+}
+
+/** The configuration as a Pacemaker CIB, as far as this user may see it. */
+export async function readExportedCib(session: Session): Promise<XmlTree> {
+  return parseTree(await outputOf(["cib", "export"], session));
+}
+
+/** Parses a document. Throws `CtlError` with its problems. */
+async function parseTree(text: string): Promise<XmlTree> {
+  const { parseXml } = await import("../cib-xml/index.ts");
+  const parsed = parseXml(text);
+  if (parsed.kind === "refused") throw refusedBy(parsed.problems);
+  return parsed.root;
+}
+
+export function treeText(tree: XmlTree): string {
+  const written = renderXml(tree);
+  if (written.kind === "refused") throw refusedBy(written.problems);
+  return written.text.trimEnd();
+}
+
+/** The first element below `tree` with this id; null: there is none. */
+export function findById(tree: XmlTree, id: string): XmlTree | null {
+  for (const child of tree.children) {
+    const found = child.attributes["id"] === id ? child : findById(child, id);
+    if (found !== null) return found;
+  }
+  return null;
 }

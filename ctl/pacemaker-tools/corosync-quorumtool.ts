@@ -1,14 +1,12 @@
+/** The tools of corosync: votes, members and links. */
 import { type ClusterStatus, RELEASE } from "../../agent/core/model/index.ts";
 import { renderQuorum } from "../render/status/render-quorum.ts";
 import type { Session } from "../session.ts";
-import { type Given, readStatus, type Tool } from "./tool.ts";
+import { badUsage, type Given, notFound, readStatus, type Tool } from "./tool.ts";
 
 const NOT_QUORATE = 2;
-const MEMBERS = "Membership information";
-const TITLES = /^( +Nodeid +Votes) Name$/;
 const VOTES = "two nodes have two votes: 'lbctl quorum config'";
 
-/** `corosync-quorumtool`: votes and members. */
 export const QUORUMTOOL: Tool = {
   name: "corosync-quorumtool",
   summary: "shows votes and members; exits with 2 without quorum",
@@ -37,28 +35,84 @@ async function showQuorum(session: Session, given: Given): Promise<number> {
     return 0;
   }
   const status = await readStatus(session);
-  const text = renderQuorum(status);
-  const shown = given.has("l") ? text.slice(text.indexOf(MEMBERS)) : text;
-  const lines = shown.split("\n").map((line) => memberLine(status, given, line));
-  session.terminal.out(lines.join("\n"));
+  const form = { isHex: given.has("H"), byAddress: given.has("i"), withDevice: given.has("p") };
+  session.terminal.out(renderQuorum(status, { ...form, onlyMembers: given.has("l") }));
   return given.has("l") || status.quorum.isQuorate ? 0 : NOT_QUORATE;
 }
 
-/** Adapts the header, member and node id lines to `-p`, `-i` and `-H`; other lines stay. */
-function memberLine({ nodes }: ClusterStatus, given: Given, line: string): string {
-  const isHex = given.has("H");
-  const device = (word: string): string => (given.has("p") ? ` ${word.padStart(10)}` : "");
-  if (TITLES.test(line)) return line.replace(TITLES, `$1${device("Qdevice")} Name`);
-  const [, title, ownId = ""] = /^(Node ID: +)(\d+)$/.exec(line) ?? [];
-  if (title !== undefined) return `${title}${isHex ? hexadecimal(ownId) : ownId}`;
-  const [, id, votes = "", name = "", rest = ""] = /^ +(\d+) +(\d+) (\S+)(.*)$/.exec(line) ?? [];
-  if (id === undefined) return line;
-  const shownId = isHex ? hexadecimal(id) : id.padStart(10);
-  const address = nodes.find((each) => each.name === name)?.addresses[0];
-  const shownName = given.has("i") ? (address ?? name) : name;
-  return `${shownId} ${votes.padStart(10)}${device("NR")} ${shownName}${rest}`;
+const FILES = "restart the agents one after the other: 'lbctl cluster stop' and 'start'";
+
+export const CFGTOOL: Tool = {
+  name: "corosync-cfgtool",
+  summary: "shows the links between the nodes",
+  helpFlags: "-h",
+  options: [
+    { flags: "-s", means: "the state of each link" },
+    { flags: "-b", means: "with -s: brief output" },
+    { flags: "-i <link>", means: "only the link with this number or local address, with -s" },
+    { flags: "-n", means: "the links to the other node" },
+    { flags: "-a <id>", means: "the addresses of a node" },
+    { flags: "-R", instead: FILES },
+    { flags: "-L", instead: "the agent reopens its log automatically" },
+    { flags: "-k <id>", instead: "use 'lbctl stonith fence NODE'" },
+    { flags: "-H", instead: "use 'lbctl cluster stop'" },
+    { flags: "--force", instead: "use 'lbctl cluster stop'" },
+  ],
+  run: showLinks,
+};
+
+async function showLinks(session: Session, given: Given): Promise<undefined> {
+  const status = await readStatus(session);
+  const id = given.text("a");
+  if (id !== undefined) {
+    const node = status.nodes.find((each) => String(each.id) === id);
+    if (node === undefined) throw notFound(`there is no node with id ${id}`);
+    session.terminal.out(node.addresses.join(" "));
+    return;
+  }
+  if (!given.has("s") && !given.has("n")) throw badUsage("no command given; use -s, -n or -a");
+  const local = status.nodes.find(({ name }) => name === status.localNode);
+  const title = `Local node ID ${local?.id ?? 0}, transport ${status.transport}`;
+  const lines = given.has("n") ? linksToPeer(status) : linkStates(status, given);
+  session.terminal.out([title, ...lines].join("\n"));
 }
 
-function hexadecimal(id: string): string {
-  return `0x${Number(id).toString(16).padStart(8, "0")}`;
+function linkStates(status: ClusterStatus, given: Given): readonly string[] {
+  const only = given.text("i");
+  return status.links
+    .filter(
+      ({ link, localAddress }) =>
+        only === undefined || only === String(link) || only === localAddress,
+    )
+    .flatMap(({ link, localAddress, isUp }) => {
+      const states = status.nodes.map(({ id, name }) => {
+        const state = name === status.localNode ? "localhost" : isUp ? "connected" : "disconnected";
+        return { id, state };
+      });
+      const inShort = states.map(({ state }) => (state === "localhost" ? "n" : isUp ? "3" : "1"));
+      return [
+        `LINK ID ${link} udp`,
+        `\taddr\t= ${localAddress}`,
+        ...(given.has("b")
+          ? [`\tstatus\t= ${inShort.join("")}`]
+          : [
+              "\tstatus:",
+              ...states.map(({ id, state }) => `\t\tnodeid:${String(id).padStart(11)}:\t${state}`),
+            ]),
+      ];
+    });
+}
+
+function linksToPeer({ nodes, localNode, links }: ClusterStatus): readonly string[] {
+  const peer = nodes.find(({ name }) => name !== localNode);
+  if (peer === undefined) return [];
+  const isReachable = links.some(({ isUp }) => isUp);
+  return [
+    `nodeid: ${peer.id} ${isReachable ? "reachable" : "unreachable"}`,
+    ...links.map(
+      ({ link, localAddress, peerAddress, isUp }) =>
+        `   LINK: ${link} udp (${localAddress}->${peerAddress}) enabled ` +
+        `${isUp ? "" : "dis"}connected`,
+    ),
+  ];
 }

@@ -1,9 +1,11 @@
 /** Tools that show and set attributes of nodes and options of the cluster. */
+
 import { readText } from "../../agent/core/configuration/index.ts";
 import type { Cib } from "../../agent/core/model/index.ts";
+import { parseBoolean } from "../../base/index.ts";
 import { CtlError, EXIT } from "../ctl-error.ts";
+import { renderCount } from "../render/status/status-sections.ts";
 import type { Session } from "../session.ts";
-import { failcountOf, readFailcount } from "./crm-failcount.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
@@ -12,7 +14,9 @@ import {
   nodeOfAgent,
   notFound,
   outputOf,
+  requiredText,
   runAsWords,
+  STATUS,
   statusOf,
   type Tool,
   type ToolOption,
@@ -114,7 +118,7 @@ async function attribute(
     const isTransient = lifetime === "reboot" || section === "status";
     const on = node ?? (await ownNode(session));
     if (isDeleted || value !== undefined) {
-      return setAttribute(session, { node: on, name, value: value ?? "", isTransient });
+      return setAttribute(session, { node: on, name, value: value ?? "" }, isTransient);
     }
     const scope = isTransient ? "status" : "nodes";
     return showValue(session, given, { scope, name, value: await valueOn(session, on, name) });
@@ -155,7 +159,7 @@ async function updateAttribute(session: Session, given: Given): Promise<number |
   const node = given.text("node") ?? (await ownNode(session));
   const value = firstText(given, ["update", "v", "update-both"]);
   if (value !== undefined || given.has("delete")) {
-    return setAttribute(session, { node, name, value: value ?? "", isTransient: true });
+    return setAttribute(session, { node, name, value: value ?? "" }, true);
   }
   if (!given.has("query")) throw badUsage("no command given; use --update, --delete or --query");
   const found = await valueOn(session, node, name);
@@ -172,14 +176,9 @@ async function ownNode({ withAgent }: Session): Promise<string> {
 
 async function setAttribute(
   session: Session,
-  change: {
-    readonly node: string;
-    readonly name: string;
-    readonly value: string;
-    readonly isTransient: boolean;
-  },
+  { node, name, value }: Readonly<Record<"node" | "name" | "value", string>>,
+  isTransient: boolean,
 ): Promise<undefined> {
-  const { node, name, value, isTransient } = change;
   const failed = failcountOf(name);
   if (failed !== null) {
     if (!/^0?$/.test(value))
@@ -219,4 +218,83 @@ function showValue(
   if (value === undefined) throw notFound(`${name}: not set in ${scope}`);
   const isShort = given.has("quiet") || given.has("Q");
   terminal.out(isShort ? value : `scope=${scope}  name=${name} value=${value}`);
+}
+
+export const CRM_FAILCOUNT: Tool = {
+  name: "crm_failcount",
+  summary: "shows or forgets how often a resource has failed on a node",
+  helpFlags: "--help",
+  options: [
+    { flags: "-G, --query", means: "show it (the default)" },
+    {
+      flags: "-D, --delete",
+      means: "forget the failures on the node, as 'lbctl resource cleanup' does",
+    },
+    { flags: "-r, --resource <id>", means: "the resource" },
+    { flags: "-N, --node <name>", means: "the node; by default this one" },
+    { flags: "-n, --operation <name>", means: "accepted: failures are counted together" },
+    { flags: "-I, --interval <time>", means: "accepted" },
+    { flags: "-q, --quiet", means: "only the number" },
+    ...COMMON_OPTIONS,
+  ],
+  run: answerFailcount,
+};
+
+async function answerFailcount(session: Session, given: Given): Promise<number> {
+  const id = requiredText(given, "resource");
+  const { terminal, withAgent } = session;
+  const node = given.text("node") ?? (await withAgent((agent) => agent.getStatus())).localNode;
+  if (given.has("delete")) return runAsWords(["resource", "cleanup", id, `node=${node}`], session);
+  const count = (await readFailcount(session, id, node)) ?? "0";
+  terminal.out(given.has("quiet") ? count : `scope=status  name=fail-count-${id} value=${count}`);
+  return STATUS.ok;
+}
+
+/** The resource that a `fail-count-…` attribute belongs to; null for any other attribute. */
+function failcountOf(attribute: string): string | null {
+  return /^fail-count-([^#]+)(#.*)?$/.exec(attribute)?.[1] ?? null;
+}
+
+/** The failcount of the resource on the node, as Pacemaker writes it; null: it never failed. */
+async function readFailcount(
+  { withAgent }: Session,
+  id: string,
+  on: string,
+): Promise<string | null> {
+  const { failcounts } = await withAgent((agent) => agent.getStatus());
+  const found = failcounts.find(({ resource, node }) => resource === id && node === on);
+  return found === undefined ? null : renderCount(found.count);
+}
+
+export const CRM_STANDBY: Tool = {
+  name: "crm_standby",
+  summary: "shows and sets whether a node is in standby",
+  helpFlags: "--help",
+  options: [
+    { flags: "-G, --query", means: "show whether it is (the default)" },
+    { flags: "-v, --update <value>", means: "on or off" },
+    { flags: "-D, --delete", means: "the same as off" },
+    { flags: "-N, --node <name>", means: "the node; by default this one" },
+    { flags: "-l, --lifetime <time>", means: "accepted: it lasts until it is changed" },
+    { flags: "-i, --id <id>", means: "accepted" },
+    { flags: "-q, --quiet", means: "only the value" },
+    ...COMMON_OPTIONS,
+  ],
+  run: standby,
+};
+
+async function standby(session: Session, given: Given): Promise<number | undefined> {
+  const { localNode, nodes } = await session.withAgent((agent) => agent.getStatus());
+  const name = given.text("node") ?? localNode;
+  const node = nodes.find((each) => each.name === name);
+  if (node === undefined) throw notFound(`${name}: is not a node of this cluster`);
+  const value = given.has("delete") ? "off" : given.text("update");
+  if (value === undefined) {
+    const found = node.isStandby ? "on" : "off";
+    session.terminal.out(given.has("quiet") ? found : `scope=nodes  name=standby value=${found}`);
+    return;
+  }
+  const isOn = parseBoolean(value);
+  if (isOn === null) throw badUsage(`--update ${value}: must be on or off`);
+  return runAsWords(["node", isOn ? "standby" : "unstandby", name], session);
 }

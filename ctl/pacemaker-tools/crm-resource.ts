@@ -7,7 +7,7 @@ import {
 import { renderResource, renderResourceList } from "../render/render-resources.ts";
 import { renderWallTime } from "../render/wall-time.ts";
 import type { Session } from "../session.ts";
-import { findById, readExportedCib, treeText } from "./exported-cib.ts";
+import { findById, readExportedCib, treeText } from "./cibadmin.ts";
 import {
   COMMON_OPTIONS,
   type Given,

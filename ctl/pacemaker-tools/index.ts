@@ -5,15 +5,17 @@
 import { visibleLine } from "../../base/index.ts";
 import type { Session } from "../session.ts";
 import { CIBADMIN } from "./cibadmin.ts";
-import { CFGTOOL } from "./corosync-cfgtool.ts";
-import { QUORUMTOOL } from "./corosync-quorumtool.ts";
-import { ATTRD_UPDATER, CRM_ATTRIBUTE, CRM_MASTER } from "./crm-attribute.ts";
-import { CRM_FAILCOUNT } from "./crm-failcount.ts";
+import { CFGTOOL, QUORUMTOOL } from "./corosync-quorumtool.ts";
+import {
+  ATTRD_UPDATER,
+  CRM_ATTRIBUTE,
+  CRM_FAILCOUNT,
+  CRM_MASTER,
+  CRM_STANDBY,
+} from "./crm-attribute.ts";
 import { CRM_MON } from "./crm-mon/crm-mon.ts";
-import { CRM_NODE } from "./crm-node.ts";
+import { CRM_NODE, CRMADMIN } from "./crm-node.ts";
 import { CRM_RESOURCE } from "./crm-resource.ts";
-import { CRM_STANDBY } from "./crm-standby.ts";
-import { CRMADMIN } from "./crmadmin.ts";
 import { answerPcs } from "./pcs.ts";
 import { runTool, STATUS, type Tool } from "./tool.ts";
 import { CRM_SIMULATE, CRM_VERIFY, STONITH_ADMIN } from "./translations.ts";

@@ -26,7 +26,6 @@ export const PACEMAKER_RELEASE = "2.1.5";
 export interface ToolOption {
   /** As `commander` reads them: `-N, --node <name>`. */
   readonly flags: string;
-  /** Its description. */
   readonly means?: string;
   /**
    * The `lbctl` command that it stands for. `{node}` is the value of `--node`. A word that ends in
@@ -37,7 +36,6 @@ export interface ToolOption {
   readonly instead?: string;
 }
 
-/** The parsed command line. */
 export interface Given {
   /** The whole command line after the name. */
   readonly args: readonly string[];
@@ -49,7 +47,6 @@ export interface Given {
   readonly options: readonly (readonly [name: string, value: string])[];
 }
 
-/** One command of another cluster manager. */
 export interface Tool {
   readonly name: string;
   readonly summary: string;
@@ -60,7 +57,6 @@ export interface Tool {
   readonly run?: (session: Session, given: Given) => Promise<number | undefined>;
 }
 
-/** Options of every tool of Pacemaker. */
 export const COMMON_OPTIONS: readonly ToolOption[] = [
   { flags: "-V, --verbose", means: "accepted; has no effect" },
   { flags: "-$, --version", means: "show the Pacemaker release that is emulated" },
@@ -71,7 +67,6 @@ export function renderUtcTime(wallMs: number): string {
   return `${new Date(wallMs).toISOString().slice(0, 19).replace("T", " ")}Z`;
 }
 
-/** A mistake in what was typed. */
 export function badUsage(line: string): CtlError {
   return new CtlError(STATUS.usage, line);
 }
@@ -160,7 +155,6 @@ export async function runAsWords(words: readonly string[], session: Session): Pr
   return statusOf(await runProgram(words, session));
 }
 
-/** The exit code and captured output of an `lbctl` command line. */
 interface Captured {
   readonly exitCode: number;
   readonly out: string;

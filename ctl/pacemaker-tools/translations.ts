@@ -17,7 +17,6 @@ const LEVELS = "use 'lbctl stonith level'";
 const DEVICES = "use 'lbctl stonith create' and 'delete'";
 const ONLY_TEXT: ToolOption = { flags: "--output-as <format>", instead: "text only" };
 
-/** `crm_verify`: mistakes in a configuration. */
 export const CRM_VERIFY: Tool = {
   name: "crm_verify",
   summary: "finds mistakes in the configuration; exits with 78 if there is an error",
@@ -60,7 +59,6 @@ const SIMULATE_OPTIONS: Readonly<Record<string, string>> = {
   "set-date": "--at",
 };
 
-/** `crm_simulate`: what the cluster would do. */
 export const CRM_SIMULATE: Tool = {
   name: "crm_simulate",
   summary: "shows what the cluster would do; changes nothing",
@@ -104,7 +102,6 @@ export const CRM_SIMULATE: Tool = {
   },
 };
 
-/** `stonith_admin`: fence devices and fencings. */
 export const STONITH_ADMIN: Tool = {
   name: "stonith_admin",
   summary: "fences nodes, and shows devices and the fencing history",

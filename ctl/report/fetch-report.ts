@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
-import { reportPartName } from "../../agent/core/model/index.ts";
+import { isReleasedWord, reportPartName } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
-import { CtlError, isUnknownThere, orError } from "../ctl-error.ts";
+import { CtlError, orError } from "../ctl-error.ts";
 import type { Period } from "./collect-host.ts";
 
 /** More parts than the largest archive that a node can produce. */
@@ -17,7 +17,9 @@ export async function fetchReport(
     const name = reportPartName({ number, sinceMs, untilMs });
     const files = await orError(agent.readFiles(node, [name]));
     if (files instanceof CtlError) {
-      return isUnknownThere(files) ? "its release cannot create reports" : files.message;
+      return isReleasedWord("unknown-files", files.message)
+        ? "its release cannot create reports"
+        : files.message;
     }
     const [part] = files;
     if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";

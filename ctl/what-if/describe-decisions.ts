@@ -55,5 +55,6 @@ function explainStop(
     .flatMap(({ places }) => places.filter(({ node }) => node === from))
     .flatMap(({ speaksAgainst }) => speaksAgainst.map(({ text }) => text));
   if (against.length === 0) return decision;
-  return { ...decision, reason: `stops on ${from}: ${[...new Set(against)].join(", ")}` };
+  const why = [...new Set(against)].join(", ");
+  return { ...decision, reason: `stops on ${from}: ${why}`, why: [why] };
 }

@@ -35,6 +35,8 @@ export interface Effect {
   readonly usual: readonly { readonly operation: string; readonly usualMs: number | null }[];
   /** One sentence for people; empty when nothing is known. */
   readonly reason: string;
+  /** The causes in that sentence. */
+  readonly why?: readonly string[];
 }
 
 /** The difference that a change makes. */
@@ -159,7 +161,7 @@ interface Work {
   readonly operation: string;
   readonly resource: ResourceId | null;
   readonly node: NodeName;
-  readonly reason: string;
+  readonly decision: Decision | undefined;
 }
 
 function readWork({ action }: Happening, decisions: readonly Decision[]): Work | null {
@@ -167,13 +169,13 @@ function readWork({ action }: Happening, decisions: readonly Decision[]): Work |
   if (task.kind === "fence" || task.kind === "shutdown") {
     if (task.kind === "fence" && task.method === "on") return null;
     const own = decisions.find((each) => each.resource === null && each.from === node);
-    return { operation: task.kind, resource: null, node, reason: own?.reason ?? "" };
+    return { operation: task.kind, resource: null, node, decision: own };
   }
   if (task.kind !== "operation" || !isTimed(task.order)) return null;
   const { operation, resource } = task.order;
   const about = decisions.filter((each) => each.resource === resource && each.what !== "leave");
   const own = about.find(({ from, to }) => from === node || to === node) ?? about[0];
-  return { operation, resource, node, reason: own?.reason ?? "" };
+  return { operation, resource, node, decision: own };
 }
 
 /** The effects that the operations of one resource add up to. */
@@ -197,7 +199,8 @@ function joinWork(works: readonly Work[], histories: readonly NodeHistory[]): re
           ? []
           : [{ operation, usualMs: usualTimeMs(histories, { resource, operation, node }) }],
       ),
-      reason: begin?.reason ?? "",
+      reason: begin?.decision?.reason ?? "",
+      why: begin?.decision?.why ?? [],
     };
   };
   const effects: Effect[] = [];

@@ -80,7 +80,8 @@ export function tellCommand(
     const isMeant =
       resource !== null && (ids.includes(resource) || ids.includes(withoutNumber(resource)));
     if (!isMeant || what !== "restart") return effect;
-    return { ...effect, reason: `restarts on ${from}: a restart was requested` };
+    const why = "a restart was requested";
+    return { ...effect, reason: `restarts on ${from}: ${why}`, why: [why] };
   });
 }
 

@@ -112,6 +112,10 @@ export function renderFindingsPage(): string {
 
 const STATUS_MEMBERS = [
   ["`verdict`", "the first line of the text output"],
+  [
+    "`verdictParts`",
+    "that line as `state` and `past` (an interruption that is over), and its `tone`",
+  ],
   ["`timeZone`", "the time zone of the times in `verdict`"],
   ["`findings`", "[everything that is wrong](monitoring.md#for-programs)"],
   ["`coverage`", "[which failures are covered](failures.md)"],

@@ -7,7 +7,7 @@ suite("names of external agents", () => {
     test(`${name} is refused as a template, with the name of an instance`, async () => {
       assert.deepEqual(await loadExternalResourceAgent(name, () => assert.fail("nothing runs")), {
         kind: "unavailable",
-        reason: `agent "${name}": a template, expected an instance such as getty@1`,
+        reason: "a template, expected an instance such as getty@1",
       });
     });
   }

@@ -43,7 +43,7 @@ export async function loadExternalResourceAgent(
   if (standard === "systemd") {
     const template = /^(.+@)(?:\.|$)/.exec(rest)?.[1];
     if (template !== undefined) {
-      return unavailable(`agent "${name}": a template, expected an instance such as ${template}1`);
+      return unavailable(`a template, expected an instance such as ${template}1`);
     }
     if (isUnitName(rest)) return { kind: "loaded", agent: systemdAgent(rest) };
   }
@@ -63,7 +63,7 @@ export async function loadExternalResourceAgent(
     return loadOcfAgent({ provider, type, root: ocfRoot }, run);
   }
   const expected = "expected ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME";
-  return unavailable(`agent "${name}": not supported, ${expected}`);
+  return unavailable(`not supported, ${expected}`);
 }
 
 /** The metadata of any agent, fence agents included, or a one-line reason why there is none. */
@@ -78,7 +78,7 @@ export async function describeExternalResourceAgent(
   if (metadata.standard !== "systemd") return metadata;
   const state = await showUnit({ run }, unitOf(metadata.type));
   if (state.kind === "unknown") return state.reason;
-  return state.load === "loaded" ? metadata : `agent "${name}": ${state.load}, expected loaded`;
+  return state.load === "loaded" ? metadata : `${state.load}, expected loaded`;
 }
 
 async function loadService(
@@ -93,7 +93,7 @@ async function loadService(
   }
   return isScriptName(name)
     ? loadLsbScript(name, { folder: initFolder, standard: "service" })
-    : unavailable(`agent "service:${name}": no systemd unit of this name`);
+    : unavailable("no systemd unit of this name");
 }
 
 function unitOf(name: string): string {

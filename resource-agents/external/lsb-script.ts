@@ -43,7 +43,7 @@ export async function loadLsbScript(
     const text = (await readFile(path, "utf8")).slice(0, SCRIPT_MAX_BYTES);
     return { kind: "loaded", agent: scriptAgent(path, scriptMetadata(name, text, from.standard)) };
   } catch {
-    return unavailable(`agent "${path}": not found or not executable`);
+    return unavailable("not found or not executable");
   }
 }
 

@@ -84,7 +84,7 @@ export async function loadOcfAgent(
   try {
     await access(path, constants.X_OK);
   } catch {
-    return unavailable(`agent "${path}": not found or not executable`);
+    return unavailable("not found or not executable");
   }
   const stamp = stampFile(path) ?? "";
   const before = known.get(path);
@@ -96,12 +96,12 @@ export async function loadOcfAgent(
     OCF_RESOURCE_PROVIDER: provider,
   };
   const result = await run(path, ["meta-data"], { environment, timeoutMs: METADATA_TIMEOUT_MS });
-  if (!isDone(result)) return unavailable(`agent "${path}" meta-data: ${describe(result)}`);
+  if (!isDone(result)) return unavailable(`meta-data: ${describe(result)}`);
   // Imported here, so that a program sets up the XML parser only when it needs it.
   const { parseMetadata } = await import("./parse-metadata.ts");
   const metadata = parseMetadata(result.stdout, provider);
   if (metadata === null) {
-    return unavailable(`agent "${path}" meta-data: not metadata of the OCF API`);
+    return unavailable("meta-data: not metadata of the OCF API");
   }
   const loaded = { kind: "loaded", agent: ocfAgent(executable, withTrace(metadata)) } as const;
   if (known.size >= KNOWN_MAX) known.clear();

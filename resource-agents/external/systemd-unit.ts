@@ -6,8 +6,8 @@ import {
   blocks,
   type ComparedItem,
   failed,
+  type Obstacle,
   ONLY_SHOWS,
-  type ReadinessFinding,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
@@ -144,13 +144,13 @@ async function watches(context: ResourceAgentContext, unit: string): Promise<rea
 async function checkReadiness(
   context: ResourceAgentContext,
   unit: string,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   const state = await showUnit(context, unit);
   const problem = judgeLoaded(unit, state);
   const remedy = `systemctl status ${unit}`;
   if (problem !== null) return [blocks(problem.reason, remedy, ONLY_SHOWS)];
   if (state.kind === "unknown") return [];
-  const findings: ReadinessFinding[] = [];
+  const findings: Obstacle[] = [];
   if (/^enabled/.test(state.fileState)) {
     const found = `unit "${unit}": ${state.fileState}, expected disabled`;
     const harm = "systemd starts it at boot on both nodes";

@@ -5,7 +5,7 @@ import {
   blocks,
   type ComparedItem,
   NOT_KNOWN,
-  type ReadinessFinding,
+  type Obstacle,
   type ResourceAgentContext,
   warns,
 } from "../contract.ts";
@@ -32,7 +32,7 @@ const LOCAL_PEER = /(^\s*localpeer\s+|(?:^|[\s"'=])-L\s*)([^\s"']+)/gm;
 export async function checkHaproxyReadiness(
   context: ResourceAgentContext,
   settings: HaproxySettings,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   const absence = explainAbsence(neededFiles(settings));
   if (absence !== null) return [blocks(absence)];
   const server = describeHaproxy(context, settings);
@@ -50,7 +50,7 @@ export async function checkHaproxyReadiness(
   ];
 }
 
-async function checkConfig(server: HaproxyServer): Promise<ReadinessFinding[]> {
+async function checkConfig(server: HaproxyServer): Promise<Obstacle[]> {
   const refusal = await testHaproxyConfig(server);
   if (refusal === null) return [];
   const files = server.settings.configPaths.flatMap((path) => ["-f", shellWord(path)]);

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { codeOf, messageOf } from "../../base/index.ts";
-import { blocks, ONLY_SHOWS, type ReadinessFinding, warns } from "../contract.ts";
+import { blocks, type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -57,12 +57,12 @@ export function readKey(path: string): Read<KeyFacts> {
  * expired or soon to be, not yet valid. Servers start with an expired certificate, so that is only
  * a warning.
  */
-export function checkCertificatePair(pair: CertificatePair, nowMs: number): ReadinessFinding[] {
+export function checkCertificatePair(pair: CertificatePair, nowMs: number): Obstacle[] {
   const { certificateFile } = pair;
   const keyFile = pair.keyFile ?? certificateFile;
   const certificate = readCertificates(certificateFile);
   const key = readKey(keyFile);
-  const findings: ReadinessFinding[] = [];
+  const findings: Obstacle[] = [];
   if (certificate.kind === "unreadable") {
     findings.push(unreadable("certificate", certificateFile, certificate.reason));
   }
@@ -83,7 +83,7 @@ function checkDates(
   path: string,
   { validFromMs, validToMs }: CertificateFacts,
   nowMs: number,
-): ReadinessFinding[] {
+): Obstacle[] {
   const remedy = `openssl x509 -noout -dates -in ${shellWord(path)}`;
   const warning = (problem: string) => [
     warns(`certificate "${path}": ${problem}`, remedy, ONLY_SHOWS),
@@ -98,7 +98,7 @@ function checkDates(
   return warning(`not valid before ${new Date(validFromMs).toISOString()}: clients refuse it`);
 }
 
-function unreadable(what: string, path: string, reason: string): ReadinessFinding {
+function unreadable(what: string, path: string, reason: string): Obstacle {
   return blocks(`${what} "${path}": ${reason}`, `ls -lL ${shellWord(path)}`, ONLY_SHOWS);
 }
 

@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { codeOf } from "../../base/index.ts";
-import { ONLY_SHOWS, type ReadinessFinding } from "../contract.ts";
+import { type Obstacle, ONLY_SHOWS } from "../contract.ts";
 import { shellWord } from "./shell-word.ts";
 
 /** Free space below which a disk is full: a PID file has to fit. */
@@ -43,9 +43,9 @@ export async function readDiskSpace(folder: string): Promise<DiskSpace | null> {
  */
 export async function checkFolders(
   folders: Iterable<string>,
-  whenFull: ReadinessFinding["severity"] = "blocks",
-): Promise<ReadinessFinding[]> {
-  const findings: ReadinessFinding[] = [];
+  whenFull: Obstacle["severity"] = "blocks",
+): Promise<Obstacle[]> {
+  const findings: Obstacle[] = [];
   // One after the other: a disk that hangs then blocks only one thread of this process.
   for (const folder of new Set(folders)) {
     const found = await explainFolder(folder);

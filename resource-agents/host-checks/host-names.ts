@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { ReadinessFinding } from "../contract.ts";
+import type { Obstacle } from "../contract.ts";
 import { ONLY_SHOWS, warns } from "../contract.ts";
 import { withoutBrackets } from "./plain-address.ts";
 import { readText } from "./read-files.ts";
@@ -22,7 +22,7 @@ const foundAtMs = new Map<string, number>();
 export async function checkNames(
   names: Iterable<string>,
   { timeoutMs, what }: { readonly timeoutMs: number; readonly what: string },
-): Promise<ReadinessFinding[]> {
+): Promise<Obstacle[]> {
   const wanted = [...new Set(names)].filter((name) => isIP(withoutBrackets(name)) === 0);
   const inFile = new Set(readHostsLines().flatMap(({ names: each }) => each));
   const unknown = wanted.filter((name) => !inFile.has(name.toLowerCase()) && !isKnown(name));

@@ -16,7 +16,6 @@ export {
   checkPorts,
   findSocketOwners,
   isInTheWay,
-  isPortTaken,
   type ListeningSocket,
   readListening,
   readListenRows,

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { endianness } from "node:os";
 import { codeOf } from "../../base/index.ts";
-import { blocks, type ReadinessFinding } from "../contract.ts";
+import { blocks, type Obstacle } from "../contract.ts";
 import { plainAddress, showHostPort } from "./plain-address.ts";
 import { readLink, readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
@@ -100,11 +100,6 @@ export function findSocketOwners(inode: string): SocketOwner[] {
     .map((pid) => ({ pid: Number(pid), name: readText(`/proc/${pid}/comm`).trim() || "process" }));
 }
 
-/** True for a problem of `checkPorts`, also in a longer text or from another node. */
-export function isPortTaken(problem: string): boolean {
-  return /: taken by .*, expected it to be free/.test(problem);
-}
-
 /**
  * Finds what is in the way of a server's ports. `isOwn` is true for the server's own processes,
  * which may hold them. The processes of the host are searched only when something is in the way.
@@ -112,7 +107,7 @@ export function isPortTaken(problem: string): boolean {
 export function checkPorts(
   wanted: readonly WantedPort[],
   isOwn: (pid: number) => boolean,
-): ReadinessFinding[] {
+): Obstacle[] {
   const sockets = readListening();
   return wanted.flatMap((each) => {
     for (const socket of sockets.filter((one) => isInTheWay(one, each))) {

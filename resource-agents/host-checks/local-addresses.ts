@@ -1,6 +1,6 @@
 import { isIP, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { blocks, type ReadinessFinding, warns } from "../contract.ts";
+import { blocks, type Obstacle, warns } from "../contract.ts";
 import { plainAddress } from "./plain-address.ts";
 import { readText } from "./read-files.ts";
 
@@ -56,11 +56,7 @@ export function explainAbsentAddress(ip: string, port: number): string | null {
  * Checks whether a server can listen on the address: null when it can, or when the address is known
  * to come. An address that may come with the service warns; one that is known not to come blocks.
  */
-export function checkListenAddress({
-  ip,
-  port,
-  comingAddresses,
-}: ListenAddress): ReadinessFinding | null {
+export function checkListenAddress({ ip, port, comingAddresses }: ListenAddress): Obstacle | null {
   const absence = findAbsence(ip, port);
   if (absence === null) return null;
   const { problem, ways, sysctl } = absence;

@@ -1,6 +1,6 @@
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import { type ReadinessFinding, warns } from "../contract.ts";
+import { type Obstacle, warns } from "../contract.ts";
 import { listFolder, readLink, statOf } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, highest priority first. */
@@ -33,7 +33,7 @@ export function readUnitState(unit: string, root = "/"): UnitState {
 }
 
 /** A warning when a unit would start the server behind the cluster's back; null otherwise. */
-export function checkUnitDisabled(unit: string, root = "/"): ReadinessFinding | null {
+export function checkUnitDisabled(unit: string, root = "/"): Obstacle | null {
   if (readUnitState(unit, root) !== "enabled") return null;
   const problem = `unit "${unit}": enabled in systemd, expected only the cluster to start it`;
   const name = unit.replace(/\.service$/, "");

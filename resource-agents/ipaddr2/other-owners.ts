@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   type AddressRequest,
   blocks,
-  type ReadinessFinding,
+  type Obstacle,
   type ResourceAgentContext,
 } from "../contract.ts";
 import { listOwnMacs } from "../host-checks/local-addresses.ts";
@@ -96,7 +96,7 @@ export async function findOtherOwners(
   context: ResourceAgentContext,
   request: AddressRequest,
   { isHeld, isHeldAfterMove }: OwnPart,
-): Promise<ReadinessFinding[]> {
+): Promise<Obstacle[]> {
   const { ip, nic } = request;
   const macs = await listAnswering(context, request, isHeld);
   const strangers = macs.filter((mac) => isStranger(context, mac));

@@ -4,7 +4,7 @@
  */
 
 import { isIPv6 } from "node:net";
-import type { ComparedItem, ReadinessFinding } from "../contract.ts";
+import type { ComparedItem, Obstacle } from "../contract.ts";
 import { blocks, ONLY_SHOWS, warns } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readText } from "../host-checks/index.ts";
@@ -24,11 +24,11 @@ export function checkReadiness(
   place: Place,
   nics: readonly { readonly name: string; readonly isUp: boolean }[],
   resource: string,
-): ReadinessFinding[] {
+): Obstacle[] {
   if (place.kind === "noNic") return [blocks(place.reason, "ip link show", ONLY_SHOWS)];
   if (place.kind === "noSubnet") return [blocks(place.reason, "ip address show", ONLY_SHOWS)];
   const { ip, nic } = place.request;
-  const findings: ReadinessFinding[] = [];
+  const findings: Obstacle[] = [];
   if (nic !== "lo" && !nics.some(({ name, isUp }) => name === nic && isUp)) {
     const problem = `nic "${nic}": down or without carrier, expected up`;
     findings.push(blocks(problem, `ip link set dev ${nic} up`));
@@ -66,7 +66,7 @@ export function listCompared(settings: IpSettings, place: Place): ComparedItem[]
   return [...items, ...ofNic].flat();
 }
 
-function missing(program: "arping" | "ndptool"): ReadinessFinding {
+function missing(program: "arping" | "ndptool"): Obstacle {
   const isDebian = findProgram("apt-get") !== null;
   const debian = program === "arping" ? "iputils-arping" : "libndp-tools";
   const remedy = isDebian

@@ -4,7 +4,7 @@ import {
   blocks,
   type ComparedItem,
   NOT_KNOWN,
-  type ReadinessFinding,
+  type Obstacle,
   type ResourceAgentContext,
   warns,
 } from "../contract.ts";
@@ -29,7 +29,7 @@ import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 export async function checkNginxReadiness(
   context: ResourceAgentContext,
   settings: NginxSettings,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   const absence = explainAbsence(neededFiles(settings));
   if (absence !== null) return [blocks(absence)];
   const server = await describeNginx(context, settings);
@@ -56,7 +56,7 @@ export async function checkNginxReadiness(
   ];
 }
 
-async function checkConfig(server: NginxServer): Promise<ReadinessFinding[]> {
+async function checkConfig(server: NginxServer): Promise<Obstacle[]> {
   const { settings, config } = server;
   const words = ["nginx", "-t", "-c", settings.configFile, ...settings.options];
   const remedy = verifyWith(words.map(shellWord));

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
-import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import type { Obstacle, ResourceAgentContext } from "../contract.ts";
 import { warns } from "../contract.ts";
 import type { ServerProcess } from "./processes/find-processes.ts";
 
@@ -21,7 +21,7 @@ const ROTATED = /(?:\.\d+|-\d{8,})(?=(?:\.[a-z]+)?$)/;
 export function checkLogs(
   { resource }: Pick<ResourceAgentContext, "resource">,
   server: ServerProcess | null,
-): ReadinessFinding[] {
+): Obstacle[] {
   const rotated = server === null ? [] : findRotated(listLogs(`/proc/${server.pid}`));
   return rotated.slice(0, 1).map((path) => {
     const more = rotated.length > 1 ? ` (and ${rotated.length - 1} more)` : "";

@@ -1,4 +1,4 @@
-import type { ReadinessFinding, ResourceAgentContext } from "../contract.ts";
+import type { Obstacle, ResourceAgentContext } from "../contract.ts";
 import {
   checkListenAddress,
   checkPorts,
@@ -45,7 +45,7 @@ export function checkPlaces(
     others,
     isPassing = () => false,
   }: ServerProcesses & { readonly isPassing?: (pid: number) => boolean },
-): ReadinessFinding[] {
+): Obstacle[] {
   noteClientPorts(context, places);
   // Leftovers of a dead server are ended before a start, so they are not in the way.
   const own = new Set(others.map(({ pid }) => pid));

@@ -12,7 +12,7 @@ import {
   type ComparedItem,
   type DeepFinding,
   failed,
-  type ReadinessFinding,
+  type Obstacle,
   type ResourceAgent,
   type ResourceAgentAction,
   type ResourceAgentContext,
@@ -61,7 +61,7 @@ export interface ServerKind<Settings, Server> {
   readonly validate: WithSettings<Settings>;
   /** Makes the running server read its configuration again. */
   readonly reload: WithSettings<Settings>;
-  readonly checkReadiness: WithSettings<Settings, readonly ReadinessFinding[]>;
+  readonly checkReadiness: WithSettings<Settings, readonly Obstacle[]>;
   readonly findDeep: WithSettings<Settings, DeepFinding>;
   readonly listCompared: WithSettings<Settings, readonly ComparedItem[]>;
 }

@@ -7,6 +7,7 @@ import {
   checkCoreIsPure,
   checkDocComments,
   checkFileNames,
+  checkSentences,
   checkSizes,
   checkSyntax,
   checkTypeAssertions,
@@ -21,6 +22,10 @@ type Check = (files: readonly SourceFile[]) => readonly Finding[];
 type Row = readonly [Check, string, string, number];
 
 const rows: readonly Row[] = [
+  [checkSentences, "ctl/a.ts", 'error.message.includes("ended");', 1],
+  [checkSentences, "ctl/a.ts", "/taken/.test(one.problem);", 1],
+  [checkSentences, "ctl/a.ts", 'reasons.includes(reason); line.split(" ");', 0],
+  [checkSentences, "ctl/a.test.ts", 'reason.startsWith("a");', 0],
   // Import table: core.
   [checkImportTable, "base/a.ts", 'import { a } from "./b.ts";', 0],
   [checkImportTable, "base/a.ts", 'import { a } from "../model/index.ts";', 1],

@@ -192,3 +192,37 @@ function hasDocComment(before: string): boolean {
   const comment = trimmed.slice(trimmed.lastIndexOf("/*"));
   return comment.startsWith("/**") && /\w+\W+\w+/.test(comment);
 }
+
+const NOUNS = "[mM]essage|[rR]eason|[pP]roblem|[vV]erdict|[wW]arning|[sS]ummary|details";
+const SENTENCE = `(?:${NOUNS}|\\bnote)`;
+const READS = "(?:includes|startsWith|endsWith|replace|replaceAll|split|match|indexOf)";
+const READS_SENTENCE = new RegExp(
+  `${SENTENCE}\\??\\.${READS}\\(|\\.(?:test|exec)\\([\\w.?]*${SENTENCE}\\)`,
+  "g",
+);
+
+/** Files that may look into one, and why. The list may only shrink. */
+const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
+  "agent/core/agent/takeover/withheld.ts":
+    "compares two reasons without their digits, to log each once",
+  "agent/core/inspection/copy-command.ts": "looks for file names in a server's complaint",
+  "agent/core/scheduler/read/history/apply-failcounts.ts": "shortens a resource agent's reason",
+  "agent/shell/addresses/ask-link.ts": "the words of ip",
+  "agent/wire/files/cluster-file.ts": "the words of the YAML parser",
+  "ctl/commands/asking/planning-session.ts": "notes come from the API as lines of pcs",
+  "ctl/pacemaker-tools/tool.ts": "the words of commander",
+  "ctl/program.ts": "the words of commander",
+  "ctl/render/transition/render-explanation.ts": "leaves out a line that the summary repeats",
+  "resource-agents/haproxy/ask-haproxy.ts": "the words of Node.js",
+  "resource-agents/nginx/server.ts": "the words of nginx",
+  "xml/read-xml.ts": "the words of the XML parser",
+};
+
+/** Code that looks into a sentence, as far as the name of the value shows that it is one. */
+export function checkSentences(files: readonly SourceFile[]): readonly Finding[] {
+  const message = "no code reads a sentence: pass a code, or the parts";
+  return files
+    .filter((file) => !isTest(file) && !/^(?:test|packaging)\//.test(file.path))
+    .filter(({ path }) => !Object.hasOwn(MAY_READ_SENTENCES, path))
+    .flatMap((file) => findInCode(file, READS_SENTENCE, { rule: "sentence", message }));
+}

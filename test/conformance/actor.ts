@@ -5,7 +5,7 @@
 import { createInterface } from "node:readline";
 import type {
   ComparedItem,
-  ReadinessFinding,
+  Obstacle,
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
@@ -43,7 +43,7 @@ export interface ActorReply extends ResourceAgentResult {
   readonly log: readonly string[];
   readonly watches: readonly unknown[];
   /** Only after the pseudo-action `readiness`. */
-  readonly findings: readonly ReadinessFinding[];
+  readonly findings: readonly Obstacle[];
   /** Only after the pseudo-action `compared`. */
   readonly compared: readonly ComparedItem[];
   /** Number of commands that the agent has run. */

@@ -23,6 +23,7 @@ const RESOURCE = {
   reason: "",
   repairs: 0,
   slowOn: [],
+  why: "",
 } as const;
 
 const NODE = {

@@ -4,6 +4,7 @@
  */
 import {
   type Coverage,
+  HOST_CRASH,
   leaseEndMaxMs,
   type NodeName,
   TOKENS_PER_TIMEOUT,
@@ -116,7 +117,7 @@ function withWitness(
     aloneAfterMs === null ? WITHOUT_END_MS : Math.max(aloneAfterMs + tokenTimeoutMs, startsAfterMs);
   const [, agentHang] = ofAgents(tokenTimeoutMs);
   return [
-    covered("host crash", "the witness no longer hears it", taken),
+    covered(HOST_CRASH, "the witness no longer hears it", taken),
     covered("agent crash", "it is restarted, or its address expires", taken),
     ...(agentHang === undefined ? [] : [agentHang]),
     covered("pause of a host", "it gives way as soon as it hears the peer or the witness", {
@@ -142,7 +143,7 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
   const startsMs = aloneAfterMs === null ? WITHOUT_END_MS : aloneAfterMs + tokenTimeoutMs;
   const tokenMs = Math.ceil(tokenTimeoutMs / TOKENS_PER_TIMEOUT.calm);
   return [
-    covered("host crash", "its address is silent", { outageMs: tokenTimeoutMs }),
+    covered(HOST_CRASH, "its address is silent", { outageMs: tokenTimeoutMs }),
     ...ofAgents(tokenTimeoutMs),
     covered("pause of a host", "it gives way at the first token that it hears", {
       twoOwnersMs: tokenMs,
@@ -170,7 +171,7 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
 function withFencing({ tokenTimeoutMs }: CoverageFacts): readonly Coverage[] {
   const fenced = { outageMs: tokenTimeoutMs, waitsForDevice: true };
   return [
-    covered("host crash", "it is fenced", fenced),
+    covered(HOST_CRASH, "it is fenced", fenced),
     ...ofAgents(tokenTimeoutMs),
     covered("pause of a host", "it is fenced", fenced),
     covered("heartbeat path cut", "the address answers, and stays where it is", {}),

@@ -7,8 +7,10 @@ export { copyCommand } from "./copy-command.ts";
 export { findShortages } from "./find-shortages.ts";
 export {
   describeAbsence,
+  describeStop,
   isUnmanagedByOperator,
   listFindings,
+  listOtherWarnings,
   listSwitchedOff,
   type StatusFacts,
 } from "./list-findings.ts";

@@ -11,6 +11,7 @@ import {
   type NodeStatus,
   type ReadinessStatus,
   type ResourceStatus,
+  renderFinding,
   sortFindings,
   withoutNumber,
 } from "../model/index.ts";
@@ -147,6 +148,20 @@ export function listFindings(
   ]);
 }
 
+/** Says that a resource is stopped, and why. */
+export function describeStop({ id, why, reason }: ResourceStatus): string {
+  return `resource ${id} is stopped${reason === "" ? "" : `: ${why || reason}`}`;
+}
+
+/** The warnings of a status that none of these findings was the source of. */
+export function listOtherWarnings(
+  { warnings }: Pick<ClusterStatus, "warnings">,
+  findings: readonly Finding[],
+): readonly string[] {
+  const made = new Set(findings.flatMap((one) => [one.text, renderFinding(one)]));
+  return warnings.filter((warning) => !made.has(warning));
+}
+
 /** Lists the resources that do not run, and the conditions that keep them from running anywhere. */
 function listUnserved(status: StatusFacts): readonly Finding[] {
   const { resources, nodes, quorum, dc } = status;
@@ -160,13 +175,13 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
     ...away.map(({ name }) =>
       findingOf("peer-away", { node: name, text: `offline node: ${name}` }),
     ),
-    ...stopped.map(({ id, reason, agent }) =>
+    ...stopped.map((one) =>
       // Clients do not miss a fence device, and it is used whether it is started or not.
-      findingOf(agent.startsWith("stonith:") ? "stopped-device" : "stopped-resource", {
-        resource: id,
-        summary: `stopped resource: ${id}`,
-        text: `resource ${id} is stopped${reason.replace(/^(?:stays stopped: )?(?=.)/, ": ")}`,
-        lookAt: `lbctl explain ${id}`,
+      findingOf(one.agent.startsWith("stonith:") ? "stopped-device" : "stopped-resource", {
+        resource: one.id,
+        summary: `stopped resource: ${one.id}`,
+        text: describeStop(one),
+        lookAt: `lbctl explain ${one.id}`,
       }),
     ),
     ...failed.map(({ id }) =>

@@ -166,7 +166,8 @@ function tellRing(fields: Fields, event: ClusterEvent): string | null {
   if (reason === "started") return null;
   if (reason === "evicted") return "was left out by the other node";
   const silence = renderSeconds(numberOf(event, "silentForMs"));
-  return `${peer} ${LOSS_WORDS[reason] ?? `stopped answering, last heard ${silence} before`}`;
+  const heard = fields["silentForMs"] === undefined ? "" : `, last heard ${silence} before`;
+  return `${peer} ${LOSS_WORDS[reason] ?? `stopped answering${heard}`}`;
 }
 
 function tellOperation({ reason = "" }: Fields, event: ClusterEvent): string | null {

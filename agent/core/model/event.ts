@@ -11,9 +11,7 @@ import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { ApiReply, ApiRequest } from "./request.ts";
 import type { LogEventName } from "./status/cluster-event.ts";
-import type { DeepFinding } from "./status/deep-check.ts";
-import type { HostFacts } from "./status/host-facts.ts";
-import type { Inspection, ShownFile } from "./status/inspection.ts";
+import type { DeepFinding, HostFacts, Inspection, ShownFile } from "./status/inspection.ts";
 import type { OperationRequest } from "./transition.ts";
 
 /** The end of one run of an operation. Recurring ones report the first result and every change. */

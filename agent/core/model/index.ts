@@ -82,7 +82,6 @@ export { KEPT_BY } from "./configuration/kept-by.ts";
 export { isForResourceAgents, MONITOR_CHANGES, mayClone } from "./configuration/monitor-changes.ts";
 export { joinNewer, type NewerMembers, splitNewer } from "./configuration/newer-members.ts";
 export {
-  explainOwnConstraints,
   isOwnConstraint,
   ownConstraintId,
   tellOwnConstraint,
@@ -236,8 +235,6 @@ export {
   type LogEventName,
   parseEventsFile,
 } from "./status/cluster-event.ts";
-export { type Coverage, WITHOUT_END_MS } from "./status/coverage.ts";
-export type { DeepFinding, DeepQuestion } from "./status/deep-check.ts";
 export {
   explainDriftEntry,
   fitsDriftEntry,
@@ -257,17 +254,20 @@ export {
   renderFinding,
   sortFindings,
 } from "./status/finding.ts";
-export type { DiskFacts, DiskUse, HostFacts, NicFacts } from "./status/host-facts.ts";
-export {
-  AUTHKEY_CHANGED,
-  CLUSTER_FILE_CHANGED,
-  type ClientsWay,
-  type ComparedFact,
-  type Difference,
-  type HostInspection,
-  type Inspection,
-  type ResourceInspection,
-  type ShownFile,
+export type {
+  ClientsWay,
+  ComparedFact,
+  DeepFinding,
+  DeepQuestion,
+  Difference,
+  DiskFacts,
+  DiskUse,
+  HostFacts,
+  HostInspection,
+  Inspection,
+  NicFacts,
+  ResourceInspection,
+  ShownFile,
 } from "./status/inspection.ts";
 export { isReleasedWord } from "./status/released-words.ts";
 export { renderBytes } from "./status/render-bytes.ts";
@@ -295,6 +295,7 @@ export type {
   WatchdogsStatus,
   WitnessStatus,
 } from "./status/status.ts";
+export { type Coverage, HOST_CRASH, WITHOUT_END_MS } from "./status/status.ts";
 export {
   type Action,
   type ActionTask,

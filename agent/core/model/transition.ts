@@ -32,6 +32,8 @@ export interface OperationRequest {
   readonly followsStop?: boolean;
   /** True for a stop of a server that has failed while its clients waited. */
   readonly followsHang?: boolean;
+  /** True for the check before a restart: the copy that still runs has the ports. */
+  readonly holdsPorts?: boolean;
   /**
    * True for the first probe of a resource that the cluster manages: an address that somebody added
    * here while another host has it is removed.
@@ -140,6 +142,8 @@ export interface Decision {
   readonly isHeld?: true;
   /** One sentence for people. */
   readonly reason: string;
+  /** The causes in that sentence, without what happens. Decisions from the API do not have them. */
+  readonly why?: readonly string[];
 }
 
 /** State of one primitive, as the scheduler read it from the histories. */

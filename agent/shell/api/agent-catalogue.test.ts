@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import type { AddressTable, ReadinessFinding } from "../../../resource-agents/contract.ts";
+import type { AddressTable, Obstacle } from "../../../resource-agents/contract.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { openResourceAgentCatalogue } from "./agent-catalogue.ts";
 
@@ -57,7 +57,7 @@ suite("resource agents of this node", () => {
   });
 
   test("obstacles are what blocks a start, without secrets; none if the agent breaks", async () => {
-    const ask = (checkReadiness: () => Promise<readonly ReadinessFinding[]>) => {
+    const ask = (checkReadiness: () => Promise<readonly Obstacle[]>) => {
       const agent = { ...HEARTBEAT_DUMMY_AGENT, checkReadiness };
       return open().findObstacles(agent, { resource: "x", parameters: { password: "sesame" } });
     };

@@ -1,7 +1,7 @@
 import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../../base/index.ts";
 import type {
   AddressTable,
-  ReadinessFinding,
+  Obstacle,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
@@ -109,7 +109,7 @@ async function checkReadiness(
   agent: ResourceAgent,
   call: ValidateCall,
   parts: CatalogueParts,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   try {
     return (await agent.checkReadiness?.(contextOf(call, parts))) ?? [];
   } catch {

@@ -320,8 +320,10 @@ async function describeResourceAgent(
   const agent = await agents.find(name);
   if (typeof agent === "string") {
     const path = `agent "${asked}"`;
-    const expected = agent.replace(/^agent "[^"]*": /, "");
-    return { kind: "refused", problems: [{ code: "unknown-agent", path, found: "", expected }] };
+    return {
+      kind: "refused",
+      problems: [{ code: "unknown-agent", path, found: "", expected: agent }],
+    };
   }
   const { metadata } = agent;
   const parameters = metadata.parameters.map((parameter) => ({

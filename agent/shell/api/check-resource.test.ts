@@ -195,7 +195,7 @@ test("an unknown fence agent leads to the list of these", async () => {
   const agent = { standard: "stonith", provider: null, type: "fence_web" } as const;
   const places = { defaultOperations: [], group: null, before: null, after: null };
   const wish = { kind: "createResource", id: "new", ...BODY, ...places, agent } as const;
-  const unknown = async () => 'agent "stonith:fence_web": not found';
+  const unknown = async () => "not found";
   const checked = await checkResourceChanges([wish], {
     agents: {
       list: async () => [],

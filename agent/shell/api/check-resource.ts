@@ -264,7 +264,7 @@ async function unknownResourceAgent(
   const known = `known: ${ofSameKind.slice(0, CATALOGUE_SHOWN_MAX).join(", ")}`;
   const all = isDevice ? "'lbctl stonith list' shows those of this host" : known;
   const hint = near === null ? all : `did you mean ${near}?`;
-  const expected = `${reason.replace(/^agent "[^"]*": /, "")}; ${hint}`;
+  const expected = `${reason}; ${hint}`;
   return {
     code: "unknown-agent",
     path: `resource "${change.id}"`,

@@ -3,11 +3,11 @@
  * clones that an agent cannot run, monitors that cannot work, moves to a node that is not ready.
  */
 
-import { isPortTaken } from "../../../resource-agents/host-checks/index.ts";
 import {
   type Change,
   type ClonedResource,
   isForResourceAgents,
+  isReleasedWord,
   MONITOR_CHANGES,
   type MonitorTrial,
   mayClone,
@@ -69,11 +69,15 @@ export async function checkArrivals(
   if (asked.length === 0) return [];
   const problems: Problem[] = [];
   const answers = asked.map(async ({ node, order, isRestarted = false }) => {
-    const reply = await handle({ kind: "tryMonitor", node, order });
+    const reply = await handle({
+      kind: "tryMonitor",
+      node,
+      order: { ...order, holdsPorts: isRestarted },
+    });
     // A node of an older release does not check, and counts as ready.
     const [problem] = reply.kind === "done" ? reply.notes : [];
-    // A copy that will be restarted still holds its own ports.
-    if (problem === undefined || (isRestarted && isPortTaken(problem))) return;
+    // An older release does not know `holdsPorts`.
+    if (problem === undefined || (isRestarted && isReleasedWord("port-taken", problem))) return;
     const path = `resource "${order.resource}"`;
     const expected = `${problem} (--yes moves it anyway)`;
     problems.push({ code: "target-not-ready", path, found: `cannot start on ${node}`, expected });

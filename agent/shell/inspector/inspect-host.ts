@@ -20,7 +20,7 @@ export interface HostPlan {
   /** The folder of the agent's own log. */
   readonly logFolder: string;
   /** Says what is wrong with the files that the agent starts from. */
-  readonly checkFiles?: () => Pick<HostInspection, "clusterFiles" | "cibFile">;
+  readonly checkFiles?: () => Pick<HostInspection, "clusterFiles" | "filesAmiss" | "cibFile">;
   readonly nodes: readonly NodeName[];
   /** The addresses of this node that tokens are sent from. */
   readonly ownAddresses: readonly string[];

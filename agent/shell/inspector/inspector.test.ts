@@ -10,7 +10,7 @@ import { OCF_STATUS } from "../../../base/index.ts";
 import {
   type ComparedItem,
   failed,
-  type ReadinessFinding,
+  type Obstacle,
   type ResourceAgent,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
@@ -94,7 +94,7 @@ async function twoLooks(
   return looks;
 }
 
-const BLOCKER: ReadinessFinding = { severity: "blocks", problem: "no key", remedy: "make one" };
+const BLOCKER: Obstacle = { severity: "blocks", problem: "no key", remedy: "make one" };
 
 suite("inspection of what resources need", function () {
   this.timeout(600_000);

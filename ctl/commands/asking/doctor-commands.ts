@@ -84,8 +84,8 @@ async function examine(session: Session, options: Options): Promise<void> {
   let own = await examineHost(plan);
   const beside = await examinePair(session, { own, request, port, typed, cluster, isAgentHere });
   if (isGiven(options, "fix")) {
-    const how = { terminal: session.terminal, isAgreed: isGiven(options, "yes") };
-    if (await fixFindings(own.findings, how)) own = await examineHost(plan);
+    const isAgreed = isGiven(options, "yes");
+    if (await fixFindings(own.findings, session.terminal, isAgreed)) own = await examineHost(plan);
   }
   const { addUp, renderExamination } = await import("../../doctor/render-doctor.ts");
   const facts = addUp(own.report, beside);

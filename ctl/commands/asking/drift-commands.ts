@@ -4,7 +4,7 @@ import type { ClusterStatus, ShownFile } from "../../../agent/core/model/index.t
 import { visibleLine, withoutAssignedSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError } from "../../ctl-error.ts";
-import { type Comparisons, renderDriftReport } from "../../render/status/render-drift.ts";
+import { type Comparisons, renderDriftReport } from "../../render/status/render-readiness.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { addCommand, FORMAT, isGiven, isJson, type Options, show } from "../command-kit.ts";

@@ -7,6 +7,7 @@ import { findResource, unknownResource } from "../../../agent/core/configuration
 import {
   type Command as ClusterCommand,
   type ClusterStatus,
+  isReleasedWord,
   type ResourceId,
   type SchedulerInput,
   withoutNumber,
@@ -134,7 +135,9 @@ async function showPlan(
     const { renderPlan } = await import("../../render/transition/render-transition-plan.ts");
     session.terminal.out(renderPlan(effects));
     // Only warnings and removals: notes about additions belong to a change that was really made.
-    const shown = notes.filter((note) => /^(?:Warning:|Removing )/.test(note));
+    const shown = notes.filter(
+      (note) => isReleasedWord("warning-note", note) || isReleasedWord("removal-note", note),
+    );
     printNotes(
       session,
       shown.map((note) => note.replace(/^Removing /, "Would remove ")),

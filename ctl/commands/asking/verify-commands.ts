@@ -4,8 +4,9 @@ import { type ClusterStatus, renderFinding } from "../../../agent/core/model/ind
 import { visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
 import { optionalWord } from "../../parse/parse-values.ts";
+import { counted } from "../../render/listing.ts";
 import { pageOf } from "../../render/shown-line.ts";
-import { findingsOf } from "../../render/status/findings-of.ts";
+import { findingsOf } from "../../render/status/status-sections.ts";
 import type { Session } from "../../session.ts";
 import { type PlacedFinding, warningOf } from "../../what-if/verify/finding.ts";
 import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
@@ -83,7 +84,5 @@ function renderFindings(
     const word = finding.severity === "blocks" ? "Error" : "Warning";
     return `${word}: ${visibleLine(finding.text)}`;
   });
-  const count = (number: number, noun: string): string =>
-    `${number} ${noun}${number === 1 ? "" : "s"}`;
-  return [...lines, `${count(errors, "error")}, ${count(warnings, "warning")}`].join("\n");
+  return [...lines, `${counted(errors, "error")}, ${counted(warnings, "warning")}`].join("\n");
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { probeSocket } from "../../../proto/probe-socket.ts";
 import { findAgent, noAgent } from "../../agent-client/find-agent.ts";
-import { CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
+import { AgentEndedError, CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
 import { announceCommand } from "../../forecast/index.ts";
 import {
   hasSystemd,
@@ -282,8 +282,7 @@ async function askToStop(session: Session, isWholeCluster: boolean): Promise<voi
     printNotes(session, await session.withAgent((agent) => agent.runCommand(command)));
   } catch (error) {
     // An agent that ends while it is asked has done what it was asked for.
-    const hasEnded = error instanceof CtlError && error.message.includes("ended before");
-    if (!hasEnded) throw error;
+    if (!(error instanceof AgentEndedError)) throw error;
   }
 }
 

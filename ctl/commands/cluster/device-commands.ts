@@ -5,7 +5,7 @@ import type { WitnessConfig } from "../../../agent/core/model/index.ts";
 import { checkDevice, DEVICE_FIELDS } from "../../../agent/wire/index.ts";
 import { badUsage, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
-import { renderDevice, renderDeviceConfig } from "../../render/status/render-device.ts";
+import { renderDevice, renderDeviceConfig } from "../../render/status/render-quorum.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
 import { writeClusterFile } from "./edit-cluster-file.ts";

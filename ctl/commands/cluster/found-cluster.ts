@@ -19,8 +19,7 @@ import {
 import { resolveNodes } from "../../host/resolve-nodes.ts";
 import { makeClusterConfig, parseSetup, type SetupOptions } from "../../parse/parse-setup.ts";
 import { parseYesNo } from "../../parse/parse-values.ts";
-import { renderCoverage } from "../../render/status/render-coverage.ts";
-import { renderTiming } from "../../render/status/render-timing.ts";
+import { renderCoverage, renderTiming } from "../../render/status/render-coverage.ts";
 import type { Session } from "../../session.ts";
 import { isGiven, type Options, optionText } from "../command-kit.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";

@@ -15,7 +15,7 @@ import {
   refuseUnlessFolder,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
-import { resolveNodes } from "../../host/resolve-nodes.ts";
+import { NoAddressError, resolveNodes } from "../../host/resolve-nodes.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { parseNodeAddresses, parseNodeMap } from "../../parse/parse-node-words.ts";
 import { renderImportCounts, renderImportLines } from "../../render/configuration/render-import.ts";
@@ -138,10 +138,9 @@ async function resolveAll(nodes: readonly Addressed[]): Promise<{
   const problems: Problem[] = [];
   for (const node of nodes) {
     const resolved = await orError(resolveNodes([node], `give --addr ${node.name}=ADDRESS`));
-    if (resolved instanceof CtlError) {
-      const [path = "", ...rest] = resolved.message.split(": ");
-      problems.push({ code: "no-address", path, found: "", expected: rest.join(": ") });
-    } else found.push({ ...node, addresses: resolved[0]?.addresses ?? [] });
+    if (resolved instanceof NoAddressError) problems.push(resolved.problem);
+    else if (resolved instanceof CtlError) throw resolved;
+    else found.push({ ...node, addresses: resolved[0]?.addresses ?? [] });
   }
   return { nodes: found, problems };
 }

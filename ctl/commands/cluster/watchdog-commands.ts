@@ -5,7 +5,7 @@ import type { WatchdogConfig } from "../../../agent/core/model/index.ts";
 import { checkWatchdog } from "../../../agent/wire/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
-import { renderWatchdogs } from "../../render/status/render-watchdogs.ts";
+import { renderWatchdogs } from "../../render/status/render-fencing.ts";
 import type { Session } from "../../session.ts";
 import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
 import { writeClusterFile } from "./edit-cluster-file.ts";

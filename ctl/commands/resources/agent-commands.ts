@@ -178,8 +178,7 @@ async function unknownResourceAgent(
   const names = await agents.names(isFenceAgent ? { standard: "stonith" } : {});
   const near = names.includes(name) ? null : nearestResourceAgent(name, names);
   const hint = near === null ? "" : `; did you mean ${near}?`;
-  const why = oneLine(reason.replace(/^agent "[^"]*":? /, ""));
-  return refused(`agent '${name}': ${why}${hint}`);
+  return refused(`agent '${name}': ${oneLine(reason)}${hint}`);
 }
 
 async function describeEach(

@@ -1,4 +1,5 @@
 /** `lbctl constraint …`: where and in which order resources run. */
+
 import type { Command } from "commander";
 import { resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import type { Change, Constraint } from "../../../agent/core/model/index.ts";
@@ -12,6 +13,7 @@ import {
 import { parseColocationSets, parseOrderSets } from "../../parse/parse-constraint-set.ts";
 import { someWords } from "../../parse/parse-values.ts";
 import {
+  listReferences,
   renderColocations,
   renderConstraints,
   renderLocations,
@@ -255,13 +257,7 @@ function showReferences(
   return session.withAgent(async (agent) => {
     const cib = await agent.getCib();
     show(session, options, {
-      facts: words.map((resource) => ({
-        resource,
-        constraints: renderReferences(cib, resource)
-          .slice(1)
-          .map((line) => line.trim())
-          .filter((line) => line !== "No Matches"),
-      })),
+      facts: words.map((resource) => ({ resource, constraints: listReferences(cib, resource) })),
       render: () => words.flatMap((word) => renderReferences(inLines(cib), word)).join("\n"),
     });
   });

@@ -82,7 +82,7 @@ async function debug(
   const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
   const name = renderResourceAgentName(order.agent);
   const agent = await knownResourceAgents().find(name);
-  if (typeof agent === "string") throw failed(agent);
+  if (typeof agent === "string") throw failed(`agent "${name}": ${agent}`);
   const host = { node: facts.status.localNode, runFolder: session.paths.run };
   const result = await runOperation({ agent, operation, order, isFull, ...host });
   const asked = { operation, id: order.resource, name, timeoutMs: order.timeoutMs, isFull };

@@ -1,4 +1,5 @@
 /** `lbctl resource move`, `ban`, `clear`: placing a resource by hand. */
+
 import type { Command } from "commander";
 import { editCib } from "../../../agent/core/configuration/index.ts";
 import type {
@@ -9,6 +10,7 @@ import type {
   Decision,
   LocationRule,
 } from "../../../agent/core/model/index.ts";
+import { isReleasedWord } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refused, refusedBy } from "../../ctl-error.ts";
 import { nodesOf, resourcesOf } from "../../named-resources.ts";
@@ -210,7 +212,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
     const { notes } = await agent.apply(wanted, { isForced: isGiven(options, "force") });
     printNotes(
       session,
-      notes.filter((note) => note.startsWith("Removing ")),
+      notes.filter((note) => isReleasedWord("removal-note", note)),
     );
     terminal.out(`Location constraint to move resource '${id}' has been created`);
     terminal.out(WAITING);

@@ -6,7 +6,7 @@ import { CtlError } from "../../ctl-error.ts";
 import { renderMonLine } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { treeText } from "../exported-cib.ts";
+import { treeText } from "../cibadmin.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
@@ -17,8 +17,7 @@ import {
   statusOf,
   type Tool,
 } from "../tool.ts";
-import { eventProgram } from "./event-program.ts";
-import { followChanges } from "./follow-changes.ts";
+import { eventProgram, followChanges } from "./event-program.ts";
 import { chooseView, formatOf, type MonView } from "./mon-view.ts";
 import { isInBackground, startInBackground } from "./run-in-background.ts";
 
@@ -44,7 +43,6 @@ const LIVE_OPTIONS: readonly string[] = [
 /** Interval at which a browser reloads a page that is kept up to date. */
 const REFRESH_MS = 5000;
 
-/** `crm_mon`: the status of the cluster. */
 export const CRM_MON: Tool = {
   name: "crm_mon",
   summary: "shows the status of the cluster",
@@ -219,7 +217,6 @@ function outputFile(given: Given): string {
   return given.text("as-html") ?? given.text("output-to") ?? STANDARD_OUTPUT;
 }
 
-/** Writes to the file that was asked for, or prints. */
 function write({ terminal }: Session, given: Given, text: string): void {
   const file = outputFile(given);
   if (file === STANDARD_OUTPUT) terminal.data(text);

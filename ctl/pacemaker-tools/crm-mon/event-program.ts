@@ -1,15 +1,17 @@
 /** `crm_mon -E`: a program that is called for each operation, and for each fencing if asked for. */
+
 import { spawn } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { orderEvents, readFacts } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent, NameValues } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { readEvents } from "../../agent-client/read-history.ts";
+import { CtlError } from "../../ctl-error.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { badUsage, type Given } from "../tool.ts";
-import type { Follower } from "./follow-changes.ts";
 import { startedAtMs } from "./run-in-background.ts";
 
 /** The next event waits until the program has ended; one that hangs is killed. */
@@ -94,4 +96,54 @@ function callProgram(
     child.once("error", () => done());
     child.once("exit", () => done());
   });
+}
+
+/** Time between two attempts to reach an agent that is gone. */
+const RETRY_MS = 1_000;
+
+export interface Follower {
+  /** Called at first, and after each change; never twice at once. */
+  take(agent: AgentClient): Promise<void>;
+  /** Called when the agent has ended. */
+  lose?(): Promise<void>;
+}
+
+/** Follows the cluster until `signal` is aborted, and waits for an agent that is gone. */
+export async function followChanges(
+  session: Session,
+  follower: Follower,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      await session.withAgent((agent) => followAgent(agent, follower, signal));
+    } catch (error) {
+      if (!(error instanceof CtlError)) throw error;
+    }
+    if (!signal.aborted) await follower.lose?.();
+    await sleep(RETRY_MS, undefined, { signal }).catch(() => {});
+  }
+}
+
+async function followAgent(
+  agent: AgentClient,
+  follower: Follower,
+  signal: AbortSignal,
+): Promise<void> {
+  let isWaiting = false;
+  let last = Promise.resolve();
+  await agent.watchStatus(() => {
+    if (isWaiting) return;
+    isWaiting = true;
+    last = last.then(async () => {
+      isWaiting = false;
+      try {
+        await follower.take(agent);
+      } catch (error) {
+        // The watch notices an agent that has ended.
+        if (!(error instanceof CtlError)) throw error;
+      }
+    });
+  }, signal);
+  await last;
 }

@@ -2,34 +2,23 @@
 import { readBoolean, readText } from "../../../agent/core/configuration/index.ts";
 import type { FencingRecord, ResourceStatus } from "../../../agent/core/model/index.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
+import { titled } from "../../render/listing.ts";
 import { isActive, renderResourceList } from "../../render/render-resources.ts";
 import { renderFencing } from "../../render/status/render-fencing.ts";
-import { renderMon } from "../../render/status/render-mon.ts";
-import { clusterSummary, joinSections, nodeList } from "../../render/status/status-sections.ts";
-import { listBans } from "./list-bans.ts";
-import type { MonView, Section } from "./mon-view.ts";
+import { chosenParts } from "../../render/status/render-mon.ts";
+import { amissSection } from "../../render/status/render-readiness.ts";
+import {
+  failedActions,
+  joinSections,
+  nodeList,
+  pendingActions,
+  summaryParts,
+} from "../../render/status/status-sections.ts";
+import { listBans, type MonView, type Section } from "./mon-view.ts";
 
-/** Sections of the summary by their lines; any other line belongs to `maint-mode`. */
-const SUMMARY_LINES: readonly (readonly [RegExp, Section])[] = [
-  [/^ {2}\* Stack:/, "stack"],
-  [/^ {2}\* Current DC:/, "dc"],
-  [/^ {2}\* Last /, "times"],
-  [/ configured/, "counts"],
-];
-
-/** Sections of the page by their titles. */
-const TITLES: readonly (readonly [RegExp, Section])[] = [
-  [/^Node List:/, "nodes"],
-  [/Resources:/, "resources"],
-  [/^Node Attributes:/, "attributes"],
-  [/^Operations:/, "operations"],
-  [/^Migration Summary:/, "failcounts"],
-];
-
-/** The page as text. */
 export function renderMonText(view: MonView): string {
   const { status, cib, sections, given } = view;
-  const page = renderMon(status, {
+  const parts = chosenParts(status, {
     withInactive: given.has("inactive"),
     withOperations: sections.has("operations"),
     withFailcounts: sections.has("failcounts"),
@@ -38,36 +27,43 @@ export function renderMonText(view: MonView): string {
     withTiming: given.has("timing-details"),
     thresholds: thresholdsOf(cib),
   });
-  const parts = page
-    .split("\n\n")
-    .filter((part) => !/^(Cluster Summary:| {2}The cluster will| *\*\*\*)/.test(part))
-    .filter((part) => sections.has(titleSection(part)))
-    .map((part) => replacePart(view, titleSection(part)) ?? [part]);
-  return joinSections([summary(view), ...parts, fencings(view), bans(view)]);
-}
-
-function sectionOf(table: readonly (readonly [RegExp, Section])[], text: string): Section | null {
-  return table.find(([pattern]) => pattern.test(text))?.[1] ?? null;
-}
-
-/** A part with any other title reports a problem, and belongs to the failures. */
-function titleSection(part: string): Section {
-  return sectionOf(TITLES, part.split("\n", 1)[0] ?? "") ?? "failures";
+  const shown = (section: Section, lines: readonly string[]): readonly string[] =>
+    sections.has(section) ? (replacePart(view, section) ?? lines) : [];
+  const chosen = ["nodes", "resources", "attributes", "operations", "failcounts"] as const;
+  const troubles = [pendingActions(status), failedActions(status, false), amissSection(status)];
+  return joinSections([
+    summary(view),
+    shown("failures", titled("WARNINGS:", status.warnings)),
+    ...chosen.map((section) => shown(section, parts[section])),
+    ...troubles.map((lines) => shown("failures", lines)),
+    fencings(view),
+    bans(view),
+  ]);
 }
 
 function summary({ whole, cib, sections, given }: MonView): readonly string[] {
-  const [title = "", ...lines] = clusterSummary(whole, given.has("show-detail"));
-  const shown = lines.filter((line) =>
-    sections.has(sectionOf(SUMMARY_LINES, line) ?? "maint-mode"),
+  const { stack, dc, updated, changed, counts, maintenance } = summaryParts(
+    whole,
+    given.has("show-detail"),
   );
-  const properties = cib.properties;
+  const { properties } = cib;
   const options = [
     `  * Fencing of failed nodes ${whole.isStonithEnabled ? "enabled" : "disabled"}`,
     `  * Cluster is ${readBoolean(properties, "symmetric-cluster", true) ? "" : "a"}symmetric`,
     `  * No quorum policy: ${readText(properties, "no-quorum-policy") ?? "stop"}`,
   ];
-  const all = [...shown, ...(sections.has("options") ? options : [])];
-  return all.length === 0 ? [] : [title, ...all];
+  const parts: readonly (readonly [Section, readonly string[]])[] = [
+    ["stack", stack],
+    ["dc", dc],
+    ["times", [...updated, ...changed]],
+    ["counts", counts],
+    ["maint-mode", maintenance],
+    ["options", options],
+  ];
+  return titled(
+    "Cluster Summary:",
+    parts.flatMap(([section, lines]) => (sections.has(section) ? lines : [])),
+  );
 }
 
 /** The part in the form that `-R` or `-b` asks for; null: as it is. */

@@ -2,7 +2,6 @@
 import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
 import { badUsage, type Given } from "../tool.ts";
 
-/** Parts of the summary. */
 const SUMMARY = ["stack", "dc", "times", "counts", "options", "maint-mode"] as const;
 const FENCINGS = ["fencing-failed", "fencing-pending", "fencing-succeeded"] as const;
 
@@ -20,7 +19,6 @@ const SECTIONS = [
   "bans",
 ] as const;
 
-/** One part of a page. */
 export type Section = (typeof SECTIONS)[number];
 
 /** Parts that a text page shows by default; XML shows all. */
@@ -46,7 +44,6 @@ const AS_SECTIONS: Readonly<Record<string, readonly ["include" | "exclude", stri
   "hide-headers": ["exclude", "summary"],
 };
 
-/** Everything that a page is made from. */
 export interface MonView {
   /** The whole cluster, which the summary describes. */
   readonly whole: ClusterStatus;
@@ -130,4 +127,22 @@ function filterStatus(status: ClusterStatus, given: Given): ClusterStatus {
     failures: status.failures.filter(isShown),
     failcounts: status.failcounts.filter(isShown),
   };
+}
+
+export interface Ban {
+  readonly id: string;
+  readonly resource: string;
+  readonly node: string;
+  readonly score: number;
+  readonly isForPromoted: boolean;
+}
+
+/** The bans from named nodes whose ids begin with `prefix`. */
+export function listBans(cib: Cib, prefix: string): readonly Ban[] {
+  return cib.constraints.flatMap((constraint) => {
+    if (constraint.kind !== "location" || constraint.score >= 0) return [];
+    const { id, resource, node, score, role } = constraint;
+    if (!id.startsWith(prefix)) return [];
+    return [{ id, resource, node, score, isForPromoted: role === "Promoted" }];
+  });
 }

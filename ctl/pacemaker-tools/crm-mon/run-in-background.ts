@@ -7,7 +7,6 @@ import { STATUS } from "../tool.ts";
 /** Environment variable of the background process: its start time in wall-clock milliseconds. */
 const MARK = "LBCTL_IN_BACKGROUND";
 
-/** True in the process that `startInBackground` has started. */
 export function isInBackground(): boolean {
   return process.env[MARK] !== undefined;
 }

@@ -38,7 +38,7 @@ export function renderLocations(
     (each) => each.kind === "location" || each.kind === "locationRules",
   );
   const byTitle = groupBy(locations, (location) => titleOf(location, withIds));
-  const titles = [...byTitle].sort(([a], [b]) => (rankOf(a) < rankOf(b) ? -1 : 1));
+  const titles = [...byTitle].sort((a, b) => (rankOf(...a) < rankOf(...b) ? -1 : 1));
   return [
     "Location Constraints:",
     ...titles.flatMap(([title, own]) => indent(renderLocated(title, own, withIds))),
@@ -61,8 +61,8 @@ function titleOf(location: Location, withIds: boolean): string {
 }
 
 // As in pcs, patterns come before resources.
-function rankOf(title: string): string {
-  return `${title.startsWith("Resource: ") ? 1 : 0}${title}`;
+function rankOf(title: string, [first]: readonly Location[]): string {
+  return `${first?.kind === "location" || first?.target.kind === "resource" ? 1 : 0}${title}`;
 }
 
 function renderLocated(
@@ -220,8 +220,12 @@ function renderSet(set: ResourceSet, withIds: boolean): string {
 
 /** The constraints that name a resource, as `pcs constraint ref` prints them. */
 export function renderReferences(cib: Cib, resource: string): readonly string[] {
-  const ids = cib.constraints
-    .filter((each) => resourcesNamedIn(each).includes(resource))
-    .map(({ id }) => id);
-  return [`Resource: ${resource}`, ...(ids.length === 0 ? ["  No Matches"] : indent(ids.sort()))];
+  const ids = listReferences(cib, resource);
+  return [`Resource: ${resource}`, ...indent(ids.length === 0 ? ["No Matches"] : ids)];
+}
+
+/** Ids of the constraints that name a resource, sorted. */
+export function listReferences({ constraints }: Cib, resource: string): readonly string[] {
+  const own = constraints.filter((each) => resourcesNamedIn(each).includes(resource));
+  return own.map(({ id }) => id).sort();
 }

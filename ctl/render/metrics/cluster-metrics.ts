@@ -6,8 +6,7 @@ import {
   type HeartbeatCounters,
   type ReadinessStatus,
 } from "../../../agent/core/model/index.ts";
-import { findingsOf } from "../status/findings-of.ts";
-import { startedAtMs } from "../status/started-at.ts";
+import { findingsOf, startedAtMs } from "../status/status-sections.ts";
 import type { Metric, Sample } from "./render-metrics.ts";
 
 export interface ClusterFacts {

@@ -7,7 +7,7 @@ import { type ShownLine, type Tone, wrapLine } from "../shown-line.ts";
 import { chosenParts, type MonOptions } from "../status/render-mon.ts";
 import { listWarnings } from "../status/render-status.ts";
 import { renderVerdict } from "../status/render-verdict.ts";
-import { clusterSummary, failedActions, pendingActions } from "../status/status-sections.ts";
+import { failedActions, pendingActions, summaryParts } from "../status/status-sections.ts";
 import type { View } from "./press-key.ts";
 
 export interface MonFacts {
@@ -104,11 +104,12 @@ function sectionsOf(
   view: Pick<View, "isFull" | "filter">,
 ): readonly Section[] {
   const all = { withInactive: true, withOperations: true, withAttributes: true };
+  // "Last updated" changes all the time; the footer says when anything else last changed.
+  const { updated: _, ...summary } = summaryParts(status, false);
   const parts = [
     pendingActions(status),
-    ...chosenParts(status, view.isFull ? { ...options, ...all } : options),
-    // "Last updated" changes all the time; the footer says when anything else last changed.
-    view.isFull ? clusterSummary(status, false).filter((line) => !/Last updated/.test(line)) : [],
+    ...Object.values(chosenParts(status, view.isFull ? { ...options, ...all } : options)),
+    view.isFull ? ["Cluster Summary:", ...Object.values(summary).flat()] : [],
   ];
   const matches = matching(view);
   const chosen = parts

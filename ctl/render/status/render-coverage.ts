@@ -1,5 +1,9 @@
-/** A table of the kinds of failure, and how the current settings cope with each. */
-import { type Coverage, WITHOUT_END_MS } from "../../../agent/core/model/index.ts";
+/** The kinds of failure, how the current settings cope with each, and the timing behind that. */
+import {
+  type Coverage,
+  TOKENS_PER_TIMEOUT,
+  WITHOUT_END_MS,
+} from "../../../agent/core/model/index.ts";
 
 /** One line for each failure: whether it is covered, by what, and the worst case. */
 export function renderCoverage(coverage: readonly Coverage[]): readonly string[] {
@@ -25,4 +29,13 @@ function renderOutage({ outageMs, waitsForDevice, isCovered }: Coverage): string
   }
   if (outageMs === 0 && !waitsForDevice) return "";
   return `outage at most ${outageMs} ms${waitsForDevice ? " and the time of the device" : ""}`;
+}
+
+/** One sentence for a token timeout in milliseconds. */
+export function renderTiming(tokenTimeoutMs: number): string {
+  const { calm, restless } = TOKENS_PER_TIMEOUT;
+  return (
+    `a token every ${tokenTimeoutMs / calm} ms, ${tokenTimeoutMs / restless} ms while ` +
+    `something is wrong; a node is lost after ${tokenTimeoutMs} ms without one`
+  );
 }

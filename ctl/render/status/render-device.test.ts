@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { WitnessStatus } from "../../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { renderDevice } from "./render-device.ts";
-import { renderQuorum } from "./render-quorum.ts";
+import { renderDevice, renderQuorum } from "./render-quorum.ts";
 
 const DEVICE: WitnessStatus = {
   model: "etcd",

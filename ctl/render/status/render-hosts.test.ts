@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { HostFacts } from "../../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { hostsSection } from "./render-hosts.ts";
+import { hostsSection } from "./render-status.ts";
 
 const GIB = 1024 ** 3;
 const HOST: HostFacts = {

@@ -3,11 +3,11 @@
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { counted, joinSections, titled } from "../listing.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
-import { findingsOf } from "./findings-of.ts";
 import { amissSection } from "./render-readiness.ts";
 import {
   clusterSummary,
   failedActions,
+  findingsOf,
   migrationSummary,
   nodeAttributes,
   nodeList,
@@ -35,12 +35,11 @@ export interface MonOptions {
   readonly thresholds: Thresholds;
 }
 
-/** The monitor's page. */
 export function renderMon(status: ClusterStatus, options: MonOptions): string {
   return joinSections([
     titled("WARNINGS:", status.warnings),
     clusterSummary(status, false),
-    ...chosenParts(status, options),
+    ...Object.values(chosenParts(status, options)),
     pendingActions(status),
     failedActions(status, false),
     amissSection(status),
@@ -48,23 +47,18 @@ export function renderMon(status: ClusterStatus, options: MonOptions): string {
 }
 
 /** The nodes, the resources, and the parts that the options add. */
-export function chosenParts(
-  status: ClusterStatus,
-  options: MonOptions,
-): readonly (readonly string[])[] {
-  const { withTiming, thresholds } = options;
-  return [
-    ...(options.isByNode
-      ? byNode(status, options)
-      : [nodeList(status, false), resourceSection(status, options.withInactive)]),
-    options.withAttributes ? nodeAttributes(status, false) : [],
-    options.withOperations || withTiming
-      ? operationHistory(status, { withTiming, thresholds })
-      : [],
-    options.withFailcounts && !options.withOperations && !withTiming
-      ? migrationSummary(status, false)
-      : [],
-  ];
+export function chosenParts(status: ClusterStatus, options: MonOptions) {
+  const { withTiming, thresholds, isByNode, withInactive } = options;
+  const withHistory = options.withOperations || withTiming;
+  return {
+    nodes: isByNode ? byNode(status) : nodeList(status, false),
+    resources: isByNode
+      ? inactiveSection(status, withInactive)
+      : resourceSection(status, withInactive),
+    attributes: options.withAttributes ? nodeAttributes(status, false) : [],
+    operations: withHistory ? operationHistory(status, { withTiming, thresholds }) : [],
+    failcounts: options.withFailcounts && !withHistory ? migrationSummary(status, false) : [],
+  };
 }
 
 /**
@@ -82,10 +76,7 @@ export function renderMonLine(status: ClusterStatus): { line: string; isOk: bool
   return { line: `CLUSTER OK: ${counts}`, isOk: true };
 }
 
-function byNode(
-  status: ClusterStatus,
-  { withInactive }: MonOptions,
-): readonly (readonly string[])[] {
+function byNode(status: ClusterStatus): readonly string[] {
   const nodes = status.nodes.flatMap((node) => [
     `  * Node ${node.name}: ${nodeState(status, node)}:`,
     "    * Resources:",
@@ -96,10 +87,14 @@ function byNode(
           `      * ${renderResource(status, resource, { onNode: node.name, withNode: false })}`,
       ),
   ]);
+  return ["Node List:", ...nodes];
+}
+
+function inactiveSection(status: ClusterStatus, isShown: boolean): readonly string[] {
   const inactive = status.resources.filter((resource) => !isActive(resource));
   const lines =
     inactive.length === 0
       ? ["  * No inactive resources"]
       : renderResourceList(status, inactive, "  ");
-  return [["Node List:", ...nodes], withInactive ? ["Inactive Resources:", ...lines] : []];
+  return isShown ? ["Inactive Resources:", ...lines] : [];
 }

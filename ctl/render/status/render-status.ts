@@ -1,22 +1,24 @@
 /** `lbctl status`: the verdict, `pcs status`, and what is wrong; and the parts of `pcs status`. */
 
+import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
+  type DiskFacts,
   type FindingStake,
-  renderFinding,
+  type HostFacts,
+  type NicFacts,
+  renderBytes,
 } from "../../../agent/core/model/index.ts";
-import { bullet, joinSections, titled } from "../listing.ts";
+import { bullet, counted, joinSections, titled } from "../listing.ts";
 import { renderResourceList } from "../render-resources.ts";
 import type { ShownLine, Tone } from "../shown-line.ts";
-import { findingsOf } from "./findings-of.ts";
-import { renderCoverage } from "./render-coverage.ts";
-import { hostsSection } from "./render-hosts.ts";
+import { renderCoverage, renderTiming } from "./render-coverage.ts";
 import { readinessSection } from "./render-readiness.ts";
-import { renderTiming } from "./render-timing.ts";
 import { renderVerdict } from "./render-verdict.ts";
 import {
   clusterSummary,
   failedActions,
+  findingsOf,
   migrationSummary,
   nodeAttributes,
   nodeList,
@@ -66,7 +68,6 @@ export function renderStatus(
   ];
 }
 
-/** `pcs status resources`. */
 export function renderStatusResources(status: ClusterStatus): string {
   if (status.resources.length === 0) return "NO resources configured";
   return renderResourceList(status, status.resources, "  ").join("\n");
@@ -107,10 +108,8 @@ export function renderStatusNodes(status: ClusterStatus): string {
  */
 export function listWarnings(status: ClusterStatus): readonly ShownLine[] {
   const findings = findingsOf(status);
-  const rendered = findings.map(renderFinding);
-  const others = status.warnings.filter((text) => !rendered.some((one) => one.startsWith(text)));
   return [
-    ...others.map((text) => ({ text })),
+    ...listOtherWarnings(status, findings).map((text) => ({ text })),
     ...findings.map(({ text, affects, fix, lookAt }): ShownLine => {
       const tone = TONES[affects];
       const command = fix === "" ? (lookAt === "" ? "" : `look at: ${lookAt}`) : `to fix: ${fix}`;
@@ -162,4 +161,43 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
 
 function renderDaemon({ isActive, isEnabled }: DaemonState): string {
   return `${isActive ? "active" : "inactive"}/${isEnabled ? "enabled" : "disabled"}`;
+}
+
+const MBPS_OF_GBPS = 1000;
+
+/** Load and usage of the hosts, in two lines each. A host without these facts is left out. */
+export function hostsSection({ nodes }: ClusterStatus): readonly string[] {
+  // An agent of an older release sends no `host`.
+  const lines = nodes.flatMap(({ name, host = null }) =>
+    host === null ? [] : renderHost(name, host),
+  );
+  return titled("Hosts:", lines);
+}
+
+function renderHost(name: string, host: HostFacts): readonly string[] {
+  const { memory, loadHundredths, processorCount, disks, nics } = host;
+  const facts = [
+    `memory ${renderUsed(memory.totalBytes, memory.availableBytes)}`,
+    `load ${(loadHundredths / 100).toFixed(2)} on ${counted(processorCount, "processor")}`,
+  ];
+  const things = [...disks.map(renderDisk), ...nics.map(renderNic)];
+  const second = things.length === 0 ? [] : [`    ${things.join(", ")}`];
+  return [`  * ${name}: ${facts.join(", ")}`, ...second];
+}
+
+function renderDisk({ folder, totalBytes, freeBytes }: DiskFacts): string {
+  return `disk ${folder} ${renderUsed(totalBytes, freeBytes)}`;
+}
+
+function renderNic({ name, isUp, speedMbps }: NicFacts): string {
+  if (!isUp) return `${name} DOWN`;
+  if (speedMbps === 0) return `${name} up`;
+  const isFast = speedMbps >= MBPS_OF_GBPS;
+  const speed = isFast ? `${speedMbps / MBPS_OF_GBPS} Gbit/s` : `${speedMbps} Mbit/s`;
+  return `${name} up (${speed})`;
+}
+
+function renderUsed(totalBytes: number, leftBytes: number): string {
+  const part = totalBytes === 0 ? 0 : 1 - leftBytes / totalBytes;
+  return `${Math.round(part * 100)}% of ${renderBytes(totalBytes)} used`;
 }

@@ -115,7 +115,15 @@ suite("the verdict of lbctl status", () => {
     ],
     [
       "the resource's own reason",
-      { resources: [{ ...STOPPED, reason: "stays stopped: it has failed on p1 and p2" }] },
+      {
+        resources: [
+          {
+            ...STOPPED,
+            reason: "stays stopped: it has failed on p1 and p2",
+            why: "it has failed on p1 and p2",
+          },
+        ],
+      },
       "bad",
       "No node runs webserver: it has failed on p1 and p2",
     ],

@@ -15,9 +15,8 @@ import type {
 import { groupBy } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderTime } from "../history/render-timeline.ts";
-import type { ShownLine } from "../shown-line.ts";
-import { findingsOf } from "./findings-of.ts";
-import { startedAtMs } from "./started-at.ts";
+import type { ShownLine, Tone } from "../shown-line.ts";
+import { findingsOf, startedAtMs } from "./status-sections.ts";
 
 /** Most resources that are named; beyond that only their number is shown. */
 const NAMED_MAX = 3;
@@ -27,6 +26,12 @@ const CLOCK_ERROR_MS = 60_000;
 
 /** One sentence; what is wrong comes first. */
 export function renderVerdict(status: ClusterStatus): ShownLine {
+  const { state, past, tone } = judgeStatus(status);
+  return { text: `${state}${past}`, tone };
+}
+
+/** The verdict in parts. `past` tells of an interruption that is over, whose age changes. */
+export function judgeStatus(status: ClusterStatus) {
   const wanted = status.resources
     .filter(
       ({ isDisabled, isOrphan, agent }) =>
@@ -44,16 +49,14 @@ export function renderVerdict(status: ClusterStatus): ShownLine {
     ({ name, state }) => state === "UNCLEAN" && wanted.some(({ nodes }) => nodes.includes(name)),
   );
   const isBad = stakes.includes("service") || isUnclean;
-  const tone = isBad ? "bad" : isAmiss ? "warning" : "good";
+  const tone: Tone = isBad ? "bad" : isAmiss ? "warning" : "good";
   const parts = [
     ...describeStopped(status, wanted),
     ...describeRunning(status, wanted),
-    ...(wanted.length === 0 ? ["nothing is configured to run"] : describeStandby(status)),
-    ...(isBack ? [] : describeInterruption(status)),
+    ...(wanted.length === 0 ? ["Nothing is configured to run"] : describeStandby(status)),
   ];
-  const [first = "", ...rest] = parts;
-  const text = [first.replace(/^(no|nothing)\b/, (word) => capital(word)), ...rest].join("; ");
-  return { text, tone };
+  const last = (isBack ? [] : describeInterruption(status)).map((clause) => `; ${clause}`).join("");
+  return { state: parts.join("; ") + (isOpen ? last : ""), past: isOpen ? "" : last, tone };
 }
 
 /** A start may take a minute and then fail: until it completes, clients are not served. */
@@ -83,9 +86,9 @@ function describeStopped(
   if (cause?.code === "waits-for-peer") {
     return [`${status.localNode} does not run ${names}: ${cause.text}`];
   }
-  if (work !== undefined) return [`no node runs ${names} yet: ${work}`];
-  const reason = first.reason.replace(/^stays stopped: /, "");
-  return [`no node runs ${names}: ${cause?.text ?? (reason === "" ? "reason unknown" : reason)}`];
+  if (work !== undefined) return [`No node runs ${names} yet: ${work}`];
+  const reason = first.why || first.reason;
+  return [`No node runs ${names}: ${cause?.text ?? (reason || "reason unknown")}`];
 }
 
 /** Findings that explain better than a resource's own reason why it is stopped; the best first. */
@@ -194,11 +197,13 @@ function describeInterruption({ lastInterruption, nowWallMs }: ClusterStatus): r
 
 function renderCause({ cause }: Interruption): string {
   if (cause?.fields["command"] !== undefined) return `: ${deedOf(cause.fields)}`;
-  const words = cause === null ? null : wordsOf(cause);
-  if (cause === null || words === null) return "";
+  if (cause === null) return "";
+  const { silentForMs: _, ...fields } = cause.fields;
+  const words = wordsOf({ ...cause, fields });
+  if (words === null) return "";
   // These two events name their node themselves. All others are about the node that reports them.
   const where = ["ringChanged", "drillBegun"].includes(cause.code) ? "" : `on ${cause.node} `;
-  return `: ${where}${words.replace(/, last heard .*$/, "")}`;
+  return `: ${where}${words}`;
 }
 
 function renderAgo(ms: number): string {
@@ -212,8 +217,4 @@ function nameAll(some: readonly ResourceStatus[], all: readonly ResourceStatus[]
     return some.length === all.length ? `all ${all.length} resources` : `${some.length} resources`;
   }
   return listWords(some.map(({ id }) => id));
-}
-
-function capital(word: string): string {
-  return `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`;
 }

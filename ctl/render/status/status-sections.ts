@@ -1,13 +1,15 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
-
-import type {
-  ClusterStatus,
-  FailcountStatus,
-  FailureStatus,
-  NodeStatus,
-  OperationStatus,
+import { listFindings } from "../../../agent/core/inspection/index.ts";
+import {
+  type ClusterStatus,
+  type FailcountStatus,
+  type FailureStatus,
+  type Finding,
+  INFINITY_SCORE,
+  type NodeStatus,
+  type OperationStatus,
+  withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { INFINITY_SCORE } from "../../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
 import { bullet, counted, inParentheses, titled } from "../listing.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
@@ -20,21 +22,27 @@ const STATE_ATTRIBUTES = ["standby", "maintenance", "shutdown"];
 
 /** The DC, the time of the last change, and the number of nodes and resources. */
 export function clusterSummary(status: ClusterStatus, isFull: boolean): readonly string[] {
+  return ["Cluster Summary:", ...Object.values(summaryParts(status, isFull)).flat()];
+}
+
+/** The lines of the summary, by what they tell. */
+export function summaryParts(status: ClusterStatus, isFull: boolean) {
   const { nodes, resourceCount, disabledCount, blockedCount } = status;
   const counts = [
     ...(disabledCount > 0 ? [`${disabledCount} DISABLED`] : []),
     ...(blockedCount > 0 ? [`${blockedCount} BLOCKED from further action due to failure`] : []),
   ];
-  return [
-    "Cluster Summary:",
-    "  * Stack: lb-cluster",
-    `  * Current DC: ${renderDc(status, isFull)}`,
-    `  * Last updated: ${renderWallTime(status.nowWallMs)}`,
-    ...renderLastChange(status),
-    `  * ${counted(nodes.length, "node")} configured`,
-    `  * ${counted(resourceCount, "resource instance")} configured${inParentheses(counts)}`,
-    ...maintenanceNotice(status),
-  ];
+  return {
+    stack: ["  * Stack: lb-cluster"],
+    dc: [`  * Current DC: ${renderDc(status, isFull)}`],
+    updated: [`  * Last updated: ${renderWallTime(status.nowWallMs)}`],
+    changed: renderLastChange(status),
+    counts: [
+      `  * ${counted(nodes.length, "node")} configured`,
+      `  * ${counted(resourceCount, "resource instance")} configured${inParentheses(counts)}`,
+    ],
+    maintenance: maintenanceNotice(status),
+  };
 }
 
 function renderDc(status: ClusterStatus, isFull: boolean): string {
@@ -98,7 +106,6 @@ export function nodeState({ resources }: ClusterStatus, { name, state }: NodeSta
   return state === "standby" && isBusy ? "standby (with active resources)" : state;
 }
 
-/** All resources, or only the active ones. */
 export function resourceSection(status: ClusterStatus, withInactive: boolean): readonly string[] {
   const shown = withInactive ? status.resources : status.resources.filter(isActive);
   const title = withInactive ? "Full List of Resources:" : "Active Resources:";
@@ -106,7 +113,6 @@ export function resourceSection(status: ClusterStatus, withInactive: boolean): r
   return [title, ...(shown.length === 0 ? [none] : renderResourceList(status, shown, "  "))];
 }
 
-/** Attributes of nodes that have some. */
 export function nodeAttributes(status: ClusterStatus, isFull: boolean): readonly string[] {
   const lines = status.nodes.flatMap((node) => {
     const attributes = Object.entries(node.attributes)
@@ -144,7 +150,6 @@ function renderFailcount(failcount: FailcountStatus): string {
   return count === 0 ? threshold : `${threshold} fail-count=${renderCount(count)}${last}`;
 }
 
-/** A failcount as people write it. */
 export function renderCount(count: number): string {
   return count >= INFINITY_SCORE ? "INFINITY" : String(count);
 }
@@ -257,4 +262,28 @@ function isProbe({ operation, intervalMs }: OperationStatus): boolean {
 /** Actions under way. Empty when the cluster is stable. */
 export function pendingActions({ pending }: ClusterStatus): readonly string[] {
   return titled("Pending Actions:", pending.map(bullet));
+}
+
+/** Operations that make a resource active where it is. */
+const STARTS = ["start", "promote", "migrate_from"];
+
+/** Time of the last start of a resource on one of these nodes; 0: the history does not have it. */
+export function startedAtMs(
+  { operations }: Pick<ClusterStatus, "operations">,
+  id: string,
+  nodes: readonly string[],
+): number {
+  const starts = operations
+    .filter((one) => withoutNumber(one.resource) === withoutNumber(id))
+    .filter((one) => nodes.includes(one.node) && one.status === 0)
+    .filter((one) => STARTS.includes(one.operation));
+  return Math.max(0, ...starts.map(({ atWallMs }) => atWallMs));
+}
+
+/**
+ * The findings of a status. An agent of an older release, as during an upgrade, sends none: then
+ * they are derived from the rest of the status.
+ */
+export function findingsOf(status: ClusterStatus): readonly Finding[] {
+  return status.findings.length > 0 ? status.findings : listFindings(status);
 }

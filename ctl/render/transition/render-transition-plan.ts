@@ -14,7 +14,7 @@ export function renderPlan(plan: PlannedEffects): string {
       : ["Plan (nothing was changed):"],
     effects.map((effect) => `  * ${renderEffect(effect)}`),
     blocked.map((decision) => `  * ${renderDecision(decision)}`),
-    averted.map((effect) => `  * no longer ${renderEffect({ ...effect, usual: [], reason: "" })}`),
+    averted.map((effect) => `  * no longer ${renderEffect({ ...effect, usual: [], why: [] })}`),
     renderTotal(plan),
     titled("With or without the change:", anyway.map(renderEffect).map(bullet)),
   ];
@@ -30,10 +30,10 @@ function renderTotal({ effects, usualTotalMs, comesToRest }: PlannedEffects): re
 
 /** `stops web on ip1 (usually 0.3 s): ip1 is in standby`. */
 export function renderEffect(effect: Effect): string {
-  const { reason, resource } = effect;
+  const { why = [], resource } = effect;
   const times = renderTimes(effect);
   const suffix = times === "" ? "" : ` (${times})`;
-  const because = shortenReason(reason);
+  const because = why.join("; ");
   const words = `${renderWhat(effect)}${suffix}`;
   return because === "" || resource === null ? words : `${words}: ${because}`;
 }
@@ -72,12 +72,6 @@ function renderTimes({ usual }: Effect): string {
   if (usual.length === 1) return `usually ${renderSeconds(only.usualMs)}`;
   const parts = known.map(({ operation, usualMs }) => `${renderSeconds(usualMs)} to ${operation}`);
   return `usually ${parts.join(" and ")}`;
-}
-
-/** The end of `moves from ip1 to ip2: ip1 is in standby`, because the line has the rest already. */
-function shortenReason(reason: string): string {
-  const at = reason.indexOf(": ");
-  return at < 0 ? "" : reason.slice(at + 2);
 }
 
 /** `0.3 s`; tenths are enough for a usual time. */

@@ -1,11 +1,14 @@
 /** Conditions that keep the whole cluster from acting, and actions that are under way. */
 import { readBoolean } from "../../../agent/core/configuration/index.ts";
-import {
-  type ClusterStatus,
-  renderFinding,
-  type SchedulerInput,
-} from "../../../agent/core/model/index.ts";
+import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
+import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
 import type { Remedy } from "./explanation.ts";
+
+/** Resources have their own explanations, and the properties are reported from the input. */
+const TOLD_ELSEWHERE: readonly string[] = [
+  ...["stopped-resource", "stopped-device", "degraded-resource", "unmanaged-resource"],
+  ...["slow-server", "left-active", "switched-on"],
+];
 
 /** The state of the cluster, as far as it affects every resource. */
 export interface ExplainedCluster {
@@ -56,11 +59,9 @@ export function explainCluster(
     const effect = "starts alone, if you know that the other node is off";
     remedies.push({ command: "lbctl quorum unblock", effect });
   }
-  // Leaves out warnings about single resources, which have their own explanations, and about the
-  // properties that are reported above.
-  const isCovered = (warning: string): boolean =>
-    warning.startsWith("resource ") ||
-    status.findings.some((one) => one.code === "switched-on" && renderFinding(one) === warning);
-  const warnings = status.warnings.filter((warning) => !isCovered(warning));
+  const warnings = listOtherWarnings(
+    status,
+    status.findings.filter(({ code }) => TOLD_ELSEWHERE.includes(code)),
+  );
   return { matters: [...matters, ...warnings], underWay: status.pending, remedies };
 }

@@ -3,7 +3,6 @@
 import { findResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Decision,
-  explainOwnConstraints,
   type NodeName,
   type PlaceCause,
   type PlaceExplanation,
@@ -88,7 +87,7 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
     ...emptyExplanation(resource),
     kind: findResource(input.cib, withoutNumber(resource)) === null ? "orphan" : "primitive",
     activeOn,
-    summary: explainOwnConstraints(summarizeHeld(input, found) ?? summarize(found, decision)),
+    summary: summarizeHeld(input, found) ?? summarize(found, decision),
     heldBy: [...new Set(found.heldBy.map(({ text }) => text))],
     waitsFor: [...found.waitsFor, ...explainOrders(facts, resource)],
     places: found.places.map((place) => explainPlace(facts, found, { place, chosen })),
@@ -187,13 +186,9 @@ function summarize(
     : `${resource} ${here} and stays there${because}`;
 }
 
-/**
- * The decision's reason from its colon on: in `stays on ip1: …` the summary covers the first part.
- * A reason without a colon adds something only for a blocked decision.
- */
-function reasonOf({ reason, isBlocked }: Decision): string {
-  const at = reason.indexOf(": ");
-  if (at >= 0) return reason.slice(at);
+/** The summary says what happens. Without causes, the sentence adds something only if blocked. */
+function reasonOf({ reason, why = [], isBlocked }: Decision): string {
+  if (why.length > 0) return `: ${why.join("; ")}`;
   return isBlocked ? `: ${reason}` : "";
 }
 

@@ -34,9 +34,6 @@ export function findKeepers(input: SchedulerInput): Keepers {
   };
 }
 
-/** The clauses after the colon in a reason such as `stays stopped: maintenance-mode is on`. */
-function clausesOf({ reason, isHeld, isBlocked }: Decision): readonly string[] {
-  const at = reason.indexOf(": ");
-  const isKept = isHeld === true || isBlocked;
-  return isKept && at >= 0 ? reason.slice(at + 2).split("; ") : [];
+function clausesOf({ why = [], isHeld, isBlocked }: Decision): readonly string[] {
+  return isHeld === true || isBlocked ? why : [];
 }

@@ -1,14 +1,18 @@
 /** Checks that the configuration can work at all, by scheduling it under ideal conditions. */
+
 import { mapValues, readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type CibNode,
   emptyHistory,
+  INFINITY_SCORE,
   listPrimitives,
   primitivesOf,
   type ResourceId,
+  type ResourceSet,
   type SchedulerInput,
   type Transition,
+  withContents,
 } from "../../../agent/core/model/index.ts";
 import { listPings } from "../explain/list-pings.ts";
 import { hasWork, runSteps, STEPS_MAX } from "../run-steps.ts";
@@ -105,13 +109,11 @@ function findHomeless({ decisions, states }: Transition): readonly PlacedFinding
       .map(({ resource }) => resource),
   );
   const seen = new Set<string>();
-  return decisions.flatMap(({ resource, from, reason }) => {
+  return decisions.flatMap(({ resource, from, why = [] }) => {
     if (resource === null || from !== null || !stopped.has(resource) || seen.has(resource))
       return [];
     seen.add(resource);
-    const at = reason.indexOf(": ");
-    const why = at < 0 ? reason : reason.slice(at + 2);
-    const expected = `cannot run on any node, even if all is well: ${why}`;
+    const expected = `cannot run on any node, even if all is well: ${why.join("; ")}`;
     return [warningOf("runs-nowhere", { path: `resource "${resource}"`, expected })];
   });
 }
@@ -121,4 +123,95 @@ function restless({ decisions }: Transition): PlacedFinding {
   const names = [...new Set(moved)].filter((name) => name !== null).join(", ");
   const expected = `never become stable: after ${STEPS_MAX} plans there is still something to do`;
   return errorOf("no-rest", { path: `resources ${names}`, expected });
+}
+
+/** Two resources that must run together, or apart. `by` names the constraint or group. */
+interface Bond {
+  readonly one: ResourceId;
+  readonly other: ResourceId;
+  readonly by: string;
+}
+
+/** One finding for each pair that must run apart but is bound together, directly or indirectly. */
+export function verifyColocations(cib: Cib): readonly PlacedFinding[] {
+  const bonds = listBonds(cib);
+  return bonds.apart.flatMap(({ one, other, by }) => {
+    const chain = findChain(bonds.together, one, other);
+    if (chain === null) return [];
+    const demands = [...new Set(chain.map((bond) => bond.by))].join(", ");
+    const expected = `impossible: ${one} and ${other} have to run together (${demands})`;
+    const found = `keeps ${one} apart from ${other}`;
+    return [errorOf("colocation-contradiction", { path: by, found, expected })];
+  });
+}
+
+function listBonds(cib: Cib): {
+  readonly together: readonly Bond[];
+  readonly apart: readonly Bond[];
+} {
+  const together: Bond[] = [];
+  const apart: Bond[] = [];
+  const add = (
+    one: ResourceId,
+    other: ResourceId,
+    { score, by }: { score: number; by: string },
+  ) => {
+    // A cloned resource runs on several nodes, so it can be beside both resources.
+    if (isCloned(cib, one) || isCloned(cib, other)) return;
+    if (score >= INFINITY_SCORE) together.push({ one, other, by });
+    if (score <= -INFINITY_SCORE) apart.push({ one, other, by });
+  };
+  for (const constraint of cib.constraints) {
+    const by = `constraint ${constraint.id}`;
+    if (constraint.kind === "colocation") {
+      const { resource, withResource, score, role, withRole, nodeAttribute } = constraint;
+      const isPlain = role === undefined && withRole === undefined && nodeAttribute === undefined;
+      if (isPlain) add(resource, withResource, { score, by });
+    }
+    if (constraint.kind !== "colocationSets" || constraint.nodeAttribute !== undefined) continue;
+    for (const set of constraint.sets) {
+      if (set.role !== null || !set.isSequential) continue;
+      for (const [one, other] of neighbours(set)) {
+        add(one, other, { score: set.score ?? constraint.score, by });
+      }
+    }
+  }
+  for (const resource of cib.resources) {
+    if (resource.kind !== "group") continue;
+    for (const { id } of primitivesOf(resource)) {
+      together.push({ one: id, other: resource.id, by: `group ${resource.id}` });
+    }
+  }
+  return { together, apart };
+}
+
+function neighbours({ resources }: ResourceSet): readonly (readonly [ResourceId, ResourceId])[] {
+  return resources.slice(1).flatMap((resource, index) => {
+    const before = resources[index];
+    return before === undefined ? [] : [[before, resource] as const];
+  });
+}
+
+function isCloned(cib: Cib, id: ResourceId): boolean {
+  const top = cib.resources.find((each) => withContents(each).some((inner) => inner.id === id));
+  return top?.kind === "clone";
+}
+
+/** The bonds that lead from one resource to another; null: they are not bound. */
+function findChain(
+  bonds: readonly Bond[],
+  from: ResourceId,
+  to: ResourceId,
+): readonly Bond[] | null {
+  const reached = new Map<ResourceId, readonly Bond[]>([[from, []]]);
+  // Breadth first: the loop also visits the entries that it adds.
+  for (const [id, chain] of reached) {
+    if (id === to) return chain;
+    for (const bond of bonds) {
+      const next = bond.one === id ? bond.other : bond.other === id ? bond.one : null;
+      if (next === null || reached.has(next)) continue;
+      reached.set(next, [...chain, bond]);
+    }
+  }
+  return null;
 }

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
-import type { ReadinessFinding, ResourceAgentContext } from "../../contract.ts";
+import type { Obstacle, ResourceAgentContext } from "../../contract.ts";
 import { blocks, warns } from "../../contract.ts";
 import { checkFolders, checkNames, checkUnitDisabled, shellWord } from "../../host-checks/index.ts";
 import { checkLogs } from "../../server-process/check-logs.ts";
@@ -31,7 +31,7 @@ const SYSCONFIG_FILE = "/etc/sysconfig/httpd";
 export async function checkServerReadiness(
   context: ResourceAgentContext,
   settings: ApacheSettings,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   const absence = explainAbsence(neededFiles(settings));
   if (absence !== null) return [blocks(absence), ...checkUnits()];
   const server = await describeReady(context, settings);
@@ -74,14 +74,14 @@ async function describeReady(
 async function checkWritten(
   { environment }: Server,
   { pidFile, errorLog }: RunConfig,
-): Promise<ReadinessFinding[]> {
+): Promise<Obstacle[]> {
   const folderOf = (path: string | null): string => (path === null ? "" : dirname(path));
   const needed = [folderOf(pidFile), environment["APACHE_RUN_DIR"] ?? ""].filter(isAbsolute);
   const logs = [folderOf(errorLog)].filter((path) => isAbsolute(path) && !needed.includes(path));
   return [...(await checkFolders(needed)), ...(await checkFolders(logs, "warns"))];
 }
 
-function checkStatusPage(server: Server, { facts, modules }: RunConfig): ReadinessFinding[] {
+function checkStatusPage(server: Server, { facts, modules }: RunConfig): Obstacle[] {
   const place = findStatusPlace(server);
   const isStatus = place.url.pathname.endsWith("/server-status");
   const hasPage = facts.statusPages.length > 0 && modules.has("status_module");
@@ -90,14 +90,14 @@ function checkStatusPage(server: Server, { facts, modules }: RunConfig): Readine
   return [warns(`${problem}, ${STATUS_PAGE_ADVICE}`)];
 }
 
-function checkDeepChecks(server: Server): ReadinessFinding[] {
+function checkDeepChecks(server: Server): Obstacle[] {
   if (!hasDeepChecks(server.settings.deepChecks)) return [];
   const result = readServerChecks(server);
   return result.kind === "checks" ? [] : [warns(result.reason)];
 }
 
 /** Releases of RHEL before 8 read this file; options left in it look effective, but are ignored. */
-function checkUnreadOptions({ settings }: Server): ReadinessFinding[] {
+function checkUnreadOptions({ settings }: Server): Obstacle[] {
   const unit = findServerUnit(settings);
   const { OPTIONS = "" } = readEnvironmentFile(SYSCONFIG_FILE);
   if (unit?.unit !== "httpd.service" || OPTIONS === "" || unit.files.includes(SYSCONFIG_FILE)) {
@@ -108,6 +108,6 @@ function checkUnreadOptions({ settings }: Server): ReadinessFinding[] {
   return [warns(`${problem}, ${expected}`, "systemctl edit httpd")];
 }
 
-function checkUnits(): ReadinessFinding[] {
+function checkUnits(): Obstacle[] {
   return SERVER_UNITS.flatMap((unit) => checkUnitDisabled(unit) ?? []);
 }

@@ -4,7 +4,7 @@
  */
 
 import { isIP } from "node:net";
-import type { ReadinessFinding } from "../../contract.ts";
+import type { Obstacle } from "../../contract.ts";
 import { blocks } from "../../contract.ts";
 import {
   checkCertificatePair,
@@ -26,7 +26,7 @@ import type { ApacheSettings } from "../settings.ts";
 const METHOD_DEFAULT = "lbmethod_byrequests_module";
 
 /** Faults of the configuration itself: certificates, modules, ports that exclude each other. */
-export function findConfigFaults(config: RunConfig, nowMs: number): ReadinessFinding[] {
+export function findConfigFaults(config: RunConfig, nowMs: number): Obstacle[] {
   const { facts } = config;
   return [
     ...facts.certificatePairs.flatMap((pair) => checkCertificatePair(pair, nowMs)),
@@ -43,7 +43,7 @@ export function findListenFaults(
   config: RunConfig,
   settings: ApacheSettings,
   comingAddresses: readonly string[] | null,
-): ReadinessFinding[] {
+): Obstacle[] {
   const absent = config.facts.listens.flatMap(({ host, port }) =>
     host === null ? [] : (checkListenAddress({ ip: host, port, comingAddresses }) ?? []),
   );
@@ -59,10 +59,7 @@ export function explainListenFaults(config: RunConfig, settings: ApacheSettings)
   return [...absent, ...taken].join("; ") || null;
 }
 
-function findTakenPorts(
-  { facts: { listens } }: RunConfig,
-  settings: ApacheSettings,
-): ReadinessFinding[] {
+function findTakenPorts({ facts: { listens } }: RunConfig, settings: ApacheSettings): Obstacle[] {
   const isOwn = (pid: number): boolean => readServerProcess(pid, settings) !== null;
   return checkPorts(listens.map(toWantedPort), isOwn);
 }
@@ -71,7 +68,7 @@ function findTakenPorts(
  * Finds a `statusurl` that points to an address and port of this host where nothing listens. A
  * start would wait for that page until its timeout.
  */
-export function findPageFault(config: RunConfig, settings: ApacheSettings): ReadinessFinding[] {
+export function findPageFault(config: RunConfig, settings: ApacheSettings): Obstacle[] {
   const { statusUrl } = settings;
   if (statusUrl === null) return [];
   const { hostname } = statusUrl;
@@ -90,7 +87,7 @@ export function findPageFault(config: RunConfig, settings: ApacheSettings): Read
 }
 
 /** The problems that keep a server from starting, as one line; null when there are none. */
-export function problemsOf(findings: readonly ReadinessFinding[]): string | null {
+export function problemsOf(findings: readonly Obstacle[]): string | null {
   const problems = findings.flatMap(({ severity, problem }) =>
     severity === "blocks" ? [problem] : [],
   );
@@ -98,9 +95,9 @@ export function problemsOf(findings: readonly ReadinessFinding[]): string | null
 }
 
 /** Finds missing modules that pass the test, but end the server at its start: AH01177, AH01183. */
-function findModuleFaults({ modules, facts }: RunConfig): ReadinessFinding[] {
+function findModuleFaults({ modules, facts }: RunConfig): Obstacle[] {
   if (!modules.has("proxy_balancer_module")) return [];
-  const missing = (name: string, why: string): ReadinessFinding[] =>
+  const missing = (name: string, why: string): Obstacle[] =>
     modules.has(name)
       ? []
       : [blocks(`module ${name}: not loaded, expected by ${why}`, debianRemedy(name))];
@@ -111,7 +108,7 @@ function findModuleFaults({ modules, facts }: RunConfig): ReadinessFinding[] {
 }
 
 /** A port cannot be opened both on all addresses and on a single one: AH00072. */
-function findOverlaps(listens: readonly Listen[]): ReadinessFinding[] {
+function findOverlaps(listens: readonly Listen[]): Obstacle[] {
   const all = listens.filter(({ host }) => host === null);
   return listens.flatMap(({ host, port }) => {
     if (host === null) return [];

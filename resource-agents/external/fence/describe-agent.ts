@@ -43,7 +43,7 @@ export async function findFenceAgent(
   run: RunResourceAgentCommand,
   folder = FENCE_FOLDER_DEFAULT,
 ): Promise<FenceAgent | string> {
-  if (!/^fence_[A-Za-z0-9_-]+$/.test(name)) return `agent "stonith:${name}": not a fence agent`;
+  if (!/^fence_[A-Za-z0-9_-]+$/.test(name)) return "not a fence agent";
   const path = join(folder, name);
   const changedAtMs = await stat(path).then(
     ({ mtimeMs }) => mtimeMs,
@@ -65,12 +65,12 @@ async function askFenceAgent(
   run: RunResourceAgentCommand,
 ): Promise<FenceAgent | string> {
   const result = await run(path, ["-o", "metadata"], { timeoutMs: METADATA_TIMEOUT_MS });
-  if (result.kind === "notSpawned") return `agent "${path}": not found or not executable`;
-  if (result.kind === "timedOut") return `agent "${path}": no metadata within its timeout`;
+  if (result.kind === "notSpawned") return "not found or not executable";
+  if (result.kind === "timedOut") return "no metadata within its timeout";
   // Imported here, so that a program sets up the XML parser only when it needs it.
   const { parseActionNames, parseMetadata } = await import("../parse-metadata.ts");
   const parsed = parseMetadata(result.stdout, "", "stonith");
-  if (parsed === null) return `agent "${path}": prints no metadata`;
+  if (parsed === null) return "prints no metadata";
   const names = parsed.parameters.map((parameter) => parameter.name);
   const metadata = {
     ...parsed,

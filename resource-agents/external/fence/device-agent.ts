@@ -6,9 +6,9 @@
 import { OCF_STATUS } from "../../../base/index.ts";
 import {
   failed,
+  type Obstacle,
   ONLY_SHOWS,
   parseDurationMs,
-  type ReadinessFinding,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
@@ -93,7 +93,7 @@ async function checkReadiness(
   context: ResourceAgentContext,
   agent: FenceAgent,
   answeredAt: Map<string, number>,
-): Promise<readonly ReadinessFinding[]> {
+): Promise<readonly Obstacle[]> {
   const { parameters, peer: node, run, timeoutMs, resource } = context;
   if (node === undefined) return [];
   const remedy = `lbctl stonith config ${resource}`;

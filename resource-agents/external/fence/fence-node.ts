@@ -43,7 +43,8 @@ export interface FencePorts {
 export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<FenceResult> {
   const { run, folder } = ports;
   const agent = await findFenceAgent(wish.agentType, run, folder);
-  if (typeof agent === "string") return { kind: "failed", reason: agent };
+  if (typeof agent === "string")
+    return { kind: "failed", reason: `agent "${wish.agentType}": ${agent}` };
   const isForNode = await canFence({ ...wish, agent }, run);
   if (isForNode !== true) {
     return isForNode === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForNode };

@@ -4,7 +4,7 @@ import { canonicalJson, type Instant } from "../../../../base/index.ts";
 import { compareCibVersion, type HeartbeatReport, type TokenFacts } from "../../model/index.ts";
 import { decideClaim } from "../queries/claim.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
-import { describeVersions, findPeerVersions } from "../status/describe-versions.ts";
+import { describeVersions, findPeerVersions } from "../status/describe-refused.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
 
 export function noteView(

@@ -3,14 +3,12 @@ import { suite, test } from "mocha";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { WELL } from "../../../../test/agent/membership-world.ts";
-import {
-  AUTHKEY_CHANGED,
-  CLUSTER_FILE_CHANGED,
-  type DiskFacts,
-  type HostFacts,
-  type HostInspection,
-  type Inspection,
-  type OperationRecord,
+import type {
+  DiskFacts,
+  HostFacts,
+  HostInspection,
+  Inspection,
+  OperationRecord,
 } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
@@ -120,7 +118,10 @@ suite("what is the matter with the hosts", () => {
   });
 
   test("a file that the other agent runs with already takes a restart, and no copy", () => {
-    const here = { clusterFiles: CLUSTER_FILE_CHANGED };
+    const here = {
+      clusterFiles: "changed",
+      filesAmiss: { how: "changed", names: ["cluster.yaml"] } as const,
+    };
     const there = { clusterFiles: "" };
     const fixes = (configHash?: string) =>
       findingsFor({ here, there, ...(configHash === undefined ? {} : { configHash }) }).map(
@@ -130,8 +131,22 @@ suite("what is the matter with the hosts", () => {
     assert.deepEqual(fixes(), [""]);
   });
 
+  test("a damaged file is copied from the node that has a good one", () => {
+    const there = {
+      clusterFiles: "bad",
+      filesAmiss: { how: "damaged", names: ["authkey"] },
+    } as const;
+    const [found] = findingsFor({ here: { clusterFiles: "" }, there });
+    assert.equal(found?.fix, "on ip1: scp -p /etc/lb-cluster/authkey ip2:/etc/lb-cluster/authkey");
+  });
+
   test("a key that was replaced takes a restart of that agent", () => {
-    const [found] = findingsFor({ there: { clusterFiles: AUTHKEY_CHANGED } });
+    const [found] = findingsFor({
+      there: {
+        clusterFiles: "changed",
+        filesAmiss: { how: "changed", names: ["authkey"] } as const,
+      },
+    });
     assert.equal(found?.fix, "on ip2: systemctl restart lb-agent");
   });
 

@@ -1,8 +1,6 @@
 /** Finds problems of the two hosts that do not depend on what runs there. */
 import { copyCommand, findShortages } from "../../inspection/index.ts";
 import {
-  AUTHKEY_CHANGED,
-  CLUSTER_FILE_CHANGED,
   type Finding,
   findingOf,
   type HostFacts,
@@ -17,9 +15,6 @@ import type { KnownInspection } from "../state/checks-part.ts";
 
 /** Two clocks that a time server sets are much closer; a message may be late by a second or two. */
 const CLOCKS_APART_MAX_MS = 10_000;
-
-/** Both have to be the same on both hosts. */
-const CLUSTER_FILES = ["/etc/lb-cluster/cluster.yaml", "/etc/lb-cluster/authkey"];
 
 interface KnownHost {
   readonly node: string;
@@ -80,7 +75,7 @@ function findClusterFiles(
   { node, known }: KnownHost,
   hosts: readonly KnownHost[],
 ): readonly Finding[] {
-  const { clusterFiles: problem = "", cibFile = "" } = known?.inspection.host ?? {};
+  const { clusterFiles: problem = "", cibFile = "", filesAmiss } = known?.inspection.host ?? {};
   const cib = findingOf("cib-damaged", {
     node,
     summary: `configuration damaged on ${node}`,
@@ -95,24 +90,24 @@ function findClusterFiles(
       node,
       summary: `lb-agent on ${node} would not start again`,
       text: `lb-agent on ${node} would not start again with its current settings: ${problem}`,
-      fix: useFiles(state, node, problem) ?? copyGood(node, problem, hosts),
+      fix: filesAmiss === undefined ? "" : fixFiles(state, node, filesAmiss, hosts),
     }),
     ...(cibFile === "" ? [] : [cib]),
   ];
 }
 
-/**
- * The command that makes the agent use valid files that were changed; null: they are not valid. If
- * the agents run with different files, the other one has been restarted already.
- */
-function useFiles(state: AgentState, node: string, problem: string): string | null {
-  if (problem !== CLUSTER_FILE_CHANGED && problem !== AUTHKEY_CHANGED) return null;
-  const isDue = problem === AUTHKEY_CHANGED || hasOtherFiles(state);
-  return isDue ? `on ${node}: systemctl restart lb-agent` : "";
-}
-
-function copyGood(node: string, problem: string, hosts: readonly KnownHost[]): string {
-  const paths = CLUSTER_FILES.filter((path) => problem.includes(path.replace(/.*\//, "")));
+function fixFiles(
+  state: AgentState,
+  node: string,
+  { how, names }: NonNullable<HostInspection["filesAmiss"]>,
+  hosts: readonly KnownHost[],
+): string {
+  if (how === "changed") {
+    // If the agents run with different files, the other one has been restarted already.
+    const isDue = names.includes("authkey") || hasOtherFiles(state);
+    return isDue ? `on ${node}: systemctl restart lb-agent` : "";
+  }
+  const paths = names.map((name) => `/etc/lb-cluster/${name}`);
   const good = hosts.find((one) => one.known?.inspection.host?.clusterFiles === "");
   return good === undefined ? "" : copyCommand(good.node, node, paths);
 }

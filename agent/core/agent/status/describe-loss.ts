@@ -2,7 +2,6 @@ import type { FencingRecord } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isPeerRefused } from "./describe-refused.ts";
 
-/** Words for a peer that is not a member, by the reason for that. */
 const LOSS_WORDS = {
   started: "has not been seen since this node started",
   joined: "is not a member",

@@ -144,7 +144,6 @@ function whyUnknown(known: KnownInspection | null, wallMs: number): string | nul
   return ageMs > STALE_AFTER_MS ? `last checked ${Math.round(ageMs / 1000)} s ago` : null;
 }
 
-/** Lists what differs between the nodes, and since when. */
 export function describeDrift(state: AgentState): DriftStatus {
   const { here, there, differsSince } = state.inspections;
   const { differences, ignored } = compareNodes(state) ?? { differences: [], ignored: [] };

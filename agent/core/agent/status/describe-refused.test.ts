@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { AUTHKEY_CHANGED, type RefusedPackets } from "../../model/index.ts";
+import type { RefusedPackets } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
 import { explainRefused } from "./describe-refused.ts";
 
@@ -59,7 +59,14 @@ suite("what is said of refused packets", () => {
   const resources = [{ kind: "primitive", id: "web", ...web, operations: [] }] as const;
   const serving = { ...AGENT, cib: { ...AGENT.cib, resources } };
   const host = { stateFolder: "", logFolder: "", names: [], addresses: [] };
-  const inspection = { resources: [], host: { ...host, clusterFiles: AUTHKEY_CHANGED } };
+  const inspection = {
+    resources: [],
+    host: {
+      ...host,
+      clusterFiles: "changed",
+      filesAmiss: { how: "changed", names: ["authkey"] } as const,
+    },
+  };
   const inspections = { ...AGENT.inspections, here: { inspection, atWallMs: 0 } };
   const join = "lbctl cluster stop; lbctl cluster join - --force; lbctl cluster start";
   const copy = "on ip1: scp -p /etc/lb-cluster/authkey ip2:/etc/lb-cluster/authkey";

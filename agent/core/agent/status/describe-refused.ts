@@ -1,13 +1,14 @@
 /** Refused packets: who sends them, and what to do about it. */
+
 import { copyCommand } from "../../inspection/index.ts";
 import {
-  AUTHKEY_CHANGED,
   type Finding,
   findingOf,
+  type ProtocolVersions,
   type RefusedPackets,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { describeVersions, findPeerVersions, renderVersions } from "./describe-versions.ts";
+import type { Identity } from "../state/identity.ts";
 
 /**
  * One finding for each sender and cause, the peer's own first. A sender's address may be forged.
@@ -43,7 +44,8 @@ function bringTogether(state: AgentState, cause: RefusedPackets["cause"]): strin
   const { identity, cib, inspections } = state;
   const { local, peer } = identity;
   // In a key replacement this node is one step behind: its file is good, and not in use yet.
-  const isKeyDue = inspections.here?.inspection.host?.clusterFiles === AUTHKEY_CHANGED;
+  const amiss = inspections.here?.inspection.host?.filesAmiss;
+  const isKeyDue = amiss?.how === "changed" && amiss.names.includes("authkey");
   if (isKeyDue) return `on ${local.name}: systemctl restart lb-agent`;
   if (cib.resources.length === 0) {
     const join = "lbctl cluster stop; lbctl cluster join - --force; lbctl cluster start";
@@ -97,4 +99,44 @@ function renderCount(count: number): string {
 
 function renderOf(versions: RefusedPackets["versions"]): string {
   return versions === undefined ? "unknown" : renderVersions(versions);
+}
+
+/**
+ * A peer of another release sends several tokens a second. A single header may be forged or
+ * damaged, so fewer packets than this prove nothing.
+ */
+const PACKETS_MIN = 3;
+
+/**
+ * Finds the protocol versions of the peer by the number and address of its packets; null: not
+ * known.
+ */
+export function findPeerVersions(
+  { peer }: Identity,
+  refused: readonly RefusedPackets[],
+): ProtocolVersions | null {
+  const found = refused.find(
+    ({ cause, from, count }) =>
+      cause === "wrongVersion" && peer.addresses.includes(from) && count >= PACKETS_MIN,
+  );
+  return found?.versions ?? null;
+}
+
+/** Says which of the two nodes is the older one, and what to do; for the log and for status. */
+export function describeVersions(
+  { local, peer, release }: Identity,
+  { theirs, ours }: { readonly theirs: ProtocolVersions; readonly ours: ProtocolVersions },
+): string {
+  const isOlderHere = theirs.oldest > ours.newest;
+  const [older, newer] = isOlderHere ? [local.name, peer.name] : [peer.name, local.name];
+  return (
+    `${peer.name} speaks protocol ${renderVersions(theirs)}, this node (release ${release}) ` +
+    `${renderVersions(ours)}: they cannot form a cluster; update lb-cluster on ${older} to the ` +
+    `release of ${newer}`
+  );
+}
+
+/** As people write them: one number, or both ends. */
+function renderVersions({ oldest, newest }: ProtocolVersions): string {
+  return oldest === newest ? `${oldest}` : `${oldest} to ${newest}`;
 }

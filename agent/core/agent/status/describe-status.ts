@@ -4,12 +4,16 @@ import { compareText, type Instant, sortedText } from "../../../../base/index.ts
 import { decidePresence, describeCoverage } from "../../arbitration/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
 import { isFailure, isProbe } from "../../history/index.ts";
-import { listFindings, listSwitchedOff, type StatusFacts } from "../../inspection/index.ts";
+import {
+  describeStop,
+  listFindings,
+  listSwitchedOff,
+  type StatusFacts,
+} from "../../inspection/index.ts";
 import {
   type Cib,
   type ClusterStatus,
   describeOutcome,
-  explainOwnConstraints,
   type FailcountStatus,
   type FailureStatus,
   INFINITY_SCORE,
@@ -134,9 +138,7 @@ function explainStopped(
   if (isMoving || state.survey !== "done") return [];
   return resources
     .filter(({ role, isDisabled, isOrphan }) => role === "Stopped" && !isDisabled && !isOrphan)
-    .map(
-      ({ id, reason }) => `resource ${id} is stopped: ${reason.replace(/^stays stopped: /, "")}`,
-    );
+    .map(describeStop);
 }
 
 /** Histories of the nodes that are known to hold something, in node id order. */
@@ -246,7 +248,8 @@ function describeResource(state: AgentState, known: KnownResource): ResourceStat
     isFailureIgnored: found?.isFailureIgnored ?? false,
     lockedTo: found?.lockedTo ?? "",
     isOrphan: found?.isOrphan ?? primitive === null,
-    reason: explainOwnConstraints([...new Set(decisions.map(({ reason }) => reason))].join("; ")),
+    reason: [...new Set(decisions.map(({ reason }) => reason))].join("; "),
+    why: [...new Set(decisions.flatMap(({ why = [] }) => why))].join("; "),
     repairs: told.reduce((sum, one) => sum + one.repairs, 0),
   };
 }
@@ -323,7 +326,6 @@ function listOperations(history: NodeHistory): readonly OperationStatus[] {
   );
 }
 
-/** The part of a record that is shown. */
 type Shown = Pick<
   OperationRecord,
   "operation" | "intervalMs" | "callId" | "outcome" | "changedAtWallMs" | "ranForMs" | "ranAs"

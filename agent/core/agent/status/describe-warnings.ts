@@ -154,7 +154,6 @@ function explainProspect(state: AgentState): string {
   );
 }
 
-/** Lists the unmanaged resources that the peer left running. */
 function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] {
   const peer = identity.peer.name;
   return peerHistory.resources

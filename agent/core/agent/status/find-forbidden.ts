@@ -103,9 +103,12 @@ function findLeftStopped(
   return running
     .filter(({ resource }) => ids.has(resource) && !kept.has(resource))
     .map(({ resource }) => {
-      const { reason = "" } = plan.decisions.find((one) => one.resource === resource) ?? {};
-      const why = reason.replace(/^(?:stays stopped: )?(?=.)/, ": ");
-      return forbid({ node, resource, ...remedy }, `without ${other} it would stay stopped${why}`);
+      const { why = [] } = plan.decisions.find((one) => one.resource === resource) ?? {};
+      const causes = why.length === 0 ? "" : `: ${why.join("; ")}`;
+      return forbid(
+        { node, resource, ...remedy },
+        `without ${other} it would stay stopped${causes}`,
+      );
     });
 }
 

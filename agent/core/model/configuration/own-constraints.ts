@@ -45,11 +45,3 @@ export function tellOwnConstraint(id: string): string | null {
   }
   return null;
 }
-
-/** A reason from the scheduler, with the names of such constraints replaced by their meaning. */
-export function explainOwnConstraints(reason: string): string {
-  return reason.replace(
-    /location constraint (\S+) (?:forbids|prefers) it \(-?\w+\)/g,
-    (all, id: string) => tellOwnConstraint(id) ?? all,
-  );
-}

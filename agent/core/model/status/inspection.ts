@@ -33,13 +33,6 @@ export interface ResourceInspection {
   readonly isStray?: boolean;
 }
 
-/** The problem when cluster.yaml is valid but differs from the one that the agent started with. */
-export const CLUSTER_FILE_CHANGED =
-  "cluster.yaml was changed; to use it, restart both agents with the same file";
-
-/** The same for a valid authkey, as after each step of a key replacement. */
-export const AUTHKEY_CHANGED = "authkey was changed; to use it, restart lb-agent";
-
 /** A node's findings about its host, independent of resources. */
 export interface HostInspection {
   /** Problem with the folder that holds the configuration; "": none. */
@@ -48,7 +41,12 @@ export interface HostInspection {
   readonly logFolder: string;
   /** Problem with cluster.yaml or the key, as they are now; "": none. Absent: an older release. */
   readonly clusterFiles?: string;
-  /** Problem with the file of the configuration; likewise. */
+  /** The files that this problem is about; `changed`: they are valid, but not yet in use. */
+  readonly filesAmiss?: {
+    readonly how: "changed" | "damaged";
+    readonly names: readonly ("cluster.yaml" | "authkey")[];
+  };
+  /** Problem with the file of the configuration; "" and absent as above. */
   readonly cibFile?: string;
   /** Addresses that its hosts file gives to the nodes that it names. */
   readonly names: readonly { readonly node: NodeName; readonly ip: string }[];
@@ -89,4 +87,63 @@ export interface ShownFile {
   readonly text: string;
   /** Reason why it is not shown; "": it is. */
   readonly problem: string;
+}
+
+/**
+ * Load, memory, disks and interfaces of a host. Sizes are in bytes; a node sends them to its peer
+ * once a minute.
+ */
+export interface HostFacts {
+  /** `availableBytes`: memory that programs could still get, including reclaimable caches. */
+  readonly memory: { readonly totalBytes: number; readonly availableBytes: number };
+  /** The load average of the last minute, times 100. */
+  readonly loadHundredths: number;
+  readonly processorCount: number;
+  /** One entry for each relevant, writable file system. */
+  readonly disks: readonly DiskFacts[];
+  /** The interfaces that carry heartbeats and the addresses of resources, by name. */
+  readonly nics: readonly NicFacts[];
+}
+
+/** Purpose that a file system serves. */
+export type DiskUse = "root" | "state" | "log";
+
+/** A file system of a host. */
+export interface DiskFacts {
+  /** A folder on it, by which people know it. */
+  readonly folder: string;
+  readonly uses: readonly DiskUse[];
+  readonly totalBytes: number;
+  /** Bytes that programs may still write. */
+  readonly freeBytes: number;
+  /** Most files that it can have, and the number still free; both 0: it does not count them. */
+  readonly fileCountMax: number;
+  readonly freeFileCount: number;
+}
+
+/** A network interface of a host. */
+export interface NicFacts {
+  readonly name: string;
+  readonly isUp: boolean;
+  /** In megabits a second; 0: unknown, as for most virtual interfaces. */
+  readonly speedMbps: number;
+}
+
+/**
+ * Deep checks of a server that fail, as one node sees it; names mean the same on both nodes. The
+ * server itself works: the members that it passes requests on to may not.
+ */
+export interface DeepFinding {
+  /** Checks that fail when this node's server makes them; null: no server here can make them. */
+  readonly checks: readonly string[] | null;
+  /** Groups in which no member accepts a connection from this node; null: not known. */
+  readonly groups: readonly string[] | null;
+}
+
+/** A question to a node: which deep checks of this resource fail, seen from there? */
+export interface DeepQuestion {
+  readonly resource: ResourceId;
+  readonly checkLevel: number;
+  /** An answer that comes later is of no use. */
+  readonly withinMs: number;
 }

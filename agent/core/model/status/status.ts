@@ -2,10 +2,8 @@ import type { NameValues } from "../configuration/shape.ts";
 import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
-import type { Coverage } from "./coverage.ts";
 import type { Finding } from "./finding.ts";
-import type { HostFacts } from "./host-facts.ts";
-import type { ComparedFact } from "./inspection.ts";
+import type { ComparedFact, HostFacts } from "./inspection.ts";
 
 /**
  * The cluster as one node sees it; the API's `GetStatus` reply has the same fields. Times are
@@ -223,6 +221,8 @@ export interface ResourceStatus {
   readonly isOrphan: boolean;
   /** Reason why it is where it is, one sentence. */
   readonly reason: string;
+  /** The causes in that sentence alone. Absent or "": it has none, or the release does not say. */
+  readonly why?: string;
   readonly repairs: number;
   /** Nodes where connections wait for it: it is busy there, or hangs. Absent: none. */
   readonly slowOn?: readonly string[];
@@ -272,4 +272,26 @@ export interface LinkStatus {
   readonly localAddress: string;
   readonly peerAddress: string;
   readonly isUp: boolean;
+}
+
+/** An unbounded worst case: it lasts until the failure ends or a person steps in. */
+export const WITHOUT_END_MS = -1;
+
+/** The failure that drills look up; the name is part of the API. */
+export const HOST_CRASH = "host crash";
+
+/** The cluster's handling of one kind of failure, and its worst case. */
+export interface Coverage {
+  /** In words: `host crash`, `all paths between the hosts cut`. */
+  readonly failure: string;
+  /** False: it ends with two owners, or without service, until a person deals with it. */
+  readonly isCovered: boolean;
+  /** The mechanism that covers it, or that would. */
+  readonly by: string;
+  /** Longest time with two owners of an address; -1: without end. */
+  readonly twoOwnersMs: number;
+  /** Longest time without service, before the resources start; -1: without end. */
+  readonly outageMs: number;
+  /** True: the time that a fence device takes is added to the outage. */
+  readonly waitsForDevice: boolean;
 }

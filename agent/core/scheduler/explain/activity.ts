@@ -28,7 +28,6 @@ const UNDER_WAY: Readonly<Record<string, ActiveRole>> = {
 /** Operations after which a failure is over: the next plan would find a success after it. */
 const RENEWING: readonly string[] = ["start", "stop", "promote", "demote"];
 
-/** The state according to the histories. */
 export const PRESENT: Activity = {
   rolesOf: (resource) => rolesAs(resource, UNDER_WAY[resource.pending?.task ?? ""]),
   renewedOn: () => [],

@@ -32,7 +32,6 @@ export function describeStates(facts: Facts, activity: Activity): readonly Resou
   return [...joined].map(([id, instances]) => describeState(id, instances, activity));
 }
 
-/** State of every node, in words. */
 export function describeNodes(facts: Facts, { rolesOf, gone }: Activity): readonly NodeStanding[] {
   return facts.nodes.map((node) => {
     const { name } = node;

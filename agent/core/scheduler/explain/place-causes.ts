@@ -12,12 +12,10 @@ export function cause(kind: PlaceCause["kind"], text: string, id = ""): PlaceCau
   return { kind, id, text };
 }
 
-/** True when a resource could run on a node as things stand. */
 export function isPossible({ assignment }: Assigned, { resource, node }: Copy): boolean {
   return isUsable({ node, score: scoreOn(assignment.of(resource).scores, node) ?? -1 });
 }
 
-/** Causes that speak for a node. */
 export function causesFor({ assignment }: Assigned, copy: Copy): readonly PlaceCause[] {
   const { resource, node } = copy;
   const causes = listLocations(copy, 1);

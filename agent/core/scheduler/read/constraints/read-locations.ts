@@ -3,6 +3,7 @@ import {
   type LocationRule,
   type LocationRules,
   renderScore,
+  tellOwnConstraint,
 } from "../../../model/index.ts";
 import { constraintRole, type Targets } from "../../constraint-targets.ts";
 import type { Facts, Location, Node, Resource } from "../../facts.ts";
@@ -128,5 +129,5 @@ function locationRole(role: Target["role"]): Role {
 
 function describeScore(id: string, score: number): string {
   const verb = score < 0 ? "forbids" : "prefers";
-  return `location constraint ${id} ${verb} it (${renderScore(score)})`;
+  return tellOwnConstraint(id) ?? `location constraint ${id} ${verb} it (${renderScore(score)})`;
 }
