@@ -36,14 +36,10 @@ export function markHandover(context: ResourceAgentContext): void {
   writeFileSync(markOf(context), String(sinceBootMs()));
 }
 
-/** True once for a stop that ends a planned move; it is noted as begun until `noteHandedOver`. */
+/** True once for a stop that ends a planned move; it is noted as begun until `forgetHandover`. */
 export function takeHandoverMark(context: ResourceAgentContext): boolean {
-  const path = markOf(context);
-  if (!isValidMark(path)) {
-    rmSync(path, { force: true });
-    return false;
-  }
-  renameSync(path, begunOf(context));
+  if (!isValidMark(markOf(context))) return false;
+  renameSync(markOf(context), begunOf(context));
   return true;
 }
 
@@ -52,9 +48,9 @@ export function wasStopCutShort(context: ResourceAgentContext): boolean {
   return isValidMark(begunOf(context));
 }
 
-/** Notes that the stop has finished. */
-export function noteHandedOver(context: ResourceAgentContext): void {
-  rmSync(begunOf(context), { force: true });
+/** No handover is open any more: the address is gone, or is held anew. */
+export function forgetHandover(context: ResourceAgentContext): void {
+  for (const path of [markOf(context), begunOf(context)]) rmSync(path, { force: true });
 }
 
 /**

@@ -17,9 +17,9 @@ import { type WithSettings, withSettings } from "../server-process/read-paramete
 import {
   clearHandover,
   fallSilent,
+  forgetHandover,
   letConnectionsEnd,
   markHandover,
-  noteHandedOver,
   passOnToSource,
   takeHandoverMark,
   wasStopCutShort,
@@ -144,10 +144,7 @@ async function migrateFrom(
     const problem = await passOnToSource(context, request, options);
     if (problem !== null) context.log(`ip "${ip}": open connections will be cut: ${problem}`);
   }
-  const problem = await holdOnly(context, request, held);
-  if (problem !== null) return failed(OCF_STATUS.error, problem);
-  announce(context, request, { ...settings, count: settings.announceCount });
-  return SUCCEEDED;
+  return take(context, settings, request, held);
 }
 
 async function repair(
@@ -181,9 +178,20 @@ async function hold(
   if (context.signal.aborted)
     return failed(OCF_STATUS.error, `ip "${ip}": ended before it was added`);
   for (const word of settings.ignored) context.log(word);
+  return take(context, settings, request, held);
+}
+
+async function take(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+  request: AddressRequest,
+  held: readonly KernelAddress[],
+): Promise<ResourceAgentResult> {
   const problem = await holdOnly(context, request, held);
   if (problem !== null) return failed(OCF_STATUS.error, problem);
   announce(context, request, { ...settings, count: settings.announceCount });
+  // A probe would take the address for that of an unfinished handover, and remove it.
+  forgetHandover(context);
   return SUCCEEDED;
 }
 
@@ -212,7 +220,7 @@ async function stop(
     await letConnectionsEnd(context, { ip: settings.ip, forMs });
   }
   const result = await remove(context, settings);
-  if (result.status === OCF_STATUS.ok) noteHandedOver(context);
+  if (result.status === OCF_STATUS.ok) forgetHandover(context);
   await clearHandover(context, { olderThanMs: 0 });
   return result;
 }
@@ -307,7 +315,7 @@ async function endDouble(
   if (wasStopCutShort(context)) {
     const removed = await remove(context, settings);
     if (removed.status !== OCF_STATUS.ok) return null;
-    noteHandedOver(context);
+    forgetHandover(context);
     return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": handed over, and removed now`);
   }
   // An address that an agent holds has a lifetime. Without one, somebody added it, or it was left

@@ -117,6 +117,20 @@ suite("IPaddr2: a stop that ends a planned move", () => {
     assert.equal((await IPADDR2_AGENT.monitor({ ...again.context, isProbe: true })).status, 0);
   });
 
+  for (const action of ["start", "migrateFrom"] as const) {
+    test(`an address that is back by ${action} is not removed for a stop that was cut short`, async () => {
+      const { context, isHeld } = hostWithAddress(runFolder);
+      await IPADDR2_AGENT.migrateTo?.(context);
+      await new Promise<void>((resolve) => {
+        const wait = () => new Promise<void>(() => resolve());
+        void IPADDR2_AGENT.stop({ ...context, timeoutMs: 60_000, wait });
+      });
+      assert.equal((await IPADDR2_AGENT[action]?.(context))?.status, 0);
+      const { status } = await IPADDR2_AGENT.monitor({ ...context, isProbe: true });
+      assert.deepEqual([status, isHeld()], [0, true]);
+    });
+  }
+
   /** What nft is told by the stop after a `migrate_to`, the clock set forward in between. */
   async function rulesOfStop(timeoutMs: number, laterMs: number): Promise<readonly string[]> {
     const { context, rules } = hostWithAddress(runFolder);

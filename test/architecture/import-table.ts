@@ -108,6 +108,11 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "agent/shell/heartbeat-process/",
     mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, ...OUTSIDE],
   },
+  // Makes the calls of resource agents that the core decides on.
+  {
+    files: "agent/shell/executor/",
+    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+  },
   { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
   { files: "agent/", mayImport: ["agent/", AGENTS, ...OUTSIDE] },

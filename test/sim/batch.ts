@@ -25,6 +25,8 @@ export interface BatchResult {
   readonly faults: Map<string, number>;
   /** What happened to single packets. */
   readonly packets: { lost: number; late: number; repeated: number };
+  readonly handovers: { smooth: number; disturbed: number };
+  readonly layouts: Set<string>;
   readonly byProtection: Map<Protection, ProtectionSum>;
   /** The first failures in full. */
   readonly failures: string[];
@@ -55,6 +57,8 @@ export function emptyBatch(): BatchResult {
     requests: 0,
     faults: new Map(),
     packets: { lost: 0, late: 0, repeated: 0 },
+    handovers: { smooth: 0, disturbed: 0 },
+    layouts: new Set(),
     byProtection: new Map(),
     failures: [],
   };
@@ -93,6 +97,9 @@ export function addReport(batch: BatchResult, report: WorkerReport): void {
   batch.packets.lost += result.packets.lost;
   batch.packets.late += result.packets.late;
   batch.packets.repeated += result.packets.repeated;
+  batch.handovers.smooth += result.handovers.smooth;
+  batch.handovers.disturbed += result.handovers.disturbed;
+  batch.layouts.add(result.layout);
   addToProtection(batch, result);
 }
 

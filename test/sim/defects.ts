@@ -14,8 +14,6 @@ export interface Defect {
   readonly in?: Protection;
   /** The kind of fault that shows it, which is made to happen often; left out: all of them do. */
   readonly by?: string;
-  /** A seed that has shown it, to begin with. */
-  readonly seed?: number;
 }
 
 /** The list, by module. */
@@ -39,7 +37,6 @@ export const DEFECTS: readonly Defect[] = [
     right: "Math.max(state.ring.seq, state.proposal?.seq ?? 0) + 1",
     wrong: "state.ring.seq + 1",
     by: "host-pause",
-    seed: 67,
   },
   {
     name: "a silence from before a standstill counts",
@@ -47,7 +44,6 @@ export const DEFECTS: readonly Defect[] = [
     right: "if (silentProbes === 0 || now <= countsUntilAt) return state;",
     wrong: "if (silentProbes >= 0 || now <= countsUntilAt) return state;",
     by: "host-pause",
-    seed: 221,
   },
   {
     name: "a lost peer counts as gone at once",
@@ -171,7 +167,6 @@ export const DEFECTS: readonly Defect[] = [
     right: "return hasPeer(state) || hasLeft;",
     wrong: "return hasPeer(state) || !hasLeft;",
     by: "service-loss",
-    seed: 203,
   },
   {
     name: "an address whose monitor failed counts as here",
@@ -179,7 +174,6 @@ export const DEFECTS: readonly Defect[] = [
     right: "(entry) => !hasFailed(entry) && !isBeingProbed(entry)",
     wrong: "(entry) => !isBeingProbed(entry)",
     by: "host-pause",
-    seed: 168,
   },
   {
     name: "a lone node says that a change is on both disks",
@@ -220,42 +214,36 @@ export const DEFECTS: readonly Defect[] = [
     file: "agent/takeover/lost-address.ts",
     right: "return cancelRecurring(doubted, { resource, matches: () => true }, now);",
     wrong: "return nothing(doubted);",
-    seed: 10428,
   },
   {
     name: "an address that could not be started is not asked for",
     file: "agent/takeover/lost-address.ts",
     right: 'return operation === "start" || (operation',
     wrong: "return (operation",
-    seed: 10444,
   },
   {
     name: "a hanging agent keeps what the witness no longer allows",
     file: "guard/step-guard.ts",
     right: "now + forMs + BOUND_SLACK_MS",
     wrong: "now + forMs + 100 * BOUND_SLACK_MS",
-    seed: 10247,
   },
   {
     name: "silence counts although the peer has no address",
     file: "agent/takeover/weigh-evidence.ts",
     right: "isSilentEarly(arbitration, now) && hasPeerAddress(state)",
     wrong: "isSilentEarly(arbitration, now)",
-    seed: 46,
   },
   {
     name: "a node takes over as soon as its own link is back",
     file: "arbitration/arbitration.ts",
     right: "const hasLinkAgain = couldAsk && !state.couldAsk;",
     wrong: "const hasLinkAgain = couldAsk && state.openProbeId === null;",
-    seed: 10362,
   },
   {
     name: "an address that an agent left behind a dead link is taken over",
     file: "arbitration/arbitration.ts",
     right: "leftUntilAt !== null && now < leftUntilAt",
     wrong: "leftUntilAt !== null && now < 0",
-    seed: 10351,
   },
   {
     name: "a node that leaves says that it holds nothing",
@@ -370,5 +358,33 @@ export const DEFECTS: readonly Defect[] = [
     right: "(3 * tokenTimeoutMs) / 4);",
     wrong: "3 * tokenTimeoutMs);",
     by: "one-way",
+  },
+  {
+    name: "the source of a handover lets go before the target has the address",
+    file: "scheduler/act/primitive-actions.ts",
+    right: 'operations.orderings.push([receiving, [resource, "stop"], { migrates: "half" }]);',
+    wrong: 'operations.orderings.push([first, [resource, "stop"], { migrates: "half" }]);',
+    by: "handover",
+  },
+  {
+    name: "the target of a handover takes the address before the source knows",
+    file: "scheduler/act/primitive-actions.ts",
+    right: "if (sending !== null) operations.orderings.push([sending, receiving,",
+    wrong: "if (sending !== null) operations.orderings.push([receiving, sending,",
+    by: "handover",
+  },
+  {
+    name: "a handover is cut short by any news",
+    file: "transition/walk.ts",
+    right: "if (isHandover && begun.has(action.id)) open.add(resource);",
+    wrong: "if (isHandover && !begun.has(action.id)) open.delete(resource);",
+    by: "handover",
+  },
+  {
+    name: "a handover of a former ring takes the address",
+    file: "execution/ordered-starts.ts",
+    right: 'if (operation === "stop") return withoutHandover(starts, resource);',
+    wrong: 'if (operation === "") return withoutHandover(starts, resource);',
+    by: "handover",
   },
 ];

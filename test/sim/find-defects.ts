@@ -89,10 +89,9 @@ export async function findDefect(
   }
 }
 
-/** What is run for a defect, without an end: first the seed that is known for it. */
+/** What is run for a defect, without an end. */
 function* listOrders(defect: Defect): Generator<SeedOrder> {
-  const { seed: known, in: protection, by: focus = null } = defect;
-  if (known !== undefined) yield { seed: known, tokenTimeoutMs: null, focus: null };
+  const { in: protection, by: focus = null } = defect;
   for (let seed = DENSE_SEED_FIRST; ; seed += 1) {
     const isConcerned = protection === undefined || protectionOf(seed) === protection;
     if (isConcerned) yield { seed, tokenTimeoutMs: null, focus };

@@ -167,6 +167,8 @@ function printBatch(batch: BatchResult, wallMs: number): void {
   const total = [...faults.values()].reduce((sum, count) => sum + count, 0);
   console.log(`${hours.toFixed(1)} cluster-hours in ${seeds} seeds, ${failures.length} failed`);
   console.log(`${events} events, ${checks} checks, ${requests} requests`);
+  const { smooth, disturbed } = batch.handovers;
+  console.log(`${smooth} smooth handovers, ${disturbed} disturbed ones`);
   console.log(`${total} faults: ${listFaults([...faults])}`);
   console.log(
     `${(wallMs / 1000).toFixed(1)} s of wall time: ` +

@@ -5,6 +5,7 @@ import { Dice } from "./dice.ts";
 import { beginDeepFault, hasDeepFaults } from "./faults/deep-faults.ts";
 import { FAULTS, type FaultKind, pickFault } from "./faults/faults.ts";
 import { beginFenceFault, beginFenceLie } from "./faults/fence-faults.ts";
+import { HANDOVER } from "./faults/handover-faults.ts";
 import { beginHang, hasHangs } from "./faults/hang-faults.ts";
 import {
   CLOCK_JUMP,
@@ -13,7 +14,13 @@ import {
   processFaults,
   TORN_WRITE,
 } from "./faults/process-faults.ts";
-import { hasWatchdogs, isDense, type Protection, protectionOf } from "./faults/protection.ts";
+import {
+  hasWatchdogs,
+  isDense,
+  PROTECTIONS,
+  type Protection,
+  protectionOf,
+} from "./faults/protection.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
   ADDRESSES,
@@ -24,13 +31,16 @@ import {
   freeRequests,
   hasAddresses,
   hasClones,
+  hasHandovers,
   LAYOUTS,
   type Layout,
   OPERATION_TIMEOUT_MS,
   randomRequest,
   repairRequests,
+  WARM,
   WATCHDOG_CHANGES,
 } from "./faults/workload.ts";
+import type { Handovers } from "./judge/handovers.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { explainUnstable } from "./judge/stability.ts";
 import { Violation } from "./judge/violation.ts";
@@ -68,8 +78,25 @@ const DENSE: Pace = {
 
 const FOCUSED: Pace = { ...DENSE, gapsMs: [5000, 15_000], adminGapsMs: [60_000] };
 
+const DEEP_CHECK: FaultKind = { name: "deep-check", weight: 0, begin: beginDeepFault };
+const SERVER_HANG: FaultKind = { name: "server-hang", weight: 0, begin: beginHang };
+
 /** The kinds of faults that can be made to happen often. */
-export const FOCUSES: readonly FaultKind[] = [...FAULTS, ...PROCESS_FAULTS];
+export const FOCUSES: readonly FaultKind[] = [...FAULTS, ...PROCESS_FAULTS, HANDOVER];
+
+/** The names of all kinds of faults, those with dice of their own included. */
+export const FAULT_NAMES: readonly string[] = [
+  ...new Set(
+    [
+      ...FOCUSES,
+      DEEP_CHECK,
+      SERVER_HANG,
+      CLOCK_JUMP,
+      TORN_WRITE,
+      ...PROTECTIONS.flatMap(protectionFaults),
+    ].map(({ name }) => name),
+  ),
+];
 
 /** What makes a run besides its seed; null: from the seed. */
 export interface RunSettings {
@@ -91,6 +118,8 @@ export interface RunResult {
   readonly faults: Readonly<Record<string, number>>;
   /** What happened to single packets. */
   readonly packets: Network["packets"];
+  readonly handovers: Handovers["counts"];
+  readonly layout: string;
   readonly protection: Protection;
   readonly twoOwners: TwoOwners;
   readonly outagesMs: readonly number[];
@@ -141,9 +170,7 @@ class RandomRun {
     this.#focusKind = FOCUSES.find(({ name }) => name === settings.focus) ?? null;
     const pace = isDense(settings.seed) ? DENSE : SPARSE;
     this.#pace = this.#focusKind === null ? pace : FOCUSED;
-    const layout = this.#dice.pick(LAYOUTS);
-    const own = hasClones(settings.seed) ? CLONES : null;
-    this.#layout = own ?? (hasAddresses(settings.seed) ? ADDRESSES : layout);
+    this.#layout = layoutOf(settings, this.#dice.pick(LAYOUTS));
     this.sim = makeSimulation(settings, this.#dice);
   }
 
@@ -157,13 +184,14 @@ class RandomRun {
     const faultyMs = this.#dice.between(...this.#pace.forMinutes) * 60_000;
     this.#plan(faultyMs);
     const { seed } = this.#settings;
-    if (hasDeepFaults(seed)) this.#planOwn("deep-check", beginDeepFault, faultyMs);
-    if (hasHangs(seed)) this.#planOwn("server-hang", beginHang, faultyMs);
+    if (hasDeepFaults(seed)) this.#planOwn(DEEP_CHECK, faultyMs);
+    if (this.#layout === WARM) this.#planOwn(HANDOVER, faultyMs);
+    if (hasHangs(seed)) this.#planOwn(SERVER_HANG, faultyMs);
     if (isRecorded(seed)) this.#planPasswords(faultyMs);
-    for (const { name, begin } of processFaults(seed)) this.#planOwn(name, begin, faultyMs);
+    for (const kind of processFaults(seed)) this.#planOwn(kind, faultyMs);
     const more = isDense(seed) ? [CLOCK_JUMP, TORN_WRITE] : [];
-    for (const { name, begin } of [...protectionFaults(this.#protection), ...more]) {
-      this.#planOwn(name, begin, faultyMs);
+    for (const kind of [...protectionFaults(this.#protection), ...more]) {
+      this.#planOwn(kind, faultyMs);
     }
     sim.runMs(faultyMs);
     this.#endFaults();
@@ -208,10 +236,9 @@ class RandomRun {
   }
 
   /** Faults of one kind that have dice of their own. */
-  #planOwn(name: string, begin: FaultKind["begin"], forMs: number): void {
-    const dice = new Dice(this.#settings.seed, name);
+  #planOwn(kind: FaultKind, forMs: number): void {
+    const dice = new Dice(this.#settings.seed, kind.name);
     const gapMs = dice.pick(this.#pace.ownGapsMs);
-    const kind = { name, weight: 0, begin };
     for (let atMs = gapMs; atMs < forMs; atMs += dice.between(1, 2 * gapMs)) {
       this.sim.timeline.after(atMs, () => {
         if (!this.#isOver) this.#inject(kind, dice);
@@ -264,7 +291,7 @@ class RandomRun {
     const sides: readonly Side[] = this.#dice.happens(300) ? [side, otherSide(side)] : [side];
     for (const each of sides) {
       this.#requests += 1;
-      ask(this.sim, each, randomRequest(this.#dice, this.#layout, this.#requests));
+      ask(this.sim, each, randomRequest(this.#dice, this.#layout.resources, this.#requests));
     }
   }
 
@@ -326,11 +353,19 @@ class RandomRun {
       requests: this.#requests,
       faults: this.#faults,
       packets: sim.network.packets,
+      handovers: sim.handovers.counts,
+      layout: this.#layout.name,
       protection: this.#protection,
       twoOwners: sim.owners.two,
       outagesMs: sim.owners.outagesMs,
     };
   }
+}
+
+function layoutOf({ seed, focus }: RunSettings, picked: Layout): Layout {
+  if (hasHandovers(seed) || focus === HANDOVER.name) return WARM;
+  if (hasClones(seed)) return CLONES;
+  return hasAddresses(seed) ? ADDRESSES : picked;
 }
 
 function makeSimulation(settings: RunSettings, dice: Dice): Simulation {

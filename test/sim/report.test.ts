@@ -14,6 +14,8 @@ const RESULT: RunResult = {
   requests: 12,
   faults: { partition: 3, "host-crash": 2 },
   packets: { lost: 1000, late: 20, repeated: 0 },
+  handovers: { smooth: 0, disturbed: 0 },
+  layout: "pair",
   protection: "nothing",
   twoOwners: { inCutMs: 61_000, afterCutMs: 400, saidOffMs: 0, otherwiseMs: 0 },
   outagesMs: [900, 1100, 30_000, 1000],

@@ -2,14 +2,17 @@
 //
 //   # a comment that explains            kept as it is
 //   > a command                          see COMMANDS
+//   > expect a: ip; b: nothing           see EXPECTATIONS; never written by the runner
 //       3013 b     cibCommitted …        what happened, written by the runner
 
 import type { ApiRequest, Change } from "../../agent/core/model/index.ts";
-import { ask, CLONES, FIRST_CHANGES, type Layout, PAIR, TWO } from "./faults/workload.ts";
+import { ask, CLONES, FIRST_CHANGES, type Layout, PAIR, TWO, WARM } from "./faults/workload.ts";
+import { Violation } from "./judge/violation.ts";
+import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Side } from "./world/network.ts";
 
-/** A line of a scenario that no command understands. */
+/** A line of a scenario that no command understands, or an expectation that is not met. */
 export class ScenarioError extends Error {
   override readonly name = "ScenarioError";
 }
@@ -19,6 +22,9 @@ interface Command {
   readonly form: RegExp;
   readonly run: (sim: Simulation, words: readonly string[]) => void;
 }
+
+const SHOWN_LINES = 40;
+const AWAITED_MAX_MS = 60_000;
 
 const CLUSTER = new RegExp(
   "^cluster of token (\\d+) ms(, supervised|, without supervisor)" +
@@ -75,6 +81,23 @@ const COMMANDS: readonly Command[] = [
       ask(sim, sideOf(node), { kind: "command", command, by: "admin", atWallMs: 0 });
     },
   },
+  {
+    form: /^disk of (a|b) is (failing|well)$/,
+    run: ({ hosts }, [node, mood]) => {
+      hosts[sideOf(node)].disk.mood = mood === "well" ? "well" : "failing";
+    },
+  },
+  { form: /^kill heartbeat of (a|b)$/, run: (sim, [node]) => sim.killHeartbeat(sideOf(node)) },
+  { form: /^restart agent of (a|b)$/, run: (sim, [node]) => sim.restartAgent(sideOf(node)) },
+  { form: /^create warm on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), WARM) },
+  {
+    form: /^ask (a|b): move ip to (a|b)$/,
+    run: (sim, [asked, node = ""]) => {
+      askChange(sim, sideOf(asked), { kind: "moveResource", id: "ip", node, activeOn: [] });
+    },
+  },
+  { form: /^cut cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, 1)) },
+  { form: /^heal cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, -1)) },
   { form: /^partition$/, run: (sim) => sim.partition(1) },
   { form: /^heal partition$/, run: (sim) => sim.partition(-1) },
   { form: /^create pair on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), PAIR) },
@@ -82,7 +105,7 @@ const COMMANDS: readonly Command[] = [
   { form: /^create clones on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), CLONES) },
   {
     form: /^(ip2?|web2?|copy|db) dies on (a|b)$/,
-    run: (sim, [id, node]) => die(sim, id ?? "", sideOf(node)),
+    run: (sim, [id, node]) => sim.killResource(sideOf(node), id ?? ""),
   },
   {
     form: /^(\w+) (\w+) works again on (a|b)$/,
@@ -113,7 +136,7 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node, target]) => askAttribute(sim, sideOf(node), [target, "standby", ""]),
   },
   {
-    form: /^ask (a|b): attribute (\w+) of (a|b) is (\w+)$/,
+    form: /^ask (a|b): attribute ([\w-]+) of (a|b) is (\w+)$/,
     run: (sim, [node, name, target, value]) => {
       askAttribute(sim, sideOf(node), [target, name, value]);
     },
@@ -161,7 +184,7 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node, id = ""]) => askChange(sim, sideOf(node), { kind: "deleteResource", id }),
   },
   {
-    form: /^ask (a|b): refresh (ip|web)$/,
+    form: /^ask (a|b): refresh (ip|web|db)$/,
     run: (sim, [node, resource = ""]) => {
       const command = { kind: "refresh", resource, node: null } as const;
       ask(sim, sideOf(node), { kind: "command", command, by: "admin", atWallMs: 0 });
@@ -186,16 +209,46 @@ const COMMANDS: readonly Command[] = [
 /** Plays a scenario; returns its text with the trace as it is. */
 export function playScenario(text: string): string {
   const lines: string[] = [];
+  try {
+    play(text, lines);
+  } catch (error) {
+    if (!(error instanceof ScenarioError || error instanceof Violation)) throw error;
+    throw new ScenarioError([error.message, ...lines.slice(-SHOWN_LINES)].join("\n"));
+  }
+  return `${lines.join("\n").trimEnd()}\n`;
+}
+
+function play(text: string, lines: string[]): void {
+  /** The trace since the last comment. */
+  let section: string[] = [];
   let sim: Simulation | null = null;
+  const onLine = (traced: string): void => {
+    lines.push(`  ${traced}`);
+    section.push(traced.replaceAll(/ +/g, " "));
+  };
   for (const line of text.split("\n")) {
+    if (line.startsWith("#")) section = [];
     if (line.startsWith("#") || line.trim() === "") lines.push(line.trimEnd());
     if (!line.startsWith("> ")) continue;
     lines.push(line.trimEnd());
     const command = line.slice(2).trim();
-    if (sim === null) sim = begin(command, (traced) => lines.push(`  ${traced}`));
-    else perform(sim, command);
+    const [, awaited] = /^run until (.+)$/.exec(command) ?? [];
+    if (sim === null) sim = begin(command, onLine);
+    else if (awaited !== undefined) runUntil(sim, section, awaited);
+    else if (!command.startsWith("expect ")) perform(sim, command);
+    else {
+      const found = checkExpectation(sim, section, command);
+      if (found !== null) throw new ScenarioError(`"${command}": ${found}`);
+    }
   }
-  return `${lines.join("\n").trimEnd()}\n`;
+}
+
+/** Stops right after the event that writes these words, wherever the dice have put it. */
+function runUntil(sim: Simulation, section: readonly string[], words: string): void {
+  const from = section.length;
+  const isThere = (): boolean => section.slice(from).some((line) => line.includes(words));
+  sim.runUntil(sim.timeline.nowMs + AWAITED_MAX_MS, isThere);
+  if (!isThere()) throw new ScenarioError(`"run until ${words}": never`);
 }
 
 function begin(command: string, onLine: (line: string) => void): Simulation {
@@ -234,10 +287,6 @@ function bothWays(change: (side: Side) => void): void {
 function create(sim: Simulation, side: Side, layout: Layout): void {
   const changes = [...FIRST_CHANGES, ...layout.changes];
   ask(sim, side, { kind: "apply", changes, isDryRun: false, by: "admin", atWallMs: 0 });
-}
-
-function die(sim: Simulation, id: string, side: Side): void {
-  sim.hosts[side].deactivate(id);
 }
 
 function stop(sim: Simulation, side: Side): void {

@@ -5,10 +5,12 @@ import {
   type ClusterConfig,
   isSameRing,
   type QuorumConfig,
+  type ResourceId,
   type WitnessConfig,
 } from "../../agent/core/model/index.ts";
 import { Dice } from "./dice.ts";
 import { Checks } from "./judge/checks.ts";
+import { Handovers } from "./judge/handovers.ts";
 import { Owners } from "./judge/owners.ts";
 import { Trace } from "./trace.ts";
 import { AgentProcess } from "./world/agent-process.ts";
@@ -64,6 +66,7 @@ export class Simulation {
   readonly witness: SimulatedWitness | null;
   readonly hosts: readonly [Host, Host];
   readonly checks: Checks;
+  readonly handovers = new Handovers(this);
   readonly owners: Owners;
   readonly fenceDevice: FenceDevice;
   readonly #habits: HostHabits;
@@ -108,6 +111,7 @@ export class Simulation {
   runUntil(endMs: number, isOver: () => boolean): void {
     this.timeline.runUntil(endMs, () => {
       this.checks.afterEvent();
+      this.handovers.afterEvent();
       this.owners.afterEvent();
       return isOver();
     });
@@ -136,6 +140,7 @@ export class Simulation {
   crash(side: Side): void {
     const host = this.hosts[side];
     this.checks.forgetStops(host);
+    this.handovers.disturb();
     this.write(host.name, "host crashed");
     host.crash();
   }
@@ -146,6 +151,12 @@ export class Simulation {
     host.boot();
     this.write(host.name, "host booted");
     if (!this.#isStopped[side]) this.#load(host, 0);
+  }
+
+  /** A server dies, or somebody removes an address. */
+  killResource(side: Side, resource: ResourceId): void {
+    this.handovers.disturb();
+    this.hosts[side].deactivate(resource);
   }
 
   killAgent(side: Side): void {
@@ -329,6 +340,7 @@ export class Simulation {
         onInactive: (host, resource) => {
           this.write(host.name, `- ${resource}`);
           this.checks.noteInactive(resource);
+          this.handovers.noteInactive(host, resource);
         },
         onCib: (host, cib) => this.checks.noteCibOnDisk(host, cib),
         onReset: (host) => {

@@ -216,7 +216,6 @@ export {
   withoutNumber,
 } from "./names.ts";
 export { RELEASE } from "./release.ts";
-export { countRepair, isRepairable } from "./repair.ts";
 export type {
   Absence,
   ApiReply,

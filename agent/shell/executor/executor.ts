@@ -1,9 +1,24 @@
 import { InvariantError, messageOf, OCF_STATUS } from "../../../base/index.ts";
-import type { ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
+import type { AddressTable, ResourceAgent, Watch } from "../../../resource-agents/contract.ts";
 import {
-  countRepair,
+  decideJob,
+  decideReport,
+  HELD_BACK,
+  isSuccess,
+  type JobEnd,
+  type JobFacts,
+  mayHold,
+  mayStay,
+  NO_RUN,
+  NO_STARTS,
+  noteEnded,
+  noteHeld,
+  noteHolding,
+  noteOrder,
+  type Starts,
+} from "../../core/execution/index.ts";
+import {
   endsRecurring,
-  isRepairable,
   type OperationOutcome,
   type OperationRequest,
   type ResourceId,
@@ -12,9 +27,8 @@ import {
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
 import { untilAborted, withTimeLimit } from "../clock/index.ts";
 import { Announcements } from "./announcements.ts";
-import { type Job, type Recurring, ResourceLane } from "./resource-lane.ts";
+import { type Job, ResourceLane } from "./resource-lane.ts";
 import {
-  type ActionEnd,
   type ActionPorts,
   findAction,
   questionContext,
@@ -22,7 +36,6 @@ import {
   restartParameters,
   runAction,
 } from "./run-action.ts";
-import { StartsInOrder } from "./starts-in-order.ts";
 
 /** Longest wait for an agent's list of watches, which has to be cheap. */
 const WATCHES_MAX_MS = 1000;
@@ -56,30 +69,13 @@ export function openExecutor(ports: ExecutorPorts): Executor {
   return new Runner(ports);
 }
 
-const NOT_DONE = "skipped: an earlier start did not succeed";
-
-/** The result of a start that is skipped because an earlier one failed. */
-const LEFT_UNDONE = {
-  outcome: { kind: "notSpawned", reason: NOT_DONE },
-  reason: NOT_DONE,
-  wasHeldBack: true,
-} as const;
-
-/** The result of a job, its repair included. */
-interface JobEnd extends ActionEnd {
-  readonly wasRepaired: boolean;
-  /** True for a start that was skipped because an earlier one failed. */
-  readonly wasHeldBack?: true;
-  /** The agent that was found, to be asked what to watch. */
-  readonly agent: ResourceAgent | null;
-}
-
 class Runner implements Executor {
   readonly #ports: ExecutorPorts;
   readonly #announcements: Announcements;
-  readonly #starts = new StartsInOrder();
   readonly #lanes = new Map<ResourceId, ResourceLane>();
-  readonly #repairedAtMs = new Map<ResourceId, readonly number[]>();
+  #starts = NO_STARTS;
+  /** Jobs that wait for other starts; each returns true once it goes on. */
+  #waiting: (() => boolean)[] = [];
   #isClosed = false;
 
   constructor(ports: ExecutorPorts) {
@@ -96,7 +92,7 @@ class Runner implements Executor {
       this.#ports.watch(order.resource, []);
       this.#announcements.forget(order.resource);
     }
-    this.#starts.note(orderId, order);
+    this.#starts = noteOrder(this.#starts, orderId, order);
     const isRecurring = order.intervalMs > 0;
     const isTaken = isRecurring ? lane.repeat(orderId, order) : lane.runOnce(orderId, order);
     if (!isTaken) this.#refuse(orderId, order);
@@ -140,13 +136,12 @@ class Runner implements Executor {
     for (const [resource, lane] of this.#lanes) {
       if (!lane.isIdle) continue;
       this.#lanes.delete(resource);
-      this.#repairedAtMs.delete(resource);
       return;
     }
   }
 
   #refuse(orderId: number, order: OperationRequest): void {
-    this.#starts.end(orderId, order, false);
+    this.#setStarts(noteEnded(this.#starts, orderId, false));
     const reason = `${order.operation} of "${order.resource}": too many operations are waiting`;
     this.#ports.log({ level: "error", event: "orderRefused", fields: { reason } });
     const outcome: OperationOutcome = { kind: "notSpawned", reason };
@@ -158,87 +153,96 @@ class Runner implements Executor {
   }
 
   async #perform(lane: ResourceLane, job: Job): Promise<void> {
-    const { order, recurring } = job;
+    const { orderId, order, recurring } = job;
     const startedAtMs = performance.now();
-    const end = await this.#runJob(job);
-    const hasFollowers = this.#starts.find(job.orderId)?.hasFollowers === true;
-    this.#starts.end(job.orderId, order, isSuccess(end.outcome));
+    const found = await this.#findAgent(order);
+    const agent = "outcome" in found ? null : found;
+    const end = "outcome" in found ? found : await this.#runJob(lane, job, found);
+    this.#setStarts(noteEnded(this.#starts, orderId, isSuccess(end.outcome)));
     // All addresses are announced before the first report, which keeps the core busy.
-    if (hasFollowers) await new Promise((resolve) => setImmediate(resolve));
+    const isAmongStarts = order.operation === "start" && this.#starts.open.length > 0;
+    if (isAmongStarts) await new Promise((resolve) => setImmediate(resolve));
     if (job.cancel.signal.aborted || this.#isClosed) return;
-    const ranForMs = Math.round(performance.now() - startedAtMs);
-    const { outcome, reason, wasRepaired, deep } = end;
-    const told = deep === undefined ? textOf(outcome) : "";
-    // The other node may describe the result of a deep check differently each time.
-    const isSame = recurring !== null && deep === undefined && recurring.reported === told;
-    const isNews = !isSame || wasRepaired;
-    if (recurring !== null) recurring.reported = told;
-    const names = end.agent === null ? undefined : restartParameters(end.agent);
+    const now = performance.now();
+    const { last, news } = decideReport(recurring?.last ?? NO_RUN, end, now);
+    if (recurring !== null) recurring.last = last;
+    const names = agent === null ? undefined : restartParameters(agent);
     const facts = names === undefined ? {} : { restartParameters: names };
-    const looked = deep === undefined ? {} : { deep };
-    const held = end.wasHeldBack === true ? { wasHeldBack: true as const } : {};
-    const known = { ...facts, ...looked, ...held, ...noteGood(recurring, end) };
-    const report = { orderId: job.orderId, outcome, ranForMs, reason, wasRepaired, ...known };
-    if (isNews) this.#report(report);
+    const ranForMs = Math.round(now - startedAtMs);
+    if (news !== null) this.#report({ orderId, ranForMs, ...news, ...facts });
     // A repair is verified by another monitor right away.
-    if (wasRepaired && recurring !== null) lane.triggerOne(recurring);
-    const isActive = isSuccess(outcome) && ACTIVATING.test(order.operation);
+    if (end.wasRepaired && recurring !== null) lane.triggerOne(recurring);
+    const isActive = isSuccess(end.outcome) && ACTIVATING.test(order.operation);
     // The processes of a server may change unnoticed; an address that is still there has not.
-    const isWatched = !isNews && this.#announcements.isWatched(order.resource);
-    if (isActive && !isWatched && end.agent !== null) await this.#renewWatches(job, end.agent);
+    const isWatched = news === null && this.#announcements.isWatched(order.resource);
+    if (isActive && !isWatched && agent !== null) await this.#renewWatches(job, agent);
   }
 
-  async #runJob(job: Job): Promise<JobEnd> {
-    const { order } = job;
+  async #findAgent(order: OperationRequest): Promise<ResourceAgent | JobEnd> {
     const name = renderResourceAgentName(order.agent);
-    const nothing = { wasRepaired: false, agent: null };
-    let agent: ResourceAgent | null;
     try {
-      agent = await this.#ports.findResourceAgent(name);
+      const agent = await this.#ports.findResourceAgent(name);
+      return agent ?? agentFailure(order, OCF_STATUS.notInstalled, "not installed");
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.error };
-      return { ...nothing, outcome, reason: reasonLine(`agent ${name}: ${messageOf(error)}`) };
+      return agentFailure(order, OCF_STATUS.error, messageOf(error));
     }
-    if (agent === null) {
-      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.notInstalled };
-      return { ...nothing, outcome, reason: `agent ${name}: not installed` };
-    }
-    const act = findAction(agent, order.operation);
-    if (act === null) {
-      const outcome: OperationOutcome = { kind: "exited", status: OCF_STATUS.unimplemented };
-      return { ...nothing, outcome, reason: `agent ${name}: has no action "${order.operation}"` };
-    }
-    const described = agent.metadata.parameters;
-    const call = { order, described, act, cancel: job.cancel.signal };
-    const start = this.#starts.find(job.orderId);
-    // An agent that cannot keep the order itself begins when all starts before it are done.
-    const mayBegin = agent.startsByHold === true || start === null || (await start.mayStay);
-    if (!mayBegin) return { ...nothing, ...LEFT_UNDONE, agent };
-    const ports = this.#action(order);
-    const addresses = start === null ? ports.addresses : start.inOrder(ports.addresses);
-    const end = await runAction(call, { ...ports, addresses });
-    if (start !== null && !isSuccess(end.outcome) && !(await start.mayStay)) {
-      const undone = await runAction({ ...call, act: agent.stop }, ports);
-      if (isSuccess(undone.outcome)) return { ...nothing, ...LEFT_UNDONE, agent };
-    }
-    const repaired = await this.#repair(job, agent, end);
-    return { ...(repaired ?? end), wasRepaired: repaired !== null, agent };
   }
 
-  /** The result of a successful repair after a failed monitor; otherwise null. */
-  async #repair(job: Job, agent: ResourceAgent, failed: ActionEnd): Promise<ActionEnd | null> {
-    const { order, cancel } = job;
-    if (agent.repair === undefined || !isRepairable(order, failed.outcome)) return null;
-    if (cancel.signal.aborted || this.#ports.mayRepair?.() === false) return null;
-    const before = this.#repairedAtMs.get(order.resource) ?? [];
-    const repairedAtMs = countRepair(before, performance.now());
-    if (repairedAtMs === null) return null;
-    this.#repairedAtMs.set(order.resource, repairedAtMs);
-    const described = agent.metadata.parameters;
-    const call = { order, described, act: agent.repair, cancel: cancel.signal };
-    const end = await runAction(call, this.#action(order));
-    return isSuccess(end.outcome) ? { ...end, reason: failed.reason } : null;
+  /** Makes the calls that the core decides on. */
+  async #runJob(lane: ResourceLane, job: Job, agent: ResourceAgent): Promise<JobEnd> {
+    const { orderId, order } = job;
+    const action = findAction(agent, order.operation);
+    if (action === null) {
+      return agentFailure(order, OCF_STATUS.unimplemented, `has no action "${order.operation}"`);
+    }
+    const acts = { action, undo: agent.stop, repair: agent.repair ?? action };
+    const call = { order, described: agent.metadata.parameters, cancel: job.cancel.signal };
+    const known = { orderId, order, startsByHold: agent.startsByHold === true };
+    const ports = this.#action(order);
+    const addresses = this.#inOrder(orderId, ports.addresses);
+    for (let ends: JobFacts["ends"] = {}; ; ) {
+      const canRepair = agent.repair !== undefined && !call.cancel.aborted;
+      const mayRepair = canRepair && this.#ports.mayRepair?.() !== false;
+      const facts = { ...known, ends, mayRepair, repairedAt: lane.repairedAt };
+      const step = await this.#until(() => decideJob(this.#starts, facts, performance.now()));
+      if (step.kind === "end") return step.end;
+      if (step.kind === "repair") lane.repairedAt = step.repairedAt;
+      const end = await runAction({ ...call, act: acts[step.kind] }, { ...ports, addresses });
+      ends = { ...ends, [step.kind]: end };
+    }
+  }
+
+  /** The same table, whose `hold` keeps the order of starts. */
+  #inOrder(orderId: number, table: AddressTable): AddressTable {
+    const hold: AddressTable["hold"] = async (request, options) => {
+      if (!(await this.#until(() => mayHold(this.#starts, orderId)))) return HELD_BACK;
+      const holding = table.hold(request, options);
+      this.#setStarts(noteHolding(this.#starts, orderId));
+      const problem = await holding;
+      if (problem !== null) return problem;
+      if (!(await this.#until(() => mayStay(this.#starts, orderId)))) return HELD_BACK;
+      this.#setStarts(noteHeld(this.#starts, orderId, true));
+      return null;
+    };
+    return { ...table, hold };
+  }
+
+  /** Resolves to the first decision that is not null; asks again whenever a start goes on. */
+  #until<T>(decide: () => T | null): Promise<T> {
+    return new Promise((resolve) => {
+      const goesOn = (): boolean => {
+        const decision = decide();
+        if (decision !== null) resolve(decision);
+        return decision !== null;
+      };
+      if (!goesOn()) this.#waiting.push(goesOn);
+    });
+  }
+
+  #setStarts(starts: Starts): void {
+    this.#starts = starts;
+    this.#waiting = this.#waiting.filter((goesOn) => !goesOn());
   }
 
   async #renewWatches(job: Job, agent: ResourceAgent): Promise<void> {
@@ -272,25 +276,7 @@ class Runner implements Executor {
 /** Operations after whose success the resource is active. */
 const ACTIVATING = /^(start|monitor|promote|demote|migrate_from)$/;
 
-/** Notes whether the resource is good now; if it is not, returns how long ago it last was. */
-function noteGood(
-  recurring: Recurring | null,
-  { outcome, wasRepaired, deep }: JobEnd,
-): Pick<OperationReport, "lastGoodMsAgo"> {
-  if (recurring === null) return {};
-  const now = performance.now();
-  const { goodAtMs } = recurring;
-  const isGood = isSuccess(outcome) && deep === undefined;
-  recurring.goodAtMs = isGood ? now : null;
-  const wasGood = isGood && !wasRepaired;
-  return wasGood || goodAtMs === null ? {} : { lastGoodMsAgo: Math.round(now - goodAtMs) };
-}
-
-function isSuccess(outcome: OperationOutcome): boolean {
-  if (outcome.kind !== "exited") return false;
-  return outcome.status === OCF_STATUS.ok || outcome.status === OCF_STATUS.promoted;
-}
-
-function textOf(outcome: OperationOutcome): string {
-  return outcome.kind === "exited" ? `exited ${outcome.status}` : outcome.kind;
+function agentFailure({ agent }: OperationRequest, status: number, problem: string): JobEnd {
+  const reason = reasonLine(`agent ${renderResourceAgentName(agent)}: ${problem}`);
+  return { outcome: { kind: "exited", status }, reason, wasRepaired: false };
 }

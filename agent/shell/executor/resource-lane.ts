@@ -1,3 +1,4 @@
+import { type LastRun, NO_RUN } from "../../core/execution/index.ts";
 import { endsRecurring, isAddressAgent, type OperationRequest } from "../../core/model/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 
@@ -19,10 +20,7 @@ export interface Recurring {
   job: Job | null;
   /** True if it was triggered while running: it runs again right afterwards. */
   runsAgain: boolean;
-  /** Last time at which the resource was surely good; null: it has failed since, or never was. */
-  goodAtMs: number | null;
-  /** The outcome last reported, as text to compare; null: none yet. */
-  reported: string | null;
+  last: LastRun;
   isCancelled: boolean;
 }
 
@@ -36,6 +34,8 @@ const LATE_MAX_MS = 100;
  * of the states waiting (its timer runs) → queued → running → waiting, until it is cancelled.
  */
 export class ResourceLane {
+  /** Times of the recent repairs. */
+  repairedAt: readonly number[] = [];
   readonly #perform: (job: Job) => Promise<void>;
   readonly #recurring = new Map<string, Recurring>();
   readonly #queue: Job[] = [];
@@ -75,8 +75,7 @@ export class ResourceLane {
       timer: null,
       job: null,
       runsAgain: false,
-      goodAtMs: null,
-      reported: null,
+      last: NO_RUN,
       isCancelled: false,
     };
     this.#recurring.set(keyOf(order.operation, order.intervalMs), recurring);
@@ -110,7 +109,7 @@ export class ResourceLane {
   /** Something watched has just gone, so the resource counts as good until now. Runs a monitor. */
   noteEnd(nowMs: number): void {
     for (const recurring of this.#recurring.values()) {
-      if (recurring.goodAtMs !== null) recurring.goodAtMs = nowMs;
+      if (recurring.last.goodAt !== null) recurring.last = { ...recurring.last, goodAt: nowMs };
     }
     this.trigger();
   }

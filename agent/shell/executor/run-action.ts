@@ -17,7 +17,8 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import { SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
-import type { DeepFinding, OperationOutcome, OperationRequest } from "../../core/model/index.ts";
+import type { ActionEnd } from "../../core/execution/index.ts";
+import type { OperationRequest } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
@@ -64,13 +65,6 @@ export interface ActionCall {
 }
 
 type DescribedOrder = Pick<ActionCall, "order" | "described">;
-
-/** The result of a call. */
-export interface ActionEnd {
-  readonly outcome: OperationOutcome;
-  readonly reason: string;
-  readonly deep?: DeepFinding;
-}
 
 /** The agent's function for an operation; null when the agent has none of that name. */
 export function findAction(agent: ResourceAgent, operation: string): ActionCall["act"] | null {

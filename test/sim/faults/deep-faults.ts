@@ -1,11 +1,10 @@
-// Deep checks that fail on one host or on both, by dice of their own: they are thrown in some seeds
-// only, so that the others, which found defects once, stay what they were.
+// Deep checks that fail on one host or on both, by dice of their own and in some seeds only.
 
 import type { Side } from "../world/network.ts";
 import type { FaultContext, Lasting } from "./faults.ts";
 
 const BOTH: readonly [Side, Side] = [0, 1];
-/** The seeds that this is done in; those of clones and the pinned ones are others. */
+/** The seeds that this is done in. */
 const EACH = 7;
 const SEEDS_OF_EACH: ReadonlySet<number> = new Set([4, 5]);
 

@@ -230,7 +230,7 @@ function killResource({ sim, dice, resources }: FaultContext): Lasting | null {
   if (host === undefined) return null;
   const isAddress = host.active.get(resource)?.ip !== null;
   sim.write(host.name, `${resource} ${isAddress ? "is removed" : "dies"}`);
-  host.deactivate(resource);
+  sim.killResource(host.side, resource);
   return { forMs: 0, end: () => {} };
 }
 

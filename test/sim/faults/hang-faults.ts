@@ -1,9 +1,8 @@
-// Servers that hang, by dice of their own in some seeds only: the others, which found defects once,
-// stay what they were.
+// Servers that hang, by dice of their own and in some seeds only.
 
 import type { FaultContext, Lasting } from "./faults.ts";
 
-/** True for the seeds in which servers hang: some with clones, and none of the pinned ones. */
+/** True for the seeds in which servers hang. */
 export function hasHangs(seed: number): boolean {
   return seed % 5 === 2 && seed % 7 >= 5;
 }

@@ -1,5 +1,5 @@
 // Faults of the processes that hold addresses, and habits of their hosts: each by dice of its own
-// and in some seeds only, so that the others, which found defects once, stay what they were.
+// and in some seeds only.
 
 import { renderCibVersion } from "../../../agent/core/model/index.ts";
 import { Dice } from "../dice.ts";

@@ -10,7 +10,7 @@ export type Protection = (typeof PROTECTIONS)[number];
 
 /**
  * From this seed on faults are close together, every protection is as frequent as the others, and
- * more can go wrong. Those below found defects once, and stay what they were.
+ * more can go wrong.
  */
 export const DENSE_SEED_FIRST = 10_001;
 

@@ -73,6 +73,20 @@ export const CLONES: Layout = {
   ],
 };
 
+/** The form that the README recommends: a server on both nodes, and an address that is handed over. */
+export const WARM: Layout = {
+  name: "warm",
+  resources: ["ip", "copy"],
+  changes: [
+    {
+      ...createResource("copy", { group: null, intervalS: 30 }),
+      clone: { id: null, meta: { interleave: "true" } },
+    },
+    { ...createResource("ip", { group: null, intervalS: 30 }), meta: { "allow-migrate": "true" } },
+    ...tie("ip", "copy-clone"),
+  ],
+};
+
 /** Addresses that follow one another, as those of many sites do, with a server behind them. */
 export const ADDRESSES: Layout = {
   name: "addresses",
@@ -85,12 +99,17 @@ export const ADDRESSES: Layout = {
 /** The layouts that a seed picks from. */
 export const LAYOUTS: readonly [Layout, ...Layout[]] = [PAIR, GROUP, TWO];
 
-/** Clones get seeds of their own, so that the others stay what they were. */
+/** True for the seeds that have the recommended form. */
+export function hasHandovers(seed: number): boolean {
+  return seed % 3 === 0;
+}
+
+/** Of the others, some have clones. */
 export function hasClones(seed: number): boolean {
   return seed % 7 === 6;
 }
 
-/** So do several addresses in one group. */
+/** Some have several addresses in one group. */
 export function hasAddresses(seed: number): boolean {
   return seed % 11 === 7 && !hasClones(seed);
 }
@@ -113,9 +132,13 @@ export const WATCHDOG_CHANGES: readonly Change[] = [
 ];
 
 /** One change or command of a person, at random. */
-export function randomRequest(dice: Dice, layout: Layout, number: number): ApiRequest {
+export function randomRequest(
+  dice: Dice,
+  resources: Layout["resources"],
+  number: number,
+): ApiRequest {
   const node = dice.pick(NODES);
-  const resource = dice.pick(layout.resources);
+  const resource = dice.pick(resources);
   const by = `admin ${number}`;
   const command = randomCommand(dice, resource, node);
   if (command !== null) return { kind: "command", command, by, atWallMs: number };

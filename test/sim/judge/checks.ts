@@ -114,7 +114,7 @@ export class Checks {
     const isHealing = this.#parted.size > 0 || this.#sim.fenceDevice.hasLied;
     // A lie that is told while they see each other is believed once they do not.
     const isFencing = this.#sim.hosts.some(({ agent }) => agent?.state().fencing.open);
-    if (isHealing && !isFencing && this.#areMet()) {
+    if (isHealing && !isFencing && this.areMet()) {
       this.#parted.clear();
       this.#sim.fenceDevice.hasLied = false;
     }
@@ -126,11 +126,12 @@ export class Checks {
     if (isCloned(resource)) return;
     this.count += 1;
     const other = this.#sim.hosts[otherSide(host.side)];
+    const isAgreed = this.#sim.handovers.noteActive(host, resource);
     if (!other.active.has(resource)) return;
     this.#doubles.set(resource, { beganAtMs: this.#now, ip });
-    const excuse = this.#excuse(host, other, resource);
+    const excuse = isAgreed ? "handover" : this.#excuse(host, other, resource);
     // A server without an address is only forgotten where nothing could have ended it.
-    const isStrict = ip !== null || this.#areMet() || this.#hasWatchdogs;
+    const isStrict = ip !== null || this.areMet() || this.#hasWatchdogs;
     const where = `on ${host.name} while ${other.name} has it`;
     if (excuse === null && isStrict) this.#fail(`resource ${resource} became active ${where}`);
     this.#sim.write("world", `double ${resource} ${where} (${excuse ?? "a server unseen"})`);
@@ -157,8 +158,9 @@ export class Checks {
 
   /** Rules 2 and 6, at the moment when a node begins an operation. */
   noteRun(host: Host, order: OperationRequest): void {
+    this.#sim.handovers.noteRun(host, order);
     if (order.operation === "stop") this.#stopsUnderWay.add(`${host.name} ${order.resource}`);
-    if (order.operation !== "start" && order.operation !== "promote") return;
+    if (!["start", "promote", "migrate_from"].includes(order.operation)) return;
     this.count += 2;
     const state = host.agent?.state();
     if (state === undefined) return;
@@ -168,13 +170,14 @@ export class Checks {
     const other = this.#sim.hosts[otherSide(host.side)];
     if (isCloned(order.resource)) return;
     const isStuckThere = this.#failedStops.has(`${other.name} ${order.resource}`);
-    if (isStuckThere && this.#areMet()) {
+    if (isStuckThere && this.areMet()) {
       this.#fail(`${host.name} starts ${order.resource}, whose stop failed on ${other.name}`);
     }
   }
 
   /** A stop that failed leaves a doubt until a later one works, or somebody looked. */
   noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
+    this.#sim.handovers.noteEnd(order, outcome);
     if (order.operation !== "stop") return;
     const key = `${host.name} ${order.resource}`;
     this.#stopsUnderWay.delete(key);
@@ -308,7 +311,7 @@ export class Checks {
    * Why two hosts have the resource although nothing is wrong with the cluster; null: no reason.
    */
   #excuse(host: Host, other: Host, resource: ResourceId): string | null {
-    const isAlone = !this.#areMet();
+    const isAlone = !this.areMet();
     const isParted =
       isAlone &&
       !this.#sim.fenceDevice.isInForce &&
@@ -361,7 +364,8 @@ export class Checks {
     if (!this.#isCalm()) this.#lastTroubleMs = this.#now;
     const limitMs = DOUBLE_AFTER_HEAL_MS + (TOKENS_TO_MEET * this.#sim.tokenTimeoutMs) / 10;
     for (const [resource, { beganAtMs, ip }] of this.#doubles) {
-      if (ip === null && !this.#areMet()) continue;
+      if (ip === null && !this.areMet()) continue;
+      if (this.#sim.handovers.isShared(resource)) continue;
       const isStuck = this.#sim.hosts.some(({ name }) => {
         const key = `${name} ${resource}`;
         return this.#failedStops.has(key) || this.#stopsUnderWay.has(key);
@@ -374,14 +378,28 @@ export class Checks {
 
   /** True when nothing but the cluster itself keeps it from putting things right. */
   #isCalm(): boolean {
-    if (this.#sim.network.wellSinceMs === null) return false;
+    const { network, hosts } = this.#sim;
+    const areIdle = hosts.every(({ disk }) => disk.isIdle);
+    return network.wellSinceMs !== null && areIdle && this.areHostsWell();
+  }
+
+  /** True for a resource that waits for a person: nobody manages it, or its stop has failed. */
+  isLeftAlone(resource: ResourceId): boolean {
+    return this.#sim.hosts.some(({ name, agent }) => {
+      const isKept = agent?.state().kept.ids.includes(resource) === true;
+      return isKept || this.#failedStops.has(`${name} ${resource}`);
+    });
+  }
+
+  /** True while nothing is wrong with either host. */
+  areHostsWell(): boolean {
     return this.#sim.hosts.every((host) => {
       if (!host.isUp || host.isPaused || host.troubles.size > 0) return false;
       const { agent, heartbeat, disk } = host;
       if (agent === null || heartbeat === null || disk.mood !== "well") return false;
       // What could not be stopped waits for its host to be off.
       if (agent.state().fencing.open !== null) return false;
-      return agent.life.isRunning && heartbeat.life.isRunning && disk.isIdle;
+      return agent.life.isRunning && heartbeat.life.isRunning;
     });
   }
 
@@ -411,7 +429,7 @@ export class Checks {
   }
 
   /** Both agents are well, in one ring, and have told each other all. */
-  #areMet(): boolean {
+  areMet(): boolean {
     const [a, b] = this.#sim.hosts.map(({ agent, isPaused }) =>
       agent === null || isPaused || !agent.life.isRunning ? null : agent.state(),
     );

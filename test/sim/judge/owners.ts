@@ -57,6 +57,9 @@ export class Owners {
   }
 
   #addTwo(address: Watched, lastedMs: number): void {
+    // The two of a handover count once the source answers again.
+    const isSilent = this.#sim.hosts.some(({ handovers }) => handovers.isSilent(address.resource));
+    if (isSilent) return;
     const isCut = this.#sim.network.isApart;
     address.wasCut ||= isCut;
     if (this.#sim.checks.wasOverruled) this.two.saidOffMs += lastedMs;

@@ -275,7 +275,10 @@ export class AgentProcess {
       isOwnedElsewhere: (ip, waitMs) =>
         peerHost().answersFor(ip) && network.isAnswered(questionsOfStart(waitMs, 1)),
       mayRepair: () => mayRepairHere(this.#driver.state()),
-      onAnnounced: (resource) => network.announced.set(resource, host.side),
+      onAnnounced: (resource) => {
+        network.announced.set(resource, host.side);
+        if (network.isServiceOpen) peerHost().handovers.hearAnnouncement(resource);
+      },
       onRun: (order) => events.onRun(host, order),
       onEnd: (order, outcome) => events.onEnd(host, order, outcome),
     });

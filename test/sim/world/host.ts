@@ -2,6 +2,7 @@
 
 import type { Cib, ClusterNode, NodeName, ResourceId } from "../../../agent/core/model/index.ts";
 import type { Dice } from "../dice.ts";
+import { HandoverTraces } from "./address-agent.ts";
 import type { AgentProcess } from "./agent-process.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { HeartbeatProcess } from "./heartbeat-process.ts";
@@ -82,6 +83,7 @@ export class Host {
   kernel: Life;
   /** Life of the small programs that the cluster runs, such as `ip`. */
   programs: Life;
+  handovers = new HandoverTraces(() => this.clockMs());
   isUp = true;
   isPaused = false;
   /** By how much the wall clock is wrong. */
@@ -159,7 +161,9 @@ export class Host {
   answersFor(ip: string): boolean {
     if (!this.isUp || this.isPaused) return false;
     if (this.#ports.node.addresses.includes(ip)) return true;
-    return [...this.active.values()].some((active) => active.ip === ip);
+    return [...this.active.values()].some(
+      (active) => active.ip === ip && !this.handovers.isSilent(active.resource),
+    );
   }
 
   noteHeartbeatEnd(heartbeat: HeartbeatProcess): void {
@@ -185,6 +189,7 @@ export class Host {
     this.disk.abandon();
     for (const resource of [...this.active.keys()]) this.deactivate(resource);
     this.addresses.forget();
+    this.handovers = new HandoverTraces(() => this.clockMs());
   }
 
   /** The power is back; nothing runs yet. */

@@ -1,30 +1,52 @@
-// Runs operations on the simulated host as the executor does: one at a time for each resource.
+// Runs operations on the simulated host, one at a time for each resource. What is skipped, undone,
+// repaired and reported is decided by agent/core/execution, as it is for the executor.
 
 import {
-  countRepair,
+  type ActionEnd,
+  decideJob,
+  decideReport,
+  HELD_BACK,
+  isSuccess,
+  type JobEnd,
+  type JobFacts,
+  type LastRun,
+  mayHold,
+  mayStay,
+  NO_RUN,
+  NO_STARTS,
+  noteEnded,
+  noteHeld,
+  noteHolding,
+  noteOrder,
+  type Starts,
+} from "../../../agent/core/execution/index.ts";
+import {
   type DeepFinding,
   endsRecurring,
-  isRepairable,
   type OperationOutcome,
   type OperationRequest,
   type ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../../agent/ports/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type { Dice } from "../dice.ts";
+import {
+  type AddressCall,
+  actOnAddress,
+  type Done,
+  endOf,
+  exited,
+  NOT_RUNNING,
+  OWNER_WAIT_MS,
+  repairAddress,
+  type Told,
+} from "./address-agent.ts";
 import { type Host, promotedOf } from "./host.ts";
 import type { Life } from "./life.ts";
 import type { Appointment } from "./timeline.ts";
 
-const SUCCESS = 0;
-const FAILURE = 1;
-const NOT_RUNNING = 7;
-const PROMOTED = 8;
-
 /** A hint comes so late after what it hints at. */
 const HINT_LATE_MAX_MS = 5;
-/** How long an address is asked for before it is added, at a start and at a repair. */
-const OWNER_WAIT_MS = 30;
-const OWNER_WAIT_REPAIR_MS = 10;
 
 /** So long a monitor looks at processes that do nothing. */
 const STILL_MS = 1300;
@@ -37,6 +59,8 @@ const DURATIONS_MS = {
   address: { start: [2, 10], stop: [2, 12], monitor: [1, 4] },
   server: { start: [20, 600], stop: [20, 500], monitor: [3, 30] },
 } as const;
+/** Each half of a handover calls nft. */
+const MIGRATE_MS = [8, 40] as const;
 
 /** What the runner needs of its host and of the agent that it belongs to. */
 export interface RunnerPorts {
@@ -59,16 +83,13 @@ export interface RunnerPorts {
   readonly onEnd: (order: OperationRequest, outcome: OperationOutcome) => void;
 }
 
-/** Called once with what went wrong; null: nothing did. */
-type Told = (problem: string | null) => void;
-
 interface Recurring {
   readonly orderId: number;
   readonly order: OperationRequest;
   timer: Appointment | null;
   isQueued: boolean;
   runsAgain: boolean;
-  reported: string | null;
+  last: LastRun;
   isCancelled: boolean;
 }
 
@@ -82,15 +103,7 @@ interface Lane {
   readonly queue: Job[];
   readonly recurring: Map<string, Recurring>;
   running: Job | null;
-}
-
-interface JobEnd {
-  readonly outcome: OperationOutcome;
-  readonly reason: string;
-  readonly wasRepaired: boolean;
-  readonly ranForMs: number;
-  readonly deep?: DeepFinding;
-  readonly wasHeldBack?: true;
+  repairedAt: readonly number[];
 }
 
 /** The operation runner of one agent process. */
@@ -99,9 +112,9 @@ export class SimulatedRunner implements OperationRunner {
   /** Whether a call that was killed had done its work. */
   readonly #killDice: Dice;
   readonly #lanes = new Map<ResourceId, Lane>();
-  /** Starts that have not ended, and what waits for the end of each. */
-  readonly #starts = new Map<ResourceId, ((isSuccess: boolean) => void)[]>();
-  readonly #repairedAtMs = new Map<ResourceId, readonly number[]>();
+  #starts = NO_STARTS;
+  /** Calls that wait for other starts. */
+  #waiting: (() => void)[] = [];
 
   constructor(ports: RunnerPorts) {
     this.#ports = ports;
@@ -112,13 +125,13 @@ export class SimulatedRunner implements OperationRunner {
     this.#ports.onRun(order);
     const lane = this.#laneOf(order.resource);
     if (endsRecurring(order.operation)) this.#cancelAll(lane);
-    if (order.operation === "start") this.#starts.set(order.resource, []);
+    this.#starts = noteOrder(this.#starts, orderId, order);
     if (order.intervalMs === 0) {
       this.#push(lane, { orderId, order, recurring: null });
       return;
     }
     this.cancel(order.resource, order.operation, order.intervalMs);
-    const state = { timer: null, isQueued: false, runsAgain: false, reported: null };
+    const state = { timer: null, isQueued: false, runsAgain: false, last: NO_RUN };
     const recurring: Recurring = { orderId, order, ...state, isCancelled: false };
     lane.recurring.set(keyOf(order.operation, order.intervalMs), recurring);
     this.#enqueue(lane, recurring);
@@ -159,7 +172,12 @@ export class SimulatedRunner implements OperationRunner {
   }
 
   #laneOf(resource: ResourceId): Lane {
-    const lane = this.#lanes.get(resource) ?? { queue: [], recurring: new Map(), running: null };
+    const lane = this.#lanes.get(resource) ?? {
+      queue: [],
+      recurring: new Map(),
+      running: null,
+      repairedAt: [],
+    };
     this.#lanes.set(resource, lane);
     return lane;
   }
@@ -205,25 +223,27 @@ export class SimulatedRunner implements OperationRunner {
   #next(lane: Lane): void {
     const job = lane.queue.shift() ?? null;
     lane.running = job;
-    if (job !== null) this.#perform(job, (end) => this.#finish(lane, job, end));
+    if (job === null) return;
+    const { host } = this.#ports;
+    const beganAt = host.clockMs();
+    this.#goOn(job, {}, (end) => this.#finish(job, end, host.clockMs() - beganAt));
   }
 
-  #finish(lane: Lane, job: Job, end: JobEnd): void {
-    if (lane.running !== job) return;
+  #finish(job: Job, end: JobEnd, ranForMs: number): void {
     const { order, orderId, recurring } = job;
-    if (order.operation === "start") this.#endStart(order, end);
+    const lane = this.#laneOf(order.resource);
+    if (lane.running !== job) return;
+    this.#setStarts(noteEnded(this.#starts, orderId, isSuccess(end.outcome)));
     this.#next(lane);
     if (recurring?.isCancelled === true) return;
-    // Of deep checks that fail nothing is kept: whatever comes next is news.
-    const told = end.deep === undefined ? JSON.stringify(end.outcome) : "";
-    const isNews = told === "" || end.wasRepaired || recurring?.reported !== told;
+    const { last, news } = decideReport(recurring?.last ?? NO_RUN, end, this.#ports.host.clockMs());
     if (recurring !== null) {
-      recurring.reported = told;
+      recurring.last = last;
       this.#rearm(lane, recurring, end.wasRepaired);
     }
     const isDone = order.operation !== "monitor" && end.wasHeldBack !== true;
     if (isDone) this.#ports.onEnd(order, end.outcome);
-    if (isNews) this.#ports.report({ orderId, ...end });
+    if (news !== null) this.#ports.report({ orderId, ranForMs, ...news });
   }
 
   #rearm(lane: Lane, recurring: Recurring, isAtOnce: boolean): void {
@@ -238,145 +258,119 @@ export class SimulatedRunner implements OperationRunner {
     });
   }
 
-  #endStart({ resource }: OperationRequest, { outcome }: JobEnd): void {
-    const waiting = this.#starts.get(resource) ?? [];
-    this.#starts.delete(resource);
-    const isSuccess = outcome.kind === "exited" && outcome.status === SUCCESS;
-    for (const tell of waiting) tell(isSuccess);
+  /** Makes the next call that the core decides on. */
+  #goOn(job: Job, ends: JobFacts["ends"], finish: (end: JobEnd) => void): void {
+    const { orderId, order, recurring } = job;
+    const lane = this.#laneOf(order.resource);
+    const ip = ipOf(order);
+    // A monitor that was made to fail would fail again after a repair.
+    const canRepair = ip !== null && !this.#ports.host.active.has(order.resource);
+    const mayRepair = canRepair && recurring?.isCancelled === false && this.#ports.mayRepair();
+    const facts = { orderId, order, ends, startsByHold: ip !== null, mayRepair };
+    const decide = () =>
+      decideJob(
+        this.#starts,
+        { ...facts, repairedAt: lane.repairedAt },
+        this.#ports.host.clockMs(),
+      );
+    this.#until(decide, (step) => {
+      const done: Done = (end) => this.#goOn(job, { ...ends, [step.kind]: end }, finish);
+      if (step.kind === "end") finish(step.end);
+      else if (step.kind === "repair") {
+        lane.repairedAt = step.repairedAt;
+        repairAddress(this.#addressCall(job, ip ?? "", false), done);
+      } else if (step.kind === "action") this.#call(job, done);
+      else this.#call({ ...job, order: { ...order, operation: "stop" } }, done);
+    });
   }
 
-  /** A start behind others begins when they have succeeded, and is left undone if one has not. */
-  #perform(job: Job, finish: (end: JobEnd) => void): void {
-    const [first, ...others] = job.order.behind ?? [];
-    if (first === undefined) {
-      this.#performNow(job, finish);
-      return;
-    }
-    const goOn = (isSuccess: boolean): void => {
-      if (isSuccess) {
-        this.#perform({ ...job, order: { ...job.order, behind: others } }, finish);
-        return;
-      }
-      const outcome = { kind: "notSpawned", reason: "left undone" } as const;
-      finish({ ...ended(outcome, "left undone", 0), wasHeldBack: true });
-    };
-    const waiting = this.#starts.get(first);
-    if (waiting !== undefined) waiting.push(goOn);
-    else goOn(this.#ports.host.active.has(first));
+  #until<T>(decide: () => T | null, then: (decision: T) => void): void {
+    const decision = decide();
+    if (decision === null) this.#waiting.push(() => this.#until(decide, then));
+    else then(decision);
   }
 
-  #performNow(job: Job, finish: (end: JobEnd) => void): void {
+  #setStarts(starts: Starts): void {
+    this.#starts = starts;
+    for (const goOn of this.#waiting.splice(0)) this.#ports.life.after(0, goOn);
+  }
+
+  #call(job: Job, done: Done): void {
     const { life, host } = this.#ports;
     const { order } = job;
     const trouble = host.troubles.get(`${order.resource} ${order.operation}`);
-    if (trouble === "hangs") {
-      life.after(order.timeoutMs, () => {
-        const end = () => finish(ended({ kind: "timedOut" }, "timed out", order.timeoutMs));
-        // A call that is told to end may do its work all the same, until it is abandoned.
-        const works = order.operation !== "monitor" && this.#killDice.happens(500);
-        if (works) this.#takeEffect(order, end);
-        else end();
-        life.after(ABANDON_AFTER_MS, end);
-      });
-      return;
-    }
-    if (order.operation === "monitor" && standsStill(host, order.resource)) {
-      const found = ended(exited(FAILURE), "no answer, and none of its processes", STILL_MS);
-      life.after(STILL_MS, () => finish(found));
-      return;
-    }
-    const ranForMs = this.#durationMs(order);
-    life.after(ranForMs, () => {
-      if (trouble === "fails") {
-        finish(ended(exited(FAILURE), `${order.operation} was made to fail`, ranForMs));
-        return;
-      }
-      this.#complete(job, ranForMs, finish);
-    });
-  }
-
-  #complete(job: Job, ranForMs: number, finish: (end: JobEnd) => void): void {
-    const { order, recurring } = job;
-    const failed = (reason: string): JobEnd => ended(exited(FAILURE), reason, ranForMs);
-    const isActive = this.#ports.host.active.has(order.resource);
-    if (order.operation === "monitor" && !isActive) {
-      this.#repair(job, ranForMs, finish);
-      return;
-    }
-    const deep = recurring === null ? null : findDeepTrouble(this.#ports.host, order.resource);
-    if (order.operation === "monitor" && deep !== null) {
-      finish({ ...ended(exited(FAILURE), "the page is not as expected", ranForMs), deep });
-      return;
-    }
-    if (order.operation === "monitor") {
-      const isPromoted = this.#ports.host.active.has(promotedOf(order.resource));
-      const found = ended(exited(isPromoted ? PROMOTED : SUCCESS), "", ranForMs);
-      // A fresh agent takes over the renewal, or the address of its predecessor would run out.
-      if (ipOf(order) === null || recurring !== null) finish(found);
-      else this.#takeEffect(order, (problem) => finish(problem === null ? found : failed(problem)));
-      return;
-    }
-    this.#takeEffect(order, (problem) =>
-      finish(problem === null ? ended(exited(SUCCESS), "", ranForMs) : failed(problem)),
-    );
-  }
-
-  /** Puts a removed address back, if that was not tried too often and nobody else has it. */
-  #repair({ order, recurring }: Job, ranForMs: number, finish: (end: JobEnd) => void): void {
-    const { host, life, isOwnedElsewhere } = this.#ports;
-    const failed = ended(exited(NOT_RUNNING), "not running", ranForMs);
-    const ip = ipOf(order);
-    const before = this.#repairedAtMs.get(order.resource) ?? [];
-    const repairedAtMs = isRepairable(order, failed.outcome)
-      ? countRepair(before, host.clockMs())
-      : null;
-    if (recurring === null || ip === null || repairedAtMs === null || !this.#ports.mayRepair()) {
-      finish(failed);
-      return;
-    }
-    this.#repairedAtMs.set(order.resource, repairedAtMs);
-    const isOwned = isOwnedElsewhere(ip, OWNER_WAIT_REPAIR_MS);
-    life.after(isOwned ? 1 : OWNER_WAIT_REPAIR_MS, () => {
-      const end: Told = (problem) => {
-        if (problem !== null) finish({ ...failed, reason: problem });
-        else finish({ ...ended(exited(SUCCESS), "put back", ranForMs), wasRepaired: true });
-      };
-      if (isOwned || recurring.isCancelled) end("in use elsewhere");
-      else this.#takeEffect(order, end);
-    });
-  }
-
-  /** Does the work of a start or stop (of a start: also for a monitor). */
-  #takeEffect(order: OperationRequest, then: Told): void {
-    const { host, isOwnedElsewhere, onAnnounced, askLease } = this.#ports;
-    const { operation, resource } = order;
-    const ip = ipOf(order);
-    if (operation === "validate-all") then(null);
-    else if (operation === "reload") then(host.active.has(resource) ? null : "not running");
-    else if (ip === null) then(takeServerEffect(host, order));
-    else if (operation === "stop") {
-      askLease("release", ip, (problem) => {
-        host.deactivate(resource); // What was not leased is removed by the agent itself.
-        then(problem);
-      });
-    } else if (!host.active.has(resource) && isOwnedElsewhere(ip, OWNER_WAIT_MS)) {
-      then("in use elsewhere");
+    if (trouble === "hangs") life.after(order.timeoutMs, () => this.#timeOut(job, done));
+    else if (order.operation === "monitor" && standsStill(host, order.resource)) {
+      life.after(STILL_MS, () => done(endOf("no answer, and none of its processes")));
     } else {
-      host.addresses.name(ip, resource);
-      askLease("hold", ip, (problem) => {
-        if (problem === null) onAnnounced(resource);
-        then(problem);
+      life.after(this.#durationMs(order), () => {
+        if (trouble === "fails") done(endOf(`${order.operation} was made to fail`));
+        else this.#act(job, false, done);
       });
     }
+  }
+
+  /** A call that is told to end may do its work all the same, until it is abandoned. */
+  #timeOut(job: Job, done: Done): void {
+    let isOver = false;
+    const end = (): void => {
+      if (isOver) return;
+      isOver = true;
+      done({ outcome: { kind: "timedOut" }, reason: "timed out" });
+    };
+    if (job.order.operation !== "monitor" && this.#killDice.happens(500)) this.#act(job, true, end);
+    else end();
+    this.#ports.life.after(ABANDON_AFTER_MS, end);
+  }
+
+  #act(job: Job, hasTimedOut: boolean, done: Done): void {
+    const ip = ipOf(job.order);
+    if (ip === null) done(actOnServer(this.#ports.host, job.order));
+    else actOnAddress(this.#addressCall(job, ip, hasTimedOut), done);
+  }
+
+  #addressCall(job: Job, ip: string, hasTimedOut: boolean): AddressCall {
+    const { host, life, dice, askLease, onAnnounced, isOwnedElsewhere } = this.#ports;
+    const { order, recurring } = job;
+    host.addresses.name(ip, order.resource);
+    return {
+      ...{ order, ip, host, life, dice },
+      isAborted: () => hasTimedOut || recurring?.isCancelled === true,
+      hold: (then) => this.#holdInOrder(job.orderId, ip, then),
+      release: (then) => askLease("release", ip, then),
+      announce: () => onAnnounced(order.resource),
+      isOwnedElsewhere: (waitMs) => isOwnedElsewhere(ip, waitMs),
+    };
+  }
+
+  #holdInOrder(orderId: number, ip: string, then: Told): void {
+    const once = (may: typeof mayHold, goOn: () => void): void => {
+      this.#until(
+        () => may(this.#starts, orderId),
+        (isSo) => (isSo ? goOn() : then(HELD_BACK)),
+      );
+    };
+    const stay = (): void => {
+      this.#setStarts(noteHeld(this.#starts, orderId, true));
+      then(null);
+    };
+    once(mayHold, () => {
+      this.#ports.askLease("hold", ip, (problem) =>
+        problem === null ? once(mayStay, stay) : then(problem),
+      );
+      this.#setStarts(noteHolding(this.#starts, orderId));
+    });
   }
 
   #durationMs(order: OperationRequest): number {
     const { dice, host } = this.#ports;
+    const { operation, resource } = order;
+    if (operation.startsWith("migrate_")) return dice.between(...MIGRATE_MS);
     const isAddress = ipOf(order) !== null;
     const kind = DURATIONS_MS[isAddress ? "address" : "server"];
-    const operation = order.operation === "stop" || order.operation === "start";
-    const [least, most] = kind[operation ? startOrStop(order.operation) : "monitor"];
-    const isAsked = isAddress && order.operation === "start" && !host.active.has(order.resource);
+    const [least, most] =
+      kind[operation === "stop" || operation === "start" ? operation : "monitor"];
+    const isAsked = isAddress && operation === "start" && !host.active.has(resource);
     return dice.between(least, most) + (isAsked ? OWNER_WAIT_MS : 0);
   }
 }
@@ -392,26 +386,20 @@ export function findDeepTrouble({ troubles }: Host, resource: ResourceId): DeepF
   return { checks: ["page"], groups: ["balancer"] };
 }
 
-function takeServerEffect(host: Host, { operation, resource }: OperationRequest): string | null {
+function actOnServer(host: Host, { operation, resource, intervalMs }: OperationRequest): ActionEnd {
+  const isActive = host.active.has(resource);
+  if (operation === "monitor") {
+    if (!isActive) return NOT_RUNNING;
+    const deep = intervalMs === 0 ? null : findDeepTrouble(host, resource);
+    if (deep !== null) return { ...endOf("the page is not as expected"), deep };
+    return exited(host.active.has(promotedOf(resource)) ? OCF_STATUS.promoted : OCF_STATUS.ok);
+  }
+  if ((operation === "promote" || operation === "reload") && !isActive) return endOf("not running");
   if (operation === "start") host.activate(resource, null);
   if (operation === "stop") host.deactivate(resource);
+  if (operation === "promote") host.activate(promotedOf(resource), null);
   if (operation === "demote") host.deactivate(promotedOf(resource));
-  if (operation !== "promote") return null;
-  if (!host.active.has(resource)) return "not running";
-  host.activate(promotedOf(resource), null);
-  return null;
-}
-
-function startOrStop(operation: string): "start" | "stop" {
-  return operation === "stop" ? "stop" : "start";
-}
-
-function exited(status: number): OperationOutcome {
-  return { kind: "exited", status };
-}
-
-function ended(outcome: OperationOutcome, reason: string, ranForMs: number): JobEnd {
-  return { outcome, reason, ranForMs, wasRepaired: false };
+  return endOf(null);
 }
 
 function ipOf(order: OperationRequest): string | null {

@@ -9,7 +9,12 @@ import { giveUpResources } from "../operations/drop-resources.ts";
 import { operationsAfterRing } from "../operations/local-operations.ts";
 import { forgetGone } from "../operations/peer-history.ts";
 import { planAfterRing } from "../plan/settle-plan.ts";
-import { isActive, isFenceDevice, listActiveExclusive } from "../queries/active.ts";
+import {
+  isActive,
+  isFenceDevice,
+  listActiveExclusive,
+  listOpenHandovers,
+} from "../queries/active.ts";
 import { isRingOfTwo } from "../queries/ring-members.ts";
 import { ringAfterRing } from "../ring/meet.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -50,11 +55,15 @@ function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentSt
   // A node that has said goodbye runs only what it leaves running on purpose.
   const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
   const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
+  const open = listOpenHandovers(state.localHistory).filter((id) => exclusive.includes(id));
   return inTurn(isGone ? forgetPeerFacts(forgetGone(state)) : state, [
     failForwarded,
     (next) => finishCommitAlone(next, now),
     // An evicted node was away for a token timeout or longer. It drops first and asks later.
     (next) => (mustDrop ? giveUpResources(next, exclusive, now) : withoutEffects(next)),
+    // Only the peer knows how far a handover got, so the address is dropped and asked for.
+    (next) =>
+      mustDrop || open.length === 0 ? withoutEffects(next) : giveUpResources(next, open, now),
   ]);
 }
 

@@ -6,6 +6,7 @@ import type {
   ResourceHistory,
   ResourceId,
 } from "../../model/index.ts";
+import { isAddressAgent } from "../../model/index.ts";
 import type { ActiveResource } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { cloneOf, findPrimitive, isAnonymousInstance, isForEveryNode } from "./clone-instances.ts";
@@ -50,6 +51,19 @@ export function newestRecordOf({ resources }: NodeHistory, id: ResourceId): Oper
 /** The ids of all resources that are, or may be, active on a node. */
 export function listActiveIds({ resources }: NodeHistory): readonly ResourceId[] {
   return resources.filter(isActive).map(({ resource }) => resource);
+}
+
+/** Addresses that this node has begun to hand over and still has, or is about to receive. */
+export function listOpenHandovers({ resources }: NodeHistory): readonly ResourceId[] {
+  return resources.flatMap((entry) => {
+    if (entry.lastCall !== undefined && !isAddressAgent(entry.lastCall.agent)) return [];
+    const records = entry.records.filter(
+      (x) => x.operation !== "stop" || x.outcome.kind !== "pending",
+    );
+    const last = newestRecord({ ...entry, records });
+    const isArriving = last?.operation === "migrate_from" && !hasSucceeded(last);
+    return isArriving || last?.operation === "migrate_to" ? [entry.resource] : [];
+  });
 }
 
 export function hasSucceeded({ outcome }: Pick<OperationRecord, "outcome">): boolean {

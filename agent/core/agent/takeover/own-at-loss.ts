@@ -7,7 +7,7 @@ import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import { noteElsewhere } from "../../arbitration/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import type { LeftToOthers, ResourceHistory, ResourceId } from "../../model/index.ts";
-import { hasSucceeded, isPromoted, newestRecord } from "../queries/active.ts";
+import { hasSucceeded, isPromoted, listOpenHandovers, newestRecord } from "../queries/active.ts";
 import { listEvidence } from "../queries/fencing-due.ts";
 import { isDcHere } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -26,7 +26,11 @@ export function listOwn(state: AgentState): LeftToOthers {
     entries.map(({ resource }) => resource);
   const started = [...idsOf(resources.filter(wasStartedHere)), ...listRestarting(state, "start")];
   const promoted = [...idsOf(resources.filter(isPromoted)), ...listRestarting(state, "promote")];
-  return { started: [...new Set(started)], promoted: [...new Set(promoted)] };
+  const open = listOpenHandovers(state.localHistory);
+  return {
+    started: [...new Set(started)].filter((id) => !open.includes(id)),
+    promoted: [...new Set(promoted)],
+  };
 }
 
 /**

@@ -1,6 +1,5 @@
 import { type Instant, OCF_STATUS } from "../../../base/index.ts";
-import type { OperationOutcome } from "./history.ts";
-import type { OperationRequest } from "./transition.ts";
+import type { OperationOutcome, OperationRequest } from "../model/index.ts";
 
 /**
  * Most repairs in place that may hide a failure within the time below; after more the failure is

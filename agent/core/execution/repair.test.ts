@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { countRepair, isRepairable, type OperationRequest } from "./index.ts";
+import type { OperationRequest } from "../model/index.ts";
+import { countRepair, isRepairable } from "./repair.ts";
 
 const MONITOR: OperationRequest = {
   resource: "ip-1",

@@ -1,0 +1,79 @@
+// Planned moves of an address that is handed over, most of them with a fault in their middle.
+
+import type { Change } from "../../../agent/core/model/index.ts";
+import { otherSide } from "../world/network.ts";
+import { type FaultContext, type FaultKind, type Lasting, pickFault } from "./faults.ts";
+import { PROCESS_FAULTS } from "./process-faults.ts";
+import { ask, randomRequest } from "./workload.ts";
+
+/** The host of the address goes to standby, or the address is moved; later that is taken back. */
+export const HANDOVER: FaultKind = { name: "handover", weight: 0, begin: beginHandover };
+
+function beginHandover(context: FaultContext): Lasting | null {
+  const { sim, dice } = context;
+  const source = sim.hosts.find(({ active }) => active.has("ip"));
+  const apply = (...changes: Change[]): boolean => {
+    const request = { kind: "apply", changes, isDryRun: false, by: "mover", atWallMs: 0 } as const;
+    return ask(sim, dice.pick(sim.hosts).side, request);
+  };
+  const standby = (name: string, value: string): Change => {
+    return { kind: "setNodeAttributes", node: name, values: { standby: value } };
+  };
+  const free: Change[] = [
+    ...sim.hosts.map(({ name }) => standby(name, "")),
+    ...context.resources.map((id): Change => ({ kind: "clearResource", id, node: null })),
+    { kind: "setResourceMeta", ids: context.resources, values: { "target-role": "" } },
+    { kind: "setProperties", values: { "maintenance-mode": "" } },
+  ];
+  // Failures of earlier moves would soon leave no host to move to.
+  const cleanUp = (): void => {
+    apply(...free);
+    const command = { kind: "cleanup", resource: null, node: null } as const;
+    ask(sim, dice.pick(sim.hosts).side, { kind: "command", command, by: "mover", atWallMs: 0 });
+  };
+  if (source === undefined) {
+    cleanUp();
+    return null;
+  }
+  const node = source.name;
+  const target = sim.hosts[otherSide(source.side)].name;
+  const move: Change = { kind: "moveResource", id: "ip", node: target, activeOn: [node] };
+  if (!apply(...free, dice.happens(500) ? standby(node, "on") : move)) return null;
+  let struck: Lasting | null = null;
+  // The first two steps take some 50 ms, the last one up to 2 s.
+  const strikeMs = dice.below(dice.pick([30, 100, 100, 2000]));
+  const strike = sim.timeline.after(strikeMs, () => {
+    struck = disturb(context, () => apply(...free));
+    sim.timeline.after(struck?.forMs ?? 0, endFault);
+  });
+  const endFault = (): void => {
+    struck?.end();
+    struck = null;
+  };
+  const end = (): void => {
+    sim.timeline.cancel(strike);
+    endFault();
+    cleanUp();
+  };
+  return { forMs: strikeMs + dice.between(3000, 20_000), end };
+}
+
+/** A fault, a change of mind, any other request, or nothing. */
+function disturb(context: FaultContext, takeBack: () => void): Lasting | null {
+  const { sim, dice, resources } = context;
+  const choice = dice.below(10);
+  if (choice < 5) return pickFault(dice).begin(context);
+  if (choice === 5)
+    return PROCESS_FAULTS[dice.below(PROCESS_FAULTS.length)]?.begin(context) ?? null;
+  if (choice === 6) takeBack();
+  if (choice === 7) {
+    ask(sim, dice.pick(sim.hosts).side, randomRequest(dice, resources, sim.timeline.nowMs));
+  }
+  if (choice !== 8) return null;
+  const host = dice.pick(sim.hosts);
+  const key = `ip ${dice.pick(["migrate_to", "migrate_from", "migrate_from", "stop"])}`;
+  if (host.troubles.has(key)) return null;
+  host.troubles.set(key, dice.pick(["fails", "hangs"]));
+  sim.write(host.name, `${key} ${host.troubles.get(key)}`);
+  return { forMs: dice.between(500, 10_000), end: () => host.troubles.delete(key) };
+}

@@ -1,0 +1,138 @@
+// The rules of a handover, in which two hosts hold an address on purpose (docs/decisions/0012).
+
+import { isSuccess } from "../../../agent/core/execution/index.ts";
+import type {
+  OperationOutcome,
+  OperationRequest,
+  ResourceId,
+} from "../../../agent/core/model/index.ts";
+import type { Simulation } from "../simulation.ts";
+import { DRAIN_MOST_MS } from "../world/address-agent.ts";
+import type { Host } from "../world/host.ts";
+import { otherSide } from "../world/network.ts";
+import { Violation } from "./violation.ts";
+
+/** Time that both hosts may hold the address beyond the wait for connections. */
+const SLACK_MS = 500;
+
+/** From the beginning of `migrate_to` until the source has let go, or holds the address anew. */
+interface Handover {
+  readonly source: Host;
+  readonly target: Host;
+  phase: "begun" | "offered" | "taking" | "shared";
+  /** True once anything has failed or was away: then only the rules about two owners hold. */
+  isDisturbed: boolean;
+  /** Since when the hosts have been able to end it. */
+  ableSinceMs: number;
+}
+
+/** Follows the handovers of a run; each method throws a `Violation`. */
+export class Handovers {
+  /** Handovers that ended with the address on the target alone, and those that were disturbed. */
+  readonly counts = { smooth: 0, disturbed: 0 };
+  readonly #sim: Simulation;
+  readonly #open = new Map<ResourceId, Handover>();
+  /** A call that has begun to hang goes on until its timeout. */
+  #hangsUntilMs = 0;
+
+  constructor(sim: Simulation) {
+    this.#sim = sim;
+  }
+
+  /** True while both hosts hold the address because it is being handed over. */
+  isShared(resource: ResourceId): boolean {
+    return this.#open.get(resource)?.phase === "shared";
+  }
+
+  /** A host begins an operation. */
+  noteRun(host: Host, { resource, operation, timeoutMs }: OperationRequest): void {
+    const hangs = host.troubles.get(`${resource} ${operation}`) === "hangs";
+    if (hangs) this.#hangsUntilMs = this.#now + timeoutMs;
+    if (operation === "migrate_to" && host.active.has(resource)) {
+      const target = this.#sim.hosts[otherSide(host.side)];
+      const begun = { source: host, target, isDisturbed: false, ableSinceMs: this.#now };
+      this.#open.set(resource, { ...begun, phase: "begun" });
+    }
+    const handover = this.#open.get(resource);
+    if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
+    if (operation !== "stop") return;
+    for (const [address, { source, target, phase, isDisturbed }] of this.#open) {
+      if (isDisturbed) continue;
+      if (address === resource && host === source && phase !== "shared") {
+        this.#fail(`${host.name} stops ${address} in a handover before ${target.name} has it`);
+      }
+      if (address === resource && host === target) {
+        this.#fail(`${host.name} stops ${address} while it is handed over`);
+      }
+      if (resource === "copy" && host === source) {
+        this.#fail(`${host.name} stops its server while connections to ${address} end there`);
+      }
+    }
+  }
+
+  /** An operation that is no monitor has ended. */
+  noteEnd({ resource, operation }: OperationRequest, outcome: OperationOutcome): void {
+    const handover = this.#open.get(resource);
+    if (!isSuccess(outcome)) this.disturb();
+    else if (operation === "migrate_to" && handover !== undefined) handover.phase = "offered";
+  }
+
+  /** A host gets the address; true if that is the agreed step of a handover. */
+  noteActive(host: Host, resource: ResourceId): boolean {
+    const handover = this.#open.get(resource);
+    if (handover?.target !== host) return false;
+    // A source that has fallen silent is on its way out, however the target gets the address.
+    if (handover.phase !== "taking" && !handover.source.handovers.isSilent(resource)) return false;
+    handover.phase = "shared";
+    return true;
+  }
+
+  /** A host has lost a resource. */
+  noteInactive(host: Host, resource: ResourceId): void {
+    const handover = this.#open.get(resource);
+    if (handover === undefined) return;
+    if (host === handover.target) {
+      handover.phase = "taking";
+      return;
+    }
+    this.#open.delete(resource);
+    this.counts[handover.isDisturbed ? "disturbed" : "smooth"] += 1;
+    if (handover.isDisturbed || handover.phase === "shared") return;
+    this.#fail(`${resource} has no owner in its handover`);
+  }
+
+  /** Something has gone wrong, from which the hosts may recover in another way. */
+  disturb(): void {
+    for (const handover of this.#open.values()) handover.isDisturbed = true;
+  }
+
+  /**
+   * A handover ends in time, also if the heartbeat is lost in its middle: hosts that can ask each
+   * other for the address never stay two owners.
+   */
+  afterEvent(): void {
+    if (this.#open.size === 0) return;
+    const { checks, network, tokenTimeoutMs } = this.#sim;
+    const areWell = checks.areHostsWell() && this.#now >= this.#hangsUntilMs;
+    if (!areWell || network.wellSinceMs === null || !checks.areMet()) this.disturb();
+    const isHeard = network.carriesTokens(0) || network.carriesTokens(1);
+    const isClear = network.wellSinceMs !== null || !isHeard;
+    const isAble = areWell && isClear && network.isServiceOpen && network.isCalm;
+    for (const [resource, handover] of this.#open) {
+      const { isDisturbed, phase, source } = handover;
+      const isKept = isDisturbed && (phase !== "shared" || checks.isLeftAlone(resource));
+      if (!isAble || isKept) handover.ableSinceMs = this.#now;
+      const limitMs = DRAIN_MOST_MS + SLACK_MS + (isDisturbed ? 2 * tokenTimeoutMs : 0);
+      if (this.#now - handover.ableSinceMs <= limitMs) continue;
+      this.#fail(`handover of ${resource} does not end: ${source.name} still has it`);
+    }
+  }
+
+  get #now(): number {
+    return this.#sim.timeline.nowMs;
+  }
+
+  #fail(rule: string): never {
+    throw new Violation(rule, this.#now);
+  }
+}

@@ -1,0 +1,183 @@
+// What resource-agents/ipaddr2 does to a host, its handover included (docs/decisions/0012).
+
+import type { ActionEnd } from "../../../agent/core/execution/index.ts";
+import type { OperationRequest, ResourceId } from "../../../agent/core/model/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
+import type { Dice } from "../dice.ts";
+import type { Host } from "./host.ts";
+import type { Life } from "./life.ts";
+
+/** How long an address is asked for before it is added, at a start and at a repair. */
+export const OWNER_WAIT_MS = 30;
+const OWNER_WAIT_REPAIR_MS = 10;
+/** Least and most time for which the source of a handover waits for its connections. */
+const DRAIN_LEAST_MS = 250;
+export const DRAIN_MOST_MS = 2000;
+const SILENT_MS = DRAIN_MOST_MS + DRAIN_LEAST_MS;
+const MARK_VALID_MS = 120_000;
+
+/** Called once with what went wrong; null: nothing did. */
+export type Told = (problem: string | null) => void;
+export type Done = (end: ActionEnd) => void;
+
+/** What handovers leave in the run folder and in nft: it outlives an agent, and not a boot. */
+export class HandoverTraces {
+  readonly #clockMs: () => number;
+  readonly #marks = new Map<ResourceId, { readonly at: number; readonly isBegun: boolean }>();
+  readonly #silences = new Map<ResourceId, { readonly loadedAt: number; untilAt: number }>();
+
+  constructor(clockMs: () => number) {
+    this.#clockMs = clockMs;
+  }
+
+  /** The next stop hands over, and the next announcement of the other host silences this one. */
+  mark(resource: ResourceId): void {
+    this.#marks.set(resource, { at: this.#clockMs(), isBegun: false });
+    this.#silences.set(resource, { loadedAt: this.#clockMs(), untilAt: Number.NEGATIVE_INFINITY });
+  }
+
+  /** True once for a stop that ends a handover; the host is silent from then on. */
+  takeMark(resource: ResourceId): boolean {
+    const mark = this.#marks.get(resource);
+    if (mark === undefined || this.phaseOf(resource) !== "marked") return false;
+    this.#marks.set(resource, { ...mark, isBegun: true });
+    const now = this.#clockMs();
+    this.#silences.set(resource, { loadedAt: now, untilAt: now + SILENT_MS });
+    return true;
+  }
+
+  phaseOf(resource: ResourceId): "marked" | "draining" | null {
+    const mark = this.#marks.get(resource);
+    if (mark === undefined || this.#clockMs() - mark.at >= MARK_VALID_MS) return null;
+    return mark.isBegun ? "draining" : "marked";
+  }
+
+  forgetMark(resource: ResourceId): void {
+    this.#marks.delete(resource);
+  }
+
+  hearAnnouncement(resource: ResourceId): void {
+    const silence = this.#silences.get(resource);
+    if (silence !== undefined) silence.untilAt = this.#clockMs() + SILENT_MS;
+  }
+
+  /** True while the host answers no question about the address. */
+  isSilent(resource: ResourceId): boolean {
+    const silence = this.#silences.get(resource);
+    return silence !== undefined && this.#clockMs() < silence.untilAt;
+  }
+
+  clearSilence(resource: ResourceId, olderThanMs: number): void {
+    const loadedAt = this.#silences.get(resource)?.loadedAt ?? 0;
+    if (this.#clockMs() - loadedAt >= olderThanMs) this.#silences.delete(resource);
+  }
+}
+
+/** One call of the agent, and what it may use. */
+export interface AddressCall {
+  readonly order: OperationRequest;
+  readonly ip: string;
+  readonly host: Host;
+  readonly life: Life;
+  readonly dice: Dice;
+  /** True once the call was told to end. */
+  readonly isAborted: () => boolean;
+  readonly hold: (then: Told) => void;
+  readonly release: (then: Told) => void;
+  readonly announce: () => void;
+  /** True when the other host answers for the address, asked for in that time. */
+  readonly isOwnedElsewhere: (waitMs: number) => boolean;
+}
+
+/** The result of a call that has exited. */
+export function exited(status: number, reason = ""): ActionEnd {
+  return { outcome: { kind: "exited", status }, reason };
+}
+
+/** A success, or a failure for this reason. */
+export function endOf(problem: string | null): ActionEnd {
+  return problem === null ? exited(OCF_STATUS.ok) : exited(OCF_STATUS.error, problem);
+}
+
+export const NOT_RUNNING = exited(OCF_STATUS.notRunning, "not running");
+
+/** Does the work of an operation. */
+export function actOnAddress(call: AddressCall, done: Done): void {
+  const { host, order } = call;
+  const isHere = host.active.has(order.resource);
+  switch (order.operation) {
+    case "start":
+      if (!isHere && call.isOwnedElsewhere(OWNER_WAIT_MS)) done(endOf("in use elsewhere"));
+      else take(call, done);
+      return;
+    case "migrate_from":
+      take(call, done);
+      return;
+    case "migrate_to":
+      if (isHere) host.handovers.mark(order.resource);
+      done(isHere ? endOf(null) : NOT_RUNNING);
+      return;
+    case "stop":
+      stop(call, done);
+      return;
+    case "monitor":
+      if (isHere) monitor(call, done);
+      else done(NOT_RUNNING);
+      return;
+    default:
+      done(endOf(order.operation === "reload" && !isHere ? "not running" : null));
+  }
+}
+
+/** Puts a removed address back, if nobody else has it. */
+export function repairAddress(call: AddressCall, done: Done): void {
+  const isOwned = call.isOwnedElsewhere(OWNER_WAIT_REPAIR_MS);
+  call.life.after(isOwned ? 1 : OWNER_WAIT_REPAIR_MS, () => {
+    if (isOwned || call.isAborted()) done(endOf("in use elsewhere"));
+    else take(call, done);
+  });
+}
+
+function take(call: AddressCall, done: Done): void {
+  call.hold((problem) => {
+    if (problem === null) {
+      call.announce();
+      call.host.handovers.forgetMark(call.order.resource);
+    }
+    done(endOf(problem));
+  });
+}
+
+function monitor(call: AddressCall, done: Done): void {
+  const { host, order } = call;
+  host.handovers.clearSilence(order.resource, DRAIN_MOST_MS);
+  if (order.intervalMs > 0) done(endOf(null));
+  else if (host.handovers.phaseOf(order.resource) === "draining") {
+    remove(call, (problem) => {
+      done(problem === null ? { ...NOT_RUNNING, reason: "handed over" } : endOf(problem));
+    });
+  } else {
+    // A fresh agent takes over the renewal, or the address of its predecessor would run out.
+    call.hold((problem) => done(endOf(problem)));
+  }
+}
+
+function stop(call: AddressCall, done: Done): void {
+  const { host, order, dice, life } = call;
+  const end = (): void => {
+    remove(call, (problem) => {
+      host.handovers.clearSilence(order.resource, 0);
+      done(endOf(problem));
+    });
+  };
+  if (!host.handovers.takeMark(order.resource) || call.isAborted()) end();
+  else life.after(dice.between(DRAIN_LEAST_MS, DRAIN_MOST_MS), end);
+}
+
+function remove({ host, order, release }: AddressCall, then: Told): void {
+  release((problem) => {
+    host.deactivate(order.resource); // What was not leased is removed by the agent itself.
+    if (problem === null) host.handovers.forgetMark(order.resource);
+    then(problem);
+  });
+}
