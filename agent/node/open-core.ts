@@ -26,7 +26,7 @@ import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { openClock } from "../shell/clock/index.ts";
 import { openDeepLooks } from "../shell/deep-looks.ts";
 import { openDrillFaults } from "../shell/drill-faults.ts";
-import { type Executor, openExecutor } from "../shell/executor/index.ts";
+import { Executor } from "../shell/executor/index.ts";
 import { openFenceDevices } from "../shell/fence-devices.ts";
 import { type Hints, openHints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
@@ -200,7 +200,7 @@ function openStrays(parts: NodeParts, addresses: OpenAddressTable): StrayAddress
 }
 
 function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>): Executor {
-  return openExecutor({
+  return new Executor({
     ...ports,
     mayRepair: () => parts.driver === null || mayRepairHere(parts.driver.state()),
     report: (report) => {

@@ -155,7 +155,7 @@ function hostWithAddress(runFolder: string) {
   };
   let held = [ON_ETH0];
   const addresses: AddressTable = {
-    list: async () => held,
+    list: async () => [{ ...ON_ETH0, ip: "192.0.2.2" }, ...held],
     nics: async () => [{ name: "eth0", isUp: true }],
     hold: async () => null,
     release: async () => {

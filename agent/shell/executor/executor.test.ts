@@ -16,7 +16,7 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import type { OperationRequest } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
-import { type Executor, openExecutor } from "./executor.ts";
+import { Executor } from "./executor.ts";
 
 const DONE: ResourceAgentResult = { status: OCF_STATUS.ok, reason: "" };
 
@@ -100,7 +100,7 @@ suite("executor", () => {
       announce: ({ ip, prefixLength }, { count }) =>
         announced.push(`${ip}/${prefixLength} ${count}`),
     };
-    executor = openExecutor({
+    executor = new Executor({
       findResourceAgent: (name) => {
         if (name === "ocf:test:File") return fileAgent(folder, trace, false);
         if (name === "ocf:test:Repaired") return fileAgent(folder, trace, true);

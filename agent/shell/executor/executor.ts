@@ -56,20 +56,8 @@ export interface ExecutorPorts extends ActionPorts {
   readonly watch: (resource: ResourceId, watches: readonly Watch[]) => void;
 }
 
-/** The operation runner of this node. */
-export interface Executor extends OperationRunner {
-  /** Runs a resource's quickest monitor at once, because something that it watches has gone. */
-  readonly noteEnd: (resource: ResourceId) => void;
-  /** Aborts everything and resolves when it has ended; no report follows. */
-  readonly close: () => Promise<void>;
-}
-
-/** Makes the executor of this node; it does nothing until it gets orders. */
-export function openExecutor(ports: ExecutorPorts): Executor {
-  return new Runner(ports);
-}
-
-class Runner implements Executor {
+/** The operation runner of this node; it does nothing until it gets orders. */
+export class Executor implements OperationRunner {
   readonly #ports: ExecutorPorts;
   readonly #announcements: Announcements;
   readonly #lanes = new Map<ResourceId, ResourceLane>();
@@ -106,6 +94,7 @@ class Runner implements Executor {
     this.#lanes.get(resource)?.trigger();
   }
 
+  /** Runs a resource's quickest monitor at once, because something that it watches has gone. */
   noteEnd(resource: ResourceId): void {
     this.#lanes.get(resource)?.noteEnd(performance.now());
   }
@@ -117,6 +106,7 @@ class Runner implements Executor {
     });
   }
 
+  /** Aborts everything and resolves when it has ended; no report follows. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#lanes.values()].map((lane) => lane.close()));
@@ -126,18 +116,12 @@ class Runner implements Executor {
   #laneOf(resource: ResourceId): ResourceLane {
     const found = this.#lanes.get(resource);
     if (found !== undefined) return found;
-    if (this.#lanes.size >= LANES_MAX) this.#forgetOldest();
+    const isFull = this.#lanes.size >= LANES_MAX;
+    const [oldest] = (isFull && [...this.#lanes].find(([, each]) => each.isIdle)) || [];
+    if (oldest !== undefined) this.#lanes.delete(oldest);
     const lane: ResourceLane = new ResourceLane((job) => this.#perform(lane, job));
     this.#lanes.set(resource, lane);
     return lane;
-  }
-
-  #forgetOldest(): void {
-    for (const [resource, lane] of this.#lanes) {
-      if (!lane.isIdle) continue;
-      this.#lanes.delete(resource);
-      return;
-    }
   }
 
   #refuse(orderId: number, order: OperationRequest): void {
@@ -175,7 +159,7 @@ class Runner implements Executor {
     const isActive = isSuccess(end.outcome) && ACTIVATING.test(order.operation);
     // The processes of a server may change unnoticed; an address that is still there has not.
     const isWatched = news === null && this.#announcements.isWatched(order.resource);
-    if (isActive && !isWatched && agent !== null) await this.#renewWatches(job, agent);
+    if (isActive && !isWatched && agent !== null) await this.#renewWatches(lane, job, agent);
   }
 
   async #findAgent(order: OperationRequest): Promise<ResourceAgent | JobEnd> {
@@ -245,7 +229,7 @@ class Runner implements Executor {
     this.#waiting = this.#waiting.filter((goesOn) => !goesOn());
   }
 
-  async #renewWatches(job: Job, agent: ResourceAgent): Promise<void> {
+  async #renewWatches(lane: ResourceLane, job: Job, agent: ResourceAgent): Promise<void> {
     if (agent.watches === undefined) return;
     const signal = withTimeLimit(job.cancel.signal, WATCHES_MAX_MS);
     const context = questionContext(job.order, this.#action(job.order), signal);
@@ -259,13 +243,9 @@ class Runner implements Executor {
       this.#ports.log({ level: "warning", event: "watchRefused", fields });
     }
     const isWanted = !job.cancel.signal.aborted && !this.#isClosed;
-    if (watches === null || !isWanted || this.#isStopping(job)) return;
+    if (watches === null || !isWanted || lane.isChangeWaiting) return;
     this.#announcements.setWatches(job.order.resource, watches);
     this.#ports.watch(job.order.resource, watches);
-  }
-
-  #isStopping({ order }: Job): boolean {
-    return this.#lanes.get(order.resource)?.isChangeWaiting ?? true;
   }
 
   #action(order: OperationRequest): ActionPorts {

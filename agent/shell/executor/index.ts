@@ -1,4 +1,4 @@
-export { type Executor, openExecutor } from "./executor.ts";
+export { Executor } from "./executor.ts";
 export {
   type ActionPorts,
   findAction,

@@ -69,15 +69,8 @@ export class ResourceLane {
   repeat(orderId: number, order: OperationRequest): boolean {
     this.cancel(order.operation, order.intervalMs);
     if (this.#recurring.size >= JOBS_WAITING_MAX) return false;
-    const recurring: Recurring = {
-      orderId,
-      order,
-      timer: null,
-      job: null,
-      runsAgain: false,
-      last: NO_RUN,
-      isCancelled: false,
-    };
+    const idle = { timer: null, job: null, runsAgain: false, isCancelled: false };
+    const recurring: Recurring = { orderId, order, last: NO_RUN, ...idle };
     this.#recurring.set(keyOf(order.operation, order.intervalMs), recurring);
     this.#enqueue(recurring);
     return true;
@@ -154,8 +147,7 @@ export class ResourceLane {
     this.#isDraining = true;
     // Yields to the caller first, so that no report comes from inside `run`.
     await Promise.resolve();
-    for (let job = this.#queue[0]; job !== undefined; job = this.#queue[0]) {
-      this.#queue.shift();
+    for (let job = this.#queue.shift(); job !== undefined; job = this.#queue.shift()) {
       this.#running = job;
       await this.#perform(job);
       this.#running = null;

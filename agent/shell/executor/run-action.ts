@@ -68,41 +68,24 @@ type DescribedOrder = Pick<ActionCall, "order" | "described">;
 
 /** The agent's function for an operation; null when the agent has none of that name. */
 export function findAction(agent: ResourceAgent, operation: string): ActionCall["act"] | null {
-  switch (operation) {
-    case "start":
-      return agent.start;
-    case "stop":
-      return agent.stop;
-    case "monitor":
-      return agent.monitor;
-    case "validate-all":
-      return (context) => validate(agent, context);
-    case "reload":
-      return agent.reloadService ?? agent.reload ?? null;
-    case "reload-agent":
-      return agent.reload ?? null;
-    case "promote":
-      return agent.promote ?? null;
-    case "demote":
-      return agent.demote ?? null;
-    case "notify":
-      return agent.notify ?? null;
-    case "migrate_to":
-      return agent.migrateTo ?? null;
-    case "migrate_from":
-      return agent.migrateFrom ?? null;
-    default:
-      return null;
-  }
-}
-
-/** An agent that does not implement validation accepts everything. */
-async function validate(
-  agent: ResourceAgent,
-  context: ResourceAgentContext,
-): Promise<ResourceAgentResult> {
-  const result = await agent.validate(context);
-  return result.status === OCF_STATUS.unimplemented ? SUCCEEDED : result;
+  const actions: Readonly<Record<string, ActionCall["act"] | undefined>> = {
+    start: agent.start,
+    stop: agent.stop,
+    monitor: agent.monitor,
+    "validate-all": async (context) => {
+      const result = await agent.validate(context);
+      // An agent that does not implement validation accepts everything.
+      return result.status === OCF_STATUS.unimplemented ? SUCCEEDED : result;
+    },
+    reload: agent.reloadService ?? agent.reload,
+    "reload-agent": agent.reload,
+    promote: agent.promote,
+    demote: agent.demote,
+    notify: agent.notify,
+    migrate_to: agent.migrateTo,
+    migrate_from: agent.migrateFrom,
+  };
+  return Object.hasOwn(actions, operation) ? (actions[operation] ?? null) : null;
 }
 
 /**
@@ -119,12 +102,17 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
     abort.abort();
   }, timeoutMs);
   const onCancel = (): void => abort.abort();
+  let abandonTimer: NodeJS.Timeout | undefined;
+  const abandoned = new Promise<null>((resolve) => {
+    abort.signal.addEventListener("abort", () => {
+      abandonTimer = setTimeout(resolve, ABANDON_AFTER_MS, null);
+    });
+  });
   cancel.addEventListener("abort", onCancel, { once: true });
   if (cancel.aborted) abort.abort();
-  const abandoned = waitForAbandon(abort.signal);
   try {
     const context = buildContext(call, ports, abort.signal);
-    const result = await Promise.race([callResourceAgent(call, context), abandoned.promise]);
+    const result = await Promise.race([callResourceAgent(call, context), abandoned]);
     if (result === null) logAbandoned(order, ports);
     if (result === null || hasTimedOut) {
       return { outcome: { kind: "timedOut" }, reason: `no result within ${timeoutMs} ms` };
@@ -136,7 +124,7 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
     };
   } finally {
     clearTimeout(timer);
-    abandoned.end();
+    clearTimeout(abandonTimer);
     cancel.removeEventListener("abort", onCancel);
   }
 }
@@ -151,13 +139,9 @@ export function questionContext(
   signal: AbortSignal,
 ): ResourceAgentContext {
   // Only built-in agents write to the log here, and their secrets can be recognised by name.
-  const addresses = withoutChanges(ports.addresses);
-  return buildContext({ order, described: [] }, { ...ports, addresses }, signal);
-}
-
-function withoutChanges(table: AddressTable): AddressTable {
   const leaveAlone = () => Promise.resolve(null);
-  return { ...table, hold: leaveAlone, release: leaveAlone, announce: () => {} };
+  const addresses = { ...ports.addresses, hold: leaveAlone, release: leaveAlone, announce() {} };
+  return buildContext({ order, described: [] }, { ...ports, addresses }, signal);
 }
 
 /** Agents repeat what they were given: a password in it must reach no log, status or other node. */
@@ -182,30 +166,9 @@ async function callResourceAgent(
   }
 }
 
-/** Resolves to null some time after the abort. */
-function waitForAbandon(signal: AbortSignal): { promise: Promise<null>; end: () => void } {
-  let timer: NodeJS.Timeout | undefined;
-  let arm = (): void => {};
-  const promise = new Promise<null>((resolve) => {
-    arm = () => {
-      timer = setTimeout(() => resolve(null), ABANDON_AFTER_MS);
-    };
-  });
-  if (signal.aborted) arm();
-  else signal.addEventListener("abort", arm, { once: true });
-  const end = (): void => {
-    signal.removeEventListener("abort", arm);
-    clearTimeout(timer);
-  };
-  return { promise, end };
-}
-
-function logAbandoned(order: OperationRequest, ports: ActionPorts): void {
-  const fields = {
-    resource: order.resource,
-    operation: order.operation,
-    reason: `did not end within ${ABANDON_AFTER_MS} ms after it was told to`,
-  };
+function logAbandoned({ resource, operation }: OperationRequest, ports: ActionPorts): void {
+  const reason = `did not end within ${ABANDON_AFTER_MS} ms after it was told to`;
+  const fields = { resource, operation, reason };
   ports.log({ level: "error", event: "operationAbandoned", fields });
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../../../resource-agents/contract.ts";
 import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
 import type { OperationReport } from "../../ports/index.ts";
-import { openExecutor } from "./executor.ts";
+import { Executor } from "./executor.ts";
 
 const IDS = ["a", "b", "c", "d"];
 
@@ -49,7 +49,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
   };
   const agent = addressAgent(troubles, startsByHold);
   const isOver = new Promise<void>((resolve) => {
-    const executor = openExecutor({
+    const executor = new Executor({
       findResourceAgent: () => agent,
       addresses,
       runCommand: async () => ({ kind: "notSpawned", reason: "nothing is run here" }),

@@ -55,15 +55,15 @@ function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentSt
   // A node that has said goodbye runs only what it leaves running on purpose.
   const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
   const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
+  // Only the peer knows how far a handover got, so that address is dropped and asked for.
   const open = listOpenHandovers(state.localHistory).filter((id) => exclusive.includes(id));
+  const dropped = mustDrop ? exclusive : open;
   return inTurn(isGone ? forgetPeerFacts(forgetGone(state)) : state, [
     failForwarded,
     (next) => finishCommitAlone(next, now),
     // An evicted node was away for a token timeout or longer. It drops first and asks later.
-    (next) => (mustDrop ? giveUpResources(next, exclusive, now) : withoutEffects(next)),
-    // Only the peer knows how far a handover got, so the address is dropped and asked for.
     (next) =>
-      mustDrop || open.length === 0 ? withoutEffects(next) : giveUpResources(next, open, now),
+      mustDrop || open.length > 0 ? giveUpResources(next, dropped, now) : withoutEffects(next),
   ]);
 }
 
