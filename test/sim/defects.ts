@@ -213,7 +213,7 @@ export const DEFECTS: readonly Defect[] = [
     name: "an address that is gone here is watched until it can be put back",
     file: "agent/takeover/lost-address.ts",
     right: "return cancelRecurring(doubted, { resource, matches: () => true }, now);",
-    wrong: "return nothing(doubted);",
+    wrong: "return withoutEffects(doubted);",
   },
   {
     name: "an address that could not be started is not asked for",
