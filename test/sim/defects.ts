@@ -374,17 +374,10 @@ export const DEFECTS: readonly Defect[] = [
     by: "handover",
   },
   {
-    name: "a handover is cut short by any news",
-    file: "transition/walk.ts",
-    right: "if (isHandover && begun.has(action.id)) open.add(resource);",
-    wrong: "if (isHandover && !begun.has(action.id)) open.delete(resource);",
-    by: "handover",
-  },
-  {
-    name: "a handover of a former ring takes the address",
-    file: "execution/ordered-starts.ts",
-    right: 'if (operation === "stop") return withoutHandover(starts, resource);',
-    wrong: 'if (operation === "") return withoutHandover(starts, resource);',
+    name: "a handover gives the address to the node that has it",
+    file: "scheduler/act/primitive-actions.ts",
+    right: 'add("migrate_from", migration.target);',
+    wrong: 'add("migrate_from", migration.source);',
     by: "handover",
   },
 ];

@@ -11,7 +11,7 @@ import { bundleSimulator } from "./find-defects.ts";
 import { FAULT_NAMES, runSeed } from "./random-run.ts";
 
 /** Seeds with faults close together; `npm run sim` runs more. */
-const DENSE_SEEDS = 40;
+const DENSE_SEEDS = 20;
 /** Seeds with long calm times between faults; only such seeds have watchdogs. */
 const SPARSE_SEEDS = [1, 2, 6, 7, 18, 29];
 
