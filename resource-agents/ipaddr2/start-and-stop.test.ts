@@ -118,7 +118,7 @@ suite("IPaddr2: a stop that ends a planned move", () => {
   });
 
   for (const action of ["start", "migrateFrom"] as const) {
-    test(`an address that is back by ${action} is not removed for a stop that was cut short`, async () => {
+    test(`an address back by ${action} stays after a stop that was cut short`, async () => {
       const { context, isHeld } = hostWithAddress(runFolder);
       await IPADDR2_AGENT.migrateTo?.(context);
       await new Promise<void>((resolve) => {

@@ -45,6 +45,7 @@ const CORE_MODULES = [
   "agent",
   "arbitration",
   "configuration", // Pure changes to the CIB and their validation.
+  "execution", // Skips, undoes and repairs operations.
   "fencing",
   "guard", // Decides when the heartbeat process may hold an address.
   "history",

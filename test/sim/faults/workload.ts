@@ -73,7 +73,7 @@ export const CLONES: Layout = {
   ],
 };
 
-/** The form that the README recommends: a server on both nodes, and an address that is handed over. */
+/** The recommended form: a server on both nodes, and an address that is handed over. */
 export const WARM: Layout = {
   name: "warm",
   resources: ["ip", "copy"],
