@@ -56,6 +56,8 @@ export class Handovers {
     const handover = this.#open.get(resource);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
+    // A node drops in the very event in which it loses its peer.
+    if (!this.#sim.checks.areMet()) this.disturb();
     for (const [address, { source, target, phase, isDisturbed }] of this.#open) {
       if (isDisturbed) continue;
       if (address === resource && host === source && phase !== "shared") {
