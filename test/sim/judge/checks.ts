@@ -332,12 +332,18 @@ export class Checks {
       if (isStuck && !this.#hasWatchdogs) return "a stop failed";
       // Heard by nobody, it cannot let go: its lease ends it (docs/decisions/0021).
       const isAskable = this.#sim.network.isServiceOpen;
-      const hasStood = this.#now - each.resumedAtMs <= this.#sim.tokenTimeoutMs;
+      const hasStood = this.#now - each.resumedAtMs <= this.#unawareMs;
       if ((each.freezes > 0 || hasStood) && !isAskable) {
         return `${each.name} stood still and cannot be asked`;
       }
     }
     return null;
+  }
+
+  /** How long a host whose clock stood still may keep an address (docs/decisions/0028). */
+  get #unawareMs(): number {
+    const { witness, tokenTimeoutMs } = this.#sim;
+    return witness === null ? tokenTimeoutMs : witnessTimes(tokenTimeoutMs).holdMs;
   }
 
   get #hasWatchdogs(): boolean {
