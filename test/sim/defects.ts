@@ -212,7 +212,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "an address that is gone here is watched until it can be put back",
     file: "agent/takeover/lost-address.ts",
-    right: "return cancelRecurring(doubted, { resource, matches: () => true }, now);",
+    right: "return cancelRecurring(doubted, resource, () => true, now);",
     wrong: "return withoutEffects(doubted);",
   },
   {

@@ -177,12 +177,14 @@ export class Checks {
 
   /** A stop that failed leaves a doubt until a later one works, or somebody looked. */
   noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
-    this.#sim.handovers.noteEnd(order, outcome);
-    if (order.operation !== "stop") return;
+    this.#sim.handovers.noteEnd(host, order, outcome);
     const key = `${host.name} ${order.resource}`;
+    const isDone = outcome.kind === "exited" && outcome.status === 0;
+    // A source that has agreed to a handover since is in no doubt either.
+    if (order.operation === "migrate_to" && isDone) this.#failedStops.delete(key);
+    if (order.operation !== "stop") return;
     this.#stopsUnderWay.delete(key);
-    const isStopped = outcome.kind === "exited" && outcome.status === 0;
-    if (isStopped) this.#failedStops.delete(key);
+    if (isDone) this.#failedStops.delete(key);
     else this.#failedStops.add(key);
   }
 

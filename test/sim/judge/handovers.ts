@@ -48,11 +48,7 @@ export class Handovers {
   noteRun(host: Host, { resource, operation, timeoutMs }: OperationRequest): void {
     const hangs = host.troubles.get(`${resource} ${operation}`) === "hangs";
     if (hangs) this.#hangsUntilMs = this.#now + timeoutMs;
-    if (operation === "migrate_to" && host.active.has(resource)) {
-      const target = this.#sim.hosts[otherSide(host.side)];
-      const begun = { source: host, target, isDisturbed: false, ableSinceMs: this.#now };
-      this.#open.set(resource, { ...begun, phase: "begun" });
-    }
+    if (operation === "migrate_to" && host.active.has(resource)) this.#begin(host, resource);
     const handover = this.#open.get(resource);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
@@ -73,10 +69,13 @@ export class Handovers {
   }
 
   /** An operation that is no monitor has ended. */
-  noteEnd({ resource, operation }: OperationRequest, outcome: OperationOutcome): void {
-    const handover = this.#open.get(resource);
+  noteEnd(host: Host, { resource, operation }: OperationRequest, outcome: OperationOutcome): void {
     if (!isSuccess(outcome)) this.disturb();
-    else if (operation === "migrate_to" && handover !== undefined) handover.phase = "offered";
+    else if (operation === "migrate_to") {
+      // The address may have been put back while the order waited.
+      const handover = this.#open.get(resource) ?? this.#begin(host, resource);
+      handover.phase = "offered";
+    }
   }
 
   /** A host gets the address; true if that is the agreed step of a handover. */
@@ -128,6 +127,14 @@ export class Handovers {
       if (this.#now - handover.ableSinceMs <= limitMs) continue;
       this.#fail(`handover of ${resource} does not end: ${source.name} still has it`);
     }
+  }
+
+  #begin(source: Host, resource: ResourceId): Handover {
+    const target = this.#sim.hosts[otherSide(source.side)];
+    const calm = { isDisturbed: false, ableSinceMs: this.#now };
+    const handover: Handover = { source, target, phase: "begun", ...calm };
+    this.#open.set(resource, handover);
+    return handover;
   }
 
   get #now(): number {
