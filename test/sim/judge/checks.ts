@@ -17,7 +17,7 @@ import {
 import { witnessTimes } from "../../../agent/core/witness/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { AgentProcess } from "../world/agent-process.ts";
-import type { ActiveResource, Host } from "../world/host.ts";
+import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { Violation } from "./violation.ts";
 
@@ -485,14 +485,6 @@ export class Checks {
   #fail(rule: string): never {
     throw new Violation(rule, this.#now);
   }
-}
-
-/**
- * True for what may run on both nodes: by the names that layouts give it. A fence device is only
- * watched where it runs.
- */
-export function isCloned(resource: ResourceId): boolean {
-  return /^(copy|db|power)$/.test(resource);
 }
 
 /** A server's stop may take so long. */

@@ -2,8 +2,7 @@ import type { AgentState } from "../../../agent/core/agent/index.ts";
 import { stampOf } from "../../../agent/core/configuration/index.ts";
 import { type Cib, listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
 import { areInOneRing, type Simulation } from "../simulation.ts";
-import { type Host, promotedOf } from "../world/host.ts";
-import { isCloned } from "./checks.ts";
+import { type Host, isCloned, promotedOf } from "../world/host.ts";
 
 /**
  * Why the cluster is not at rest; null: both nodes are in one ring with one DC, nothing is pending,

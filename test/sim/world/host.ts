@@ -36,6 +36,14 @@ export function resourceOf(active: ResourceId): ResourceId {
   return active.replace(/ promoted$/, "");
 }
 
+/**
+ * True for what may run on both nodes: by the names that layouts give it. A fence device is only
+ * watched where it runs.
+ */
+export function isCloned(resource: ResourceId): boolean {
+  return /^(copy|db|power)$/.test(resource);
+}
+
 /** What an operation of a resource does instead of its work. */
 export type Trouble = "fails" | "hangs";
 
