@@ -210,6 +210,7 @@ suite("API over a unix socket", () => {
       savedOn: ["ip1"],
       decisions: [],
       schedulerInputJson: "",
+      forecast: null,
     });
     const request = asked.at(-1);
     assert.ok(request?.kind === "apply");
