@@ -201,6 +201,13 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description: "whether to forget a resource once it has stopped; leave it false",
   },
   {
+    name: "retry-after-failure",
+    type: BOOLEAN,
+    default: "false",
+    description:
+      "whether failures that keep a resource off a node end by themselves; true in new clusters",
+  },
+  {
     name: "shutdown-escalation",
     type: DURATION,
     default: "20min",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { compareCibVersion } from "../model/index.ts";
 import { applyChanges } from "./change/apply-changes.ts";
+import { checkCib } from "./check/check-cib.ts";
 import { stampOf } from "./cib-stamp.ts";
 import { firstCib } from "./first-cib.ts";
 
@@ -9,6 +10,13 @@ const NODES = ["ip1", "ip2"];
 suite("the first configuration of a cluster", () => {
   test("what runs stays where it is", () => {
     assert.deepEqual(firstCib(NODES).resourceDefaults, { "resource-stickiness": "1" });
+  });
+
+  test("it has the newer properties, under the stamp that older releases begin with", () => {
+    const cib = firstCib(NODES);
+    assert.equal(cib.properties["retry-after-failure"], "true");
+    assert.deepEqual(checkCib(cib), []);
+    assert.deepEqual(stampOf(cib), stampOf({ ...cib, properties: {} }));
   });
 
   test("both nodes begin with the same one, and any change makes a newer one", () => {

@@ -1,13 +1,15 @@
-import { type Cib, emptyCib, type NodeName } from "../model/index.ts";
+import { type Cib, emptyCib, NEWER_PROPERTIES, type NodeName } from "../model/index.ts";
 
 /**
  * The configuration that a new cluster begins with: resources stay where they run, unless a score
  * of more than 1 speaks for the other node. Pacemaker's own default is 0, with which a resource
  * that is added, or a node that comes back, may move another one; pcs gives new clusters 1 as well.
+ * It also has the properties that would surprise the operator of an existing cluster.
  *
  * Either node may start first, and both may start alone: they begin with the same stamp, and any
  * configuration that was changed once is newer.
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
-  return { ...emptyCib(nodes), resourceDefaults: { "resource-stickiness": "1" } };
+  const resourceDefaults = { "resource-stickiness": "1" };
+  return { ...emptyCib(nodes), properties: NEWER_PROPERTIES, resourceDefaults };
 }

@@ -80,7 +80,13 @@ export {
 } from "./configuration/constraint.ts";
 export { KEPT_BY } from "./configuration/kept-by.ts";
 export { isForResourceAgents, MONITOR_CHANGES, mayClone } from "./configuration/monitor-changes.ts";
-export { joinNewer, type NewerMembers, splitNewer } from "./configuration/newer-members.ts";
+export {
+  joinNewer,
+  NEWER_PROPERTIES,
+  type NewerMembers,
+  splitNewer,
+  splitProperties,
+} from "./configuration/newer-members.ts";
 export {
   isOwnConstraint,
   ownConstraintId,

@@ -39,8 +39,10 @@ export interface Hello {
   readonly release: string;
   /** The sender answers `askDeep`; an older release does not say so, and is not asked. */
   readonly answersDeep?: true;
-  /** Digest of the members that `stamp` leaves out; an older release lacks them. */
+  /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */
   readonly newer?: string;
+  /** The `NEWER_PROPERTIES` that the sender knows, with their values; "": not set. */
+  readonly properties?: NameValues;
   /** The sender rolls back unconfirmed changes; an older release does not say so. */
   readonly takesBack?: true;
   /** The sender accepts `actions`; an older release does not say so, and gets one at a time. */

@@ -3,14 +3,21 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { stampOf } from "../../configuration/index.ts";
 import type { Alert, Change } from "../../model/index.ts";
+import type { Hello } from "../../replication/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { cibForPeer, cibFromPeer, refuseForPeer } from "./older-peer.ts";
+import {
+  cibForPeer,
+  cibFromPeer,
+  describeNewer,
+  hasSameNewer,
+  refuseForPeer,
+} from "./older-peer.ts";
 
 const ALERT: Alert = { id: "a", path: "/bin/tell", options: {}, meta: {}, recipients: [] };
 const CIB = { ...EXAMPLE_START.cib, alerts: [ALERT] };
 
 /** Node ip1 in a ring with ip2, whose first words these are. */
-function beside(hello: { readonly newer?: string }): AgentState {
+function beside(hello: Pick<Hello, "newer" | "properties">): AgentState {
   const agent = initialAgent({ ...EXAMPLE_START, cib: CIB }, 0, 0);
   const ring = { representative: 1, seq: 4 };
   const peerHello = {
@@ -56,4 +63,40 @@ suite("alerts beside a node that knows none", () => {
       assert.equal(refuseForPeer(beside({ newer: "x" }), [change]), null);
     });
   }
+});
+
+suite("newer properties beside a node that refuses them", () => {
+  const plain = { ...EXAMPLE_START.cib, version: { adminEpoch: 0, epoch: 3, numUpdates: 0 } };
+  const values = { "retry-after-failure": "true" };
+  const cib = { ...plain, properties: { ...plain.properties, ...values } };
+  const change: Change = { kind: "setProperties", values };
+
+  for (const hello of [{}, { newer: "x" }]) {
+    const older = { ...beside(hello), cib };
+    const release = "newer" in hello ? "with alerts" : "without alerts";
+
+    test(`a release ${release} never gets them, and takes none away`, () => {
+      assert.deepEqual(cibForPeer(older, cib), plain);
+      assert.deepEqual(stampOf(plain), stampOf(cib));
+      assert.deepEqual(cibFromPeer(older, plain), cib);
+      assert.equal(refuseForPeer(older, [change])?.kind, "failed");
+    });
+
+    test(`an empty node that joins a release ${release} does not bring them along`, () => {
+      const first = { ...cib, version: { ...cib.version, epoch: 0 } };
+      assert.deepEqual(cibFromPeer({ ...older, cib: first }, plain), plain);
+    });
+  }
+
+  test("a node that knows them gets them, may remove them, and is told when it lacks them", () => {
+    const same = { ...beside(describeNewer(plain)), cib };
+    assert.equal(cibForPeer(same, cib), cib);
+    assert.deepEqual(cibFromPeer(same, plain), plain);
+    assert.equal(refuseForPeer(same, [change]), null);
+    const { peerHello } = same.meeting;
+    assert.ok(peerHello !== null);
+    const own = { ...peerHello, ...describeNewer(cib) };
+    assert.equal(hasSameNewer(own, peerHello), false);
+    assert.equal(hasSameNewer(own, { ...peerHello, properties: {} }), true);
+  });
 });

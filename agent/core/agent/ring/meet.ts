@@ -19,7 +19,7 @@ import {
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { greetHistory } from "../operations/peer-history.ts";
 import { listActive, listActiveIds } from "../queries/active.ts";
-import { cibForPeer, digestNewer } from "../queries/older-peer.ts";
+import { cibForPeer, describeNewer, hasSameNewer } from "../queries/older-peer.ts";
 import { hasPeer, isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { newMeeting, type RingChange, type RingPart, SYNC_COMMIT_ID } from "../state/ring-part.ts";
@@ -45,7 +45,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     history: packHistory(state.localHistory, now),
     release: state.identity.release,
     answersDeep: true,
-    newer: digestNewer(state.cib),
+    ...describeNewer(state.cib),
     takesBack: true,
     startsTogether: true,
     ancestors: listAncestors(state.cib),
@@ -128,7 +128,7 @@ function meet(state: AgentState, now: Instant): AgentStep {
   const isDc = dc === local.name;
   // A peer that ran an older release until now may have the configuration without its notes.
   const isSame =
-    (peerHello.newer ?? sentHello.newer) === sentHello.newer &&
+    hasSameNewer(sentHello, peerHello) &&
     state.cibNotes.unconfirmed === null &&
     sentHello.stamp.digest === peerHello.stamp.digest &&
     renderCibVersion(sentHello.stamp.version) === renderCibVersion(peerHello.stamp.version);

@@ -17,6 +17,7 @@ import type {
   Tag,
 } from "../../model/index.ts";
 import { renderProblem } from "../../model/index.ts";
+import { PROPERTIES } from "../cluster-properties.ts";
 import { checkCib } from "../index.ts";
 import { META_ATTRIBUTES } from "../value-tables.ts";
 import { FENCING_LEVELS_MAX, TAGS_MAX } from "./check-fencing.ts";
@@ -195,7 +196,7 @@ suite("checkCib with every kind of thing", () => {
       },
       [
         'property set "p1" "is-managed": is not a known cluster property; known: ' +
-          "46 others, none with a similar name",
+          `${PROPERTIES.length} others, none with a similar name`,
         'operation defaults set "d2" "timeout": "soon": must be a duration such as 30s, 500ms, ' +
           "1min or 2h, at most 24 days",
       ],

@@ -7,11 +7,21 @@ import type { Cib } from "./cib.ts";
 import type { Group, Primitive } from "./resource.ts";
 import type { NameValues } from "./shape.ts";
 
+/**
+ * Cluster properties that earlier releases refuse, each with the value that a new cluster begins
+ * with. Other clusters have the default of `PROPERTIES` until somebody sets one.
+ */
+export const NEWER_PROPERTIES: NameValues = {
+  "retry-after-failure": "true",
+};
+
 /** The newer members of one configuration. */
 export interface NewerMembers {
   readonly alerts?: readonly Alert[];
   /** By the id of the resource or template. */
   readonly descriptions?: NameValues;
+  /** Those of `NEWER_PROPERTIES` that are set. */
+  readonly properties?: NameValues;
 }
 
 /** Splits a CIB into the part that the first release knows and the rest, null if empty. */
@@ -19,22 +29,40 @@ export function splitNewer(cib: Cib): {
   readonly known: Cib;
   readonly newer: NewerMembers | null;
 } {
-  const { alerts, ...rest } = cib;
+  const { kept, properties } = splitProperties(cib, Object.keys(NEWER_PROPERTIES));
+  const { alerts, ...rest } = kept;
   const texts = new Map<string, string>();
   const known = describeAll(rest, ({ id, description }) => {
     if (description !== undefined) texts.set(id, description);
     return undefined;
   });
-  if (alerts === undefined && texts.size === 0) return { known: cib, newer: null };
-  const descriptions = texts.size === 0 ? {} : { descriptions: Object.fromEntries(texts) };
-  return { known, newer: { ...(alerts === undefined ? {} : { alerts }), ...descriptions } };
+  const newer = {
+    ...(alerts === undefined ? {} : { alerts }),
+    ...(texts.size === 0 ? {} : { descriptions: Object.fromEntries(texts) }),
+    ...(kept === cib ? {} : { properties }),
+  };
+  return Object.keys(newer).length === 0 ? { known: cib, newer: null } : { known, newer };
+}
+
+/** Takes the named properties out of a CIB. If none of them is set, `kept` is the same object. */
+export function splitProperties(
+  cib: Cib,
+  names: readonly string[],
+): { readonly kept: Cib; readonly properties: NameValues } {
+  const all = Object.entries(cib.properties);
+  const taken = all.filter(([name]) => names.includes(name));
+  if (taken.length === 0) return { kept: cib, properties: {} };
+  const left = Object.fromEntries(all.filter(([name]) => !names.includes(name)));
+  return { kept: { ...cib, properties: left }, properties: Object.fromEntries(taken) };
 }
 
 /** Reverses `splitNewer`; descriptions of resources that no longer exist are left out. */
-export function joinNewer(known: Cib, { alerts, descriptions = {} }: NewerMembers): Cib {
+export function joinNewer(known: Cib, newer: NewerMembers): Cib {
+  const { alerts, descriptions = {} } = newer;
+  const properties = { ...known.properties, ...newer.properties };
   // A map, because an id such as `constructor` is also a member of every object.
   const texts = new Map(Object.entries(descriptions));
-  const cib = describeAll(known, ({ id }) => texts.get(id));
+  const cib = describeAll({ ...known, properties }, ({ id }) => texts.get(id));
   return alerts === undefined ? cib : { ...cib, alerts };
 }
 
