@@ -6,12 +6,16 @@ import { encodeHeartbeatLine } from "./wire/index.ts";
 /** Limit of unread output. Beyond it, periodic reports are dropped. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 
+/** The same for relayed messages: they are sent again, and must not keep a ping waiting. */
+const RELAYED_BYTES_MAX = 64 * 1024;
+
 const output = openOutput();
 
 /** Sends a report. Periodic reports are dropped while the agent is not reading. */
 export function report(line: HeartbeatReport): void {
   const isDispensable = ["counters", "peerFacts", "packetsRefused"].includes(line.kind);
   if (isDispensable && output.writableLength > OUTPUT_BYTES_MAX) return;
+  if (line.kind === "relayed" && output.writableLength > RELAYED_BYTES_MAX) return;
   output.write(encodeHeartbeatLine(line));
 }
 

@@ -23,7 +23,14 @@ import {
   type UdpLinks,
   WatchdogFeeder,
 } from "./shell/heartbeat/index.ts";
-import { AUTHKEY_BYTES_MIN, createTokenCodec, type TokenCodec } from "./wire/index.ts";
+import {
+  AUTHKEY_BYTES_MIN,
+  createOpener,
+  createTokenCodec,
+  isMessagePacket,
+  type Opener,
+  type TokenCodec,
+} from "./wire/index.ts";
 
 /** Pings from one report of the counters to the next. */
 const COUNTERS_EVERY_PINGS = 2;
@@ -36,6 +43,10 @@ export type Configure = Extract<HeartbeatCommand, { readonly kind: "configure" }
 
 interface Running {
   readonly codec: TokenCodec;
+  readonly openMessage: Opener;
+  readonly localId: number;
+  /** By the peer's last token. An older release would count a message as a damaged token. */
+  isPeerRelaying: boolean;
   readonly incarnation: string;
   readonly batch: IpBatch;
   readonly neighbours: PeerNeighbours;
@@ -62,8 +73,12 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
   const realtime = scheduling.isRealtime ? REALTIME_COMMAND : [];
   const batch = new IpBatch(realtime);
   const sender = { incarnation, nodeId: local.id };
+  const keys = { ...configure, clusterName: config.clusterName };
   const running: Running = {
-    codec: createTokenCodec({ ...configure, clusterName: config.clusterName }, sender),
+    codec: createTokenCodec(keys, sender),
+    openMessage: createOpener({ ...keys, packetKind: "message" }),
+    localId: local.id,
+    isPeerRelaying: false,
     incarnation,
     batch,
     neighbours: new PeerNeighbours(batch, peer.addresses),
@@ -72,7 +87,9 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
       report: (facts) => report({ kind: "watchdog", facts }),
       launcher: realtime,
     }),
-    links: openLinks(configure, { local, peer }, (packet, from) => receive(running, packet, from)),
+    links: openLinks(configure, { local, peer }, (packet, from) =>
+      (isMessagePacket(packet) ? receiveMessage : receiveToken)(running, packet, from),
+    ),
     get driver() {
       return driver;
     },
@@ -126,7 +143,16 @@ function openLinks(
   });
 }
 
-function receive(running: Running, packet: Uint8Array, from: string): void {
+/** Only what has a good seal reaches the agent's pipe, which a stranger could otherwise fill. */
+function receiveMessage(running: Running, packet: Uint8Array, from: string): void {
+  const opened = running.openMessage(packet);
+  if (opened.kind === "refused") running.tally.noteRefused(opened, from);
+  else if (opened.from !== running.localId) {
+    report({ kind: "relayed", sealed: Buffer.from(packet).toString("base64") });
+  }
+}
+
+function receiveToken(running: Running, packet: Uint8Array, from: string): void {
   const opened = running.codec.open(packet);
   if (opened.kind === "refused") {
     running.tally.noteRefused(opened, from);
@@ -135,6 +161,7 @@ function receive(running: Running, packet: Uint8Array, from: string): void {
   // Multicast may bring back what this process sent itself.
   if (opened.token.incarnation === running.incarnation) return;
   running.tally.noteAccepted();
+  running.isPeerRelaying = opened.isRelaying;
   running.driver.receive(opened.token);
 }
 
@@ -149,6 +176,9 @@ function openPorts(running: Running): HeartbeatPorts {
       links.send(token.link, codec.seal(token));
       tally.noteSent();
       if (token.link === 0 && isPeerMissed(running.driver.membership)) neighbours.keep();
+    },
+    relay: (link, sealed) => {
+      if (running.isPeerRelaying) links.send(link, Buffer.from(sealed, "base64"));
     },
     noteRefused: (cause) => tally.noteRefused({ cause }),
     report: (line) => {

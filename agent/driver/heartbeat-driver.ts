@@ -52,6 +52,8 @@ export interface HeartbeatPorts {
   /** Calls back once all pending input of pipes and sockets has been read. */
   readonly afterInput: (then: () => void) => void;
   readonly sendToken: (token: Token) => void;
+  /** Sends a sealed message of the agent on the port of the tokens. */
+  readonly relay: (link: number, sealed: string) => void;
   readonly noteRefused: (cause: "stale" | "malformed") => void;
   readonly report: (report: HeartbeatReport) => void;
   readonly placeOf: (ip: string, nic: string) => AddressPlace;
@@ -182,6 +184,9 @@ export class HeartbeatDriver {
         break;
       case "muteTokens":
         this.#mutedUntil = this.#ports.now() + command.forMs;
+        break;
+      case "relay":
+        this.#ports.relay(command.link, command.sealed);
         break;
       case "leave":
         this.#tellGuard({ kind: "toldToLeave" });

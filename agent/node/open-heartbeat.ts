@@ -50,6 +50,10 @@ function turnsCore(parts: NodeParts): boolean {
 
 function takeReport(parts: NodeParts, report: HeartbeatReport): void {
   parts.signs.noteHeard();
+  if (report.kind === "relayed") {
+    parts.transport?.takeRelayed(Buffer.from(report.sealed, "base64"));
+    return;
+  }
   if (report.kind === "fatal") failNode(parts, report.text, EXIT_UNUSABLE_HOST);
   if (report.kind === "linksOpened") parts.unopened.delete("tokens");
   if (report.kind === "ready") parts.transport = openMessages(parts, report.incarnation);
@@ -72,6 +76,8 @@ function openMessages(parts: NodeParts, incarnation: string): OpenTransport {
     incarnation,
     authkeys: parts.settings.files.authkeys,
     onPacket: (packet) => post(parts, { kind: "packetReceived", packet }),
+    relay: (link, bytes) =>
+      parts.heartbeat?.send({ kind: "relay", link, sealed: Buffer.from(bytes).toString("base64") }),
     onOpened: () => parts.unopened.delete("messages"),
     onProblem: (line) => failNode(parts, line, EXIT_UNUSABLE_HOST),
     onWarning: (text) =>

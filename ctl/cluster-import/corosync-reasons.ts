@@ -26,7 +26,7 @@ export function renderPort(port: string): string {
 }
 
 const TIMER = "there is no such timer: tokens go both ways at a tenth of the token timeout";
-const SIZE = "lb-cluster's packets fit every link, and its ring queues nothing";
+const SIZE = "lb-cluster's packets fit an MTU of 1280, and its ring queues nothing";
 const KNET = "links are plain UDP, and all of them carry every token";
 const ADDRESS = "nodes have addresses here, from the list of nodes or by their names";
 const SEAL = "everything between the nodes is sealed here with a key of its own (authkey)";

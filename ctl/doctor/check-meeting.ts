@@ -1,6 +1,6 @@
 /** Findings from a meeting of both hosts, about the network between them. */
 import type { Finding, NameValues } from "../../agent/core/model/index.ts";
-import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
+import { PACKET_SENT_BYTES_MAX } from "../../agent/wire/index.ts";
 import { doctorFinding, type HostReport } from "./doctor-finding.ts";
 import { LINK_DOWN, type Met, type WayErrors } from "./meet-peer.ts";
 import { type Heard, lossPercent, type SelfLook, type Way } from "./meeting.ts";
@@ -133,7 +133,7 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly Find
   }
   if (largest < tried) {
     // The cluster's own packets are smaller than most links allow.
-    const affects = largest < PACKET_BYTES_MAX ? "failover" : "nothing";
+    const affects = largest < PACKET_SENT_BYTES_MAX ? "failover" : "nothing";
     const text =
       `packets of ${tried} bytes from ${from} to ${to} do not arrive on the link of ` +
       `${way.local}, but packets of ${largest} bytes do`;

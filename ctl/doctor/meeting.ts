@@ -17,7 +17,7 @@ import {
   TEXT,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
-import { PACKET_BYTES_MAX } from "../../agent/wire/index.ts";
+import { PACKET_SENT_BYTES_MAX } from "../../agent/wire/index.ts";
 import { asObject, parseJson } from "../../base/index.ts";
 import { HOST_REPORT, type HostReport } from "./doctor-finding.ts";
 
@@ -202,7 +202,7 @@ export function speak(
       doctor: PROTOCOL,
       from: meeting.id,
       tick,
-      tried: Math.max(way.bytesMax, PACKET_BYTES_MAX),
+      tried: Math.max(way.bytesMax, PACKET_SENT_BYTES_MAX),
       sentUs: Math.round(nowUs),
       wallMs,
       echo:
@@ -248,7 +248,7 @@ function isLarge(tick: number): boolean {
 function sizeAt(tick: number, { bytesMax }: Way): number {
   if (!isLarge(tick)) return 0;
   const isFull = Math.floor(tick / LARGE_EVERY) % 2 === 1;
-  return isFull ? Math.max(bytesMax, PACKET_BYTES_MAX) : PACKET_BYTES_MAX;
+  return isFull ? Math.max(bytesMax, PACKET_SENT_BYTES_MAX) : PACKET_SENT_BYTES_MAX;
 }
 
 /** Pads the packet to `size` with spaces, which JSON ignores. */

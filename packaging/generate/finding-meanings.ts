@@ -30,6 +30,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "agent-unsteady": "the agent of a node keeps exiting: resources avoid that node",
   "no-agreement": "the nodes hear each other but cannot agree",
   "messages-lost": "the nodes hear each other, and their messages do not arrive",
+  "message-port-blocked": "UDP 5406 is blocked: messages take a detour over the port of the tokens",
   "other-files": "the two `cluster.yaml` files differ",
   "cluster-files":
     "`cluster.yaml` or the key of a node is damaged, or was changed since its agent started",

@@ -48,6 +48,7 @@ openTransport({
   authkeys: { authkeyHex: "ab".repeat(32), otherAuthkeyHex: null },
   incarnation: "a1".repeat(8),
   onPacket: () => {},
+  relay: () => {},
   onOpened: onOpened("messages"),
   onProblem: (text) => tell("messages", `fatal: ${text}`),
   onWarning: (text) => tell("messages", `warning: ${text}`),

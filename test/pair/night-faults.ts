@@ -210,7 +210,7 @@ export const ALONE: readonly Fault[] = [
   {
     name: "a firewall on the standby that drops messages alone",
     plant: ({ standby }) => dropIncoming(standby, 5406),
-    says: /messages (?:between ip\d and ip\d )?are lost.*open UDP 5406/,
+    says: /UDP 5406 is blocked between ip\d and ip\d/,
     end: openFirewall,
   },
   {

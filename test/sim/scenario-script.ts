@@ -53,6 +53,14 @@ const COMMANDS: readonly Command[] = [
     form: /^cut messages$/,
     run: ({ network }) => network.change(({ packets }) => packets.fill(1)),
   },
+  {
+    form: /^block message port (from a|from b|both ways)$/,
+    run: ({ network }, [way]) =>
+      network.change(({ messagePort }) => {
+        if (way !== "from b") messagePort[0] += 1;
+        if (way !== "from a") messagePort[1] += 1;
+      }),
+  },
   { form: /^unplug (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), 1) },
   { form: /^plug in (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), -1) },
   { form: /^cut frames of (a|b)$/, run: (sim, [node]) => sim.cutFrames(sideOf(node), 1) },

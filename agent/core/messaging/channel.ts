@@ -1,14 +1,21 @@
 import type { Instant, Step } from "../../../base/index.ts";
 import type { MessagePacket, RingId } from "../model/index.ts";
+import type { DirectPath } from "./direct-path.ts";
 
-/** Bytes of one text in one packet: fits a sealed packet of 1400 bytes. */
-export const FRAGMENT_BYTES = 1200;
+/** Bytes of one text in one packet. With seal, UDP and IPv6 headers it fits a path of 1280 bytes. */
+export const FRAGMENT_BYTES = 1141;
+
+/** Most bytes in a fragment that is accepted: older releases send this many. */
+export const FRAGMENT_ACCEPTED_BYTES = 1200;
 
 /** Packets in flight at once; the receiver buffers as many that arrive out of order. */
 export const WINDOW_PACKETS = 32;
 
 /** Longest text, in bytes of UTF-8. */
 export const TEXT_BYTES_MAX = 1024 * 1024;
+
+/** Most fragments of one text. Older releases take more as a broken channel. */
+export const FRAGMENTS_MAX = Math.ceil(TEXT_BYTES_MAX / FRAGMENT_ACCEPTED_BYTES);
 
 /** Bytes of texts that wait or are on their way; more are refused. */
 export const QUEUE_BYTES_MAX = 4 * 1024 * 1024;
@@ -72,6 +79,7 @@ export interface Channel {
   /** Fragments of the text that is arriving. */
   readonly partial: readonly Uint8Array[];
   readonly isAckDue: boolean;
+  readonly path: DirectPath;
 }
 
 export type ChannelStep = Step<Channel, ChannelEffect>;

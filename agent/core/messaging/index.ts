@@ -7,6 +7,7 @@ export {
   WINDOW_PACKETS,
 } from "./channel.ts";
 export {
+  findTrouble,
   isQuiet,
   isUnheard,
   nextDeadline,

@@ -4,13 +4,11 @@ import {
   type Channel,
   type ChannelEffect,
   type ChannelStep,
-  FRAGMENT_BYTES,
+  FRAGMENT_ACCEPTED_BYTES,
+  FRAGMENTS_MAX,
   type Fragment,
-  TEXT_BYTES_MAX,
   WINDOW_PACKETS,
 } from "./channel.ts";
-
-const FRAGMENTS_MAX = Math.ceil(TEXT_BYTES_MAX / FRAGMENT_BYTES);
 
 /** Takes in the fragment of a packet and delivers the texts that it completes, in order. */
 export function receiveFragment(channel: Channel, packet: MessagePacket): ChannelStep {
@@ -48,7 +46,7 @@ function takeInOrder(channel: Channel): ChannelStep {
 function checkFragment({ index, count, bytes }: Fragment, expected: number): string | null {
   if (index !== expected) return `fragment ${index}: expected ${expected}`;
   if (index >= count || count > FRAGMENTS_MAX) return `fragment ${index} of ${count}`;
-  return bytes.length > FRAGMENT_BYTES ? `fragment of ${bytes.length} bytes` : null;
+  return bytes.length > FRAGMENT_ACCEPTED_BYTES ? `fragment of ${bytes.length} bytes` : null;
 }
 
 function breakChannel(

@@ -7,6 +7,7 @@ import {
   type Channel,
   type ChannelEffect,
   FRAGMENT_BYTES,
+  findTrouble,
   nextDeadline,
   openChannel,
   QUEUE_BYTES_MAX,
@@ -35,6 +36,7 @@ class ChannelWorld {
     openChannel({ ring: RING, ownIncarnation: "b", peerIncarnation: "a" }),
   ];
   faults: Faults = { lossPercent: 0, duplicatePercent: 0, delayMaxMs: 1 };
+  isDropped: (packet: MessagePacket, to: 0 | 1) => boolean = () => false;
   #random: Random;
   #flights: { at: number; order: number; to: 0 | 1; packet: MessagePacket }[] = [];
   #orders = 0;
@@ -67,6 +69,7 @@ class ChannelWorld {
 
   #fly(to: 0 | 1, packet: MessagePacket): void {
     this.packetCount += 1;
+    if (this.isDropped(packet, to)) return;
     const { lossPercent, duplicatePercent, delayMaxMs } = this.faults;
     const copies = this.chance(100) < duplicatePercent ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) {
@@ -97,6 +100,18 @@ class ChannelWorld {
       }
     }
     this.now = endAt;
+  }
+
+  /** Runs with a step every second, as an agent has. Returns the troubles of both ends. */
+  idle(seconds: number): readonly (string | null)[] {
+    for (let second = 0; second < seconds; second++) {
+      for (const end of [0, 1] as const) {
+        const { state, effects } = stepTime(this.ends[end], this.now);
+        this.apply(end, state, effects);
+      }
+      this.run(1000);
+    }
+    return this.ends.map((end) => findTrouble(end, this.now));
   }
 }
 
@@ -240,5 +255,74 @@ suite("messages between two members", () => {
     world.send(0, "x".repeat(100 * FRAGMENT_BYTES));
     world.run(1000);
     assert.ok(world.packetCount <= 201, `${world.packetCount}`);
+  });
+});
+
+suite("messages on a path that is partly cut", () => {
+  function greeted(): ChannelWorld {
+    const world = new ChannelWorld(1);
+    world.send(0, "hello");
+    world.send(1, "hello");
+    world.run(10);
+    return world;
+  }
+
+  for (const blocked of [[0], [1], [0, 1]]) {
+    const isDropped = (packet: MessagePacket, to: number) =>
+      !packet.isDetour && blocked.includes(to);
+
+    test(`with the port blocked towards ${blocked}, texts take the detour`, () => {
+      const world = greeted();
+      world.isDropped = isDropped;
+      const text = "x".repeat(100 * FRAGMENT_BYTES);
+      for (const end of [0, 1] as const) world.send(end, text);
+      world.run(200);
+      assert.deepEqual(world.texts, [
+        ["hello", text],
+        ["hello", text],
+      ]);
+    });
+
+    test(`with the port blocked towards ${blocked}, idle ends know it until it opens`, () => {
+      const world = greeted();
+      world.isDropped = isDropped;
+      assert.deepEqual(world.idle(8), ["portBlocked", "portBlocked"]);
+      world.isDropped = () => false;
+      assert.deepEqual(world.idle(2), [null, null]);
+      world.isDropped = (packet) => (packet.isDetour ? assert.fail("a needless detour") : false);
+      world.send(0, "direct");
+      world.idle(20);
+      assert.deepEqual(world.texts, [["hello"], ["hello", "direct"]]);
+    });
+  }
+
+  test("a channel can begin on the detour", () => {
+    const world = new ChannelWorld(1);
+    world.isDropped = (packet) => !packet.isDetour;
+    world.idle(10);
+    world.send(0, "hello");
+    world.run(200);
+    assert.deepEqual(world.texts, [[], ["hello"]]);
+  });
+
+  test("loss on both ways is not taken for a blocked port", () => {
+    const world = greeted();
+    world.faults = { lossPercent: 30, duplicatePercent: 0, delayMaxMs: 5 };
+    for (let second = 0; second < 600; second++) assert.ok(!world.idle(1).includes("portBlocked"));
+  });
+
+  test("a peer without a detour is found unheard, and a narrow path is told from that", () => {
+    const [older, narrow] = [greeted(), greeted()];
+    older.isDropped = () => true;
+    assert.deepEqual(older.idle(12), ["messagesLost", "messagesLost"]);
+    narrow.isDropped = ({ bytes }) => bytes.length > 500;
+    narrow.send(0, "x".repeat(3000));
+    assert.deepEqual(narrow.idle(8), ["largePacketsLost", null]);
+  });
+
+  test("the longest text has no more fragments than older releases accept, and none larger", () => {
+    const sent = sendText(greeted().ends[0], "x".repeat(TEXT_BYTES_MAX), 10);
+    const [first] = sent.kind === "queued" ? packets(sent.effects) : [];
+    assert.deepEqual([first?.fragmentCount, first?.bytes.length], [874, 1200]);
   });
 });

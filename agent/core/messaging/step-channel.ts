@@ -1,7 +1,7 @@
 // One end of a channel is open from the start; it breaks when the peer breaks the rules, and ends
 // with its ring: the owner drops the state and opens another one.
 
-import { earliest, type Instant, unchanged } from "../../../base/index.ts";
+import { earlier, earliest, type Instant, unchanged } from "../../../base/index.ts";
 import { isSameRing, type MessagePacket } from "../model/index.ts";
 import {
   type Channel,
@@ -9,6 +9,8 @@ import {
   type ChannelEnds,
   type ChannelStep,
   FRAGMENT_BYTES,
+  FRAGMENTS_MAX,
+  type Fragment,
   GAP_ACKS,
   type InFlight,
   packetOf,
@@ -18,10 +20,27 @@ import {
   TEXT_BYTES_MAX,
   WINDOW_PACKETS,
 } from "./channel.ts";
+import {
+  isBlocked,
+  isSilent,
+  noteAnswer,
+  noteAsked,
+  probeDueAt,
+  UNUSED_PATH,
+} from "./direct-path.ts";
 import { receiveFragment } from "./receive-fragment.ts";
 
 /** Packets are sent again every 200 ms: this many go unheard for five seconds. */
 const UNHEARD_TRIES = 25;
+
+/** Answers within this time show that small packets still arrive. */
+const ANSWERED_WITHIN_MS = 3000;
+
+/** A repeat of the first packet, without its bytes. Every release acknowledges it again. */
+const PROBE: Fragment = { sequence: 1, index: 0, count: 1, bytes: new Uint8Array(0) };
+
+/** Faults between two nodes whose tokens arrive. */
+export type ChannelTrouble = "portBlocked" | "largePacketsLost" | "messagesLost";
 
 /** Result of `sendText`. A refused text leaves the channel as it was. */
 export type SendResult =
@@ -41,6 +60,7 @@ export function openChannel(ends: ChannelEnds): Channel {
     early: [],
     partial: [],
     isAckDue: false,
+    path: UNUSED_PATH,
   };
 }
 
@@ -60,15 +80,18 @@ export function sendText(channel: Channel, text: string, now: Instant): SendResu
 /** Takes in one packet of the peer. Packets of another ring or incarnation change nothing. */
 export function receivePacket(channel: Channel, packet: MessagePacket, now: Instant): ChannelStep {
   if (channel.isBroken || !isOfChannel(channel.ends, packet)) return unchanged(channel);
-  const acked = noteAcks(channel, packet);
+  const acked = { ...noteAcks(channel, packet), path: noteAnswer(channel.path, packet, now) };
   const { state, effects } = receiveFragment(acked, packet);
-  const sent = sendDue(state, now);
-  return { state: sent.state, effects: [...effects, ...sent.effects] };
+  const isAckOnDetour = packet.isDetour === true && state.isAckDue && !state.isBroken;
+  const sent = sendDue(isAckOnDetour ? { ...state, isAckDue: false } : state, now);
+  const acks = isAckOnDetour ? [onDetour(packetOf(state, null))] : [];
+  return { state: sent.state, effects: [...effects, ...acks.map(sending), ...sent.effects] };
 }
 
-/** Resends fragments whose acknowledgement is overdue; usually there are none. */
+/** Resends fragments whose acknowledgement is overdue, and probes; usually nothing is due. */
 export function stepTime(channel: Channel, now: Instant): ChannelStep {
-  return isQuiet(channel) && !channel.isAckDue ? unchanged(channel) : sendDue(channel, now);
+  const isIdle = isQuiet(channel) && !channel.isAckDue && now < (probeAt(channel) ?? now + 1);
+  return isIdle ? unchanged(channel) : sendDue(channel, now);
 }
 
 /** True when everything that was sent has arrived. */
@@ -76,14 +99,34 @@ export function isQuiet(channel: Channel): boolean {
   return channel.isBroken || (channel.inFlight.length === 0 && channel.waiting.length === 0);
 }
 
-/** True when messages do not arrive. Tokens may still arrive, because they use another port. */
+/** True when messages do not arrive, not even by the detour, which an older peer lacks. */
 export function isUnheard({ inFlight }: Channel): boolean {
   return inFlight.some(({ tries }) => tries >= UNHEARD_TRIES);
 }
 
-/** The latest time to call `stepTime`; null: nothing is on its way. */
+/** The fault of the path to the peer; null: none is known. */
+export function findTrouble(channel: Channel, now: Instant): ChannelTrouble | null {
+  const { path } = channel;
+  const isAnswered = path.answeredAt !== null && now - path.answeredAt < ANSWERED_WITHIN_MS;
+  if (isUnheard(channel)) return isAnswered ? "largePacketsLost" : "messagesLost";
+  if (isAnswered || path.askedAt === null) return isBlocked(path) ? "portBlocked" : null;
+  return path.sentAt - path.askedAt >= UNHEARD_TRIES * RESEND_LAST_MS ? "messagesLost" : null;
+}
+
+/**
+ * The latest time to call `stepTime`; null: nothing is on its way. The probe of an idle channel is
+ * not worth a wake-up: it waits for the step that the heartbeat process causes every second.
+ */
 export function nextDeadline(channel: Channel): Instant | null {
-  return channel.isBroken ? null : earliest(channel.inFlight.map(({ resendAt }) => resendAt));
+  if (channel.isBroken) return null;
+  const resendAt = earliest(channel.inFlight.map((each) => each.resendAt));
+  return channel.path.askedAt === null ? resendAt : earlier(resendAt, probeAt(channel));
+}
+
+/** Null until the first packet has arrived: the peer would take a probe for that packet. */
+function probeAt({ inFlight, nextSequence, path, isBroken }: Channel): Instant | null {
+  const oldest = inFlight[0]?.fragment.sequence ?? nextSequence;
+  return isBroken || oldest <= PROBE.sequence ? null : probeDueAt(path, inFlight.length > 0);
 }
 
 function isOfChannel(ends: ChannelEnds, packet: MessagePacket): boolean {
@@ -117,12 +160,24 @@ function sendDue(channel: Channel, now: Instant): ChannelStep {
     resendAt <= now || gapAcks >= GAP_ACKS;
   const due = filled.inFlight.filter(isDue).map(({ fragment }) => fragment);
   const inFlight = filled.inFlight.map((each) => (isDue(each) ? sentAgain(each, now) : each));
-  const state = { ...filled, inFlight, isAckDue: false };
-  const packets = due.length === 0 && channel.isAckDue ? [null] : due;
-  const effects = packets.map((fragment): ChannelEffect => {
-    return { kind: "sendPacket", packet: packetOf(state, fragment) };
-  });
-  return { state, effects };
+  const isProbeDue =
+    now >= (probeAt(filled) ?? now + 1) && (due.length === 0 || filled.path.askedAt !== null);
+  const fragments = isProbeDue ? [...due, PROBE] : due;
+  const asked = fragments.length === 0 ? filled.path : noteAsked(filled.path, now);
+  const path = isProbeDue ? { ...asked, probedAt: now } : asked;
+  const state = { ...filled, inFlight, isAckDue: false, path };
+  const direct = fragments.map((fragment) => packetOf(state, fragment));
+  const acks = direct.length === 0 && channel.isAckDue ? [packetOf(state, null)] : [];
+  const detours = isSilent(path, now) ? direct.map(onDetour) : [];
+  return { state, effects: [...acks, ...direct, ...detours].map(sending) };
+}
+
+function onDetour(packet: MessagePacket): MessagePacket {
+  return { ...packet, isDetour: true };
+}
+
+function sending(packet: MessagePacket): ChannelEffect {
+  return { kind: "sendPacket", packet };
 }
 
 function sentAgain(each: InFlight, now: Instant): InFlight {
@@ -140,10 +195,12 @@ function fillWindow(channel: Channel, now: Instant): Channel {
   while (nextSequence < oldest + WINDOW_PACKETS) {
     const text = waiting[0];
     if (text === undefined) break;
-    const count = Math.max(1, Math.ceil(text.bytes.length / FRAGMENT_BYTES));
+    // Only a text of about a megabyte needs larger fragments; a configuration has half of that.
+    const size = Math.max(FRAGMENT_BYTES, Math.ceil(text.bytes.length / FRAGMENTS_MAX));
+    const count = Math.max(1, Math.ceil(text.bytes.length / size));
     const index = text.nextIndex;
-    const start = index * FRAGMENT_BYTES;
-    const bytes = text.bytes.subarray(start, start + FRAGMENT_BYTES);
+    const start = index * size;
+    const bytes = text.bytes.subarray(start, start + size);
     const fragment = { sequence: nextSequence, index, count, bytes };
     inFlight.push({ fragment, tries: 0, resendAt: now, gapAcks: 0 });
     nextSequence += 1;

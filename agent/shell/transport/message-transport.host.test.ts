@@ -54,6 +54,7 @@ suite("transport of messages", () => {
       peer,
       authkeys: AUTHKEYS,
       incarnation: PACKET.toIncarnation,
+      relay: () => {},
       onOpened: () => events.emit("opened"),
       onProblem: (line) => events.emit("error", new Error(line)),
       onWarning: (line) => events.emit("error", new Error(line)),

@@ -19,6 +19,8 @@ export interface TransportSettings {
   readonly incarnation: string;
   /** One authentic packet of the peer. */
   readonly onPacket: (packet: MessagePacket) => void;
+  /** Hands a sealed packet to the heartbeat process, for the detour. */
+  readonly relay: (link: number, sealed: Uint8Array) => void;
   /** Called once each socket is open, or waits for an address that is not there yet. */
   readonly onOpened: () => void;
   /** The port is taken by another program at the start: one clear line. */
@@ -31,6 +33,8 @@ export interface TransportSettings {
 export interface OpenTransport extends Transport {
   /** Notes whether tokens come through on a link: messages take the first one that is up. */
   readonly noteLink: (link: number, isUp: boolean) => void;
+  /** Takes a packet that came by the detour. */
+  readonly takeRelayed: (sealed: Uint8Array) => void;
   readonly refused: () => Readonly<Partial<Record<RefusalCause, number>>>;
   readonly close: () => void;
 }
@@ -52,6 +56,7 @@ class MessageTransport implements OpenTransport {
   readonly #codec: MessageCodec;
   readonly #links: UdpLinks;
   readonly #upLinks = new Set<number>();
+  #isClosed = false;
 
   constructor(settings: TransportSettings, codec: MessageCodec) {
     this.#settings = settings;
@@ -61,7 +66,7 @@ class MessageTransport implements OpenTransport {
       links: local.addresses.map((own, link) => ({ local: own, peer: peer.addresses[link] ?? "" })),
       port: config.port + 1,
       multicastGroup: null,
-      onPacket: (bytes) => this.#receive(bytes),
+      onPacket: (bytes) => this.#receive(bytes, {}),
       onOpened: settings.onOpened,
       onFatal: settings.onProblem,
       // The heartbeat process reports the problems of the address itself.
@@ -72,8 +77,16 @@ class MessageTransport implements OpenTransport {
   send(packet: MessagePacket): void {
     const links = [...this.#settings.peer.addresses.keys()];
     const link = links.find((each) => this.#upLinks.has(each)) ?? links[0] ?? 0;
+    if (packet.isDetour === true) {
+      this.#settings.relay(link, this.#codec.seal(link, packet));
+      return;
+    }
     // A packet that cannot be sent is lost like one on the way: the channel sends it again.
     this.#links.send(link, this.#codec.seal(link, packet));
+  }
+
+  takeRelayed(sealed: Uint8Array): void {
+    if (!this.#isClosed) this.#receive(sealed, { isDetour: true });
   }
 
   noteLink(link: number, isUp: boolean): void {
@@ -86,14 +99,16 @@ class MessageTransport implements OpenTransport {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#links.close();
   }
 
-  #receive(bytes: Uint8Array): void {
+  #receive(bytes: Uint8Array, way: Pick<MessagePacket, "isDetour">): void {
     const opened = this.#codec.open(bytes);
     if (opened.kind === "refused") this.#refuse(opened.cause);
-    else if (opened.from === this.#settings.peer.id) this.#settings.onPacket(opened.packet);
-    else this.#refuse("malformed"); // It knows the key and is not the peer.
+    // It knows the key and is not the peer.
+    else if (opened.from !== this.#settings.peer.id) this.#refuse("malformed");
+    else this.#settings.onPacket({ ...opened.packet, ...way });
   }
 
   #refuse(cause: RefusalCause): void {

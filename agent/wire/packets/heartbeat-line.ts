@@ -15,6 +15,7 @@ const COMMANDS: readonly HeartbeatCommand["kind"][] = [
   "boundLeases",
   "watchdog",
   "muteTokens",
+  "relay",
   "leave",
   "leaveHolding",
 ];
@@ -30,6 +31,7 @@ const REPORTS: readonly HeartbeatReport["kind"][] = [
   "counters",
   "packetsRefused",
   "linksOpened",
+  "relayed",
   "leaseHeld",
   "leaseReleased",
   "leaseLost",

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { suite, test } from "mocha";
 
+import { FRAGMENT_BYTES } from "../../core/messaging/index.ts";
 import type { Token } from "../../core/model/index.ts";
 import {
   createMessageCodec,
@@ -13,6 +14,7 @@ import {
   encodeToken,
   FRAGMENT_BYTES_MAX,
   PACKET_BYTES_MAX,
+  PACKET_SENT_BYTES_MAX,
   type SealSettings,
 } from "../index.ts";
 
@@ -48,7 +50,7 @@ suite("sealed packets", () => {
   test("a token comes out as it went in", () => {
     const packet = createTokenCodec(SECRET, A).seal(TOKEN);
     const opened = createTokenCodec(SECRET, B).open(packet);
-    assert.deepEqual(opened, { kind: "opened", token: TOKEN });
+    assert.deepEqual(opened, { kind: "opened", isRelaying: true, token: TOKEN });
     assert.equal(packet.length < 300, true);
   });
 
@@ -68,7 +70,7 @@ suite("sealed packets", () => {
     const holds = Array.from({ length: 20 }, (_, i) => `${i}`.padStart(45, "f"));
     const facts = { ...TOKEN.facts, holds, release: "1".repeat(255) };
     const packet = createTokenCodec(SECRET, A).seal({ ...TOKEN, facts });
-    assert.ok(packet.length <= PACKET_BYTES_MAX);
+    assert.ok(packet.length <= PACKET_SENT_BYTES_MAX);
     const opened = createTokenCodec(SECRET, B).open(packet);
     assert.deepEqual(opened.kind === "opened" && opened.token.facts.holds, holds.slice(0, 16));
   });
@@ -87,6 +89,8 @@ suite("sealed packets", () => {
     };
     const sealed = createMessageCodec(SECRET, A).seal(0, packet);
     assert.equal(sealed.length, PACKET_BYTES_MAX);
+    const usual = { ...packet, bytes: new Uint8Array(FRAGMENT_BYTES) };
+    assert.equal(createMessageCodec(SECRET, A).seal(0, usual).length + 8 + 40, 1280);
     const opened = createMessageCodec(SECRET, B).open(sealed);
     assert.ok(opened.kind === "opened");
     assert.deepEqual(

@@ -15,8 +15,11 @@ import { asBuffer } from "./byte-fields.ts";
  */
 export const PROTOCOL_VERSIONS: ProtocolVersions = { oldest: 1, newest: 1 };
 
-/** Largest packet on the wire: fits every usual link without IP fragments. */
+/** Largest packet that is accepted. */
 export const PACKET_BYTES_MAX = 1400;
+
+/** Largest packet that is sent: the smallest MTU of IPv6, less the headers of IPv6 and UDP. */
+export const PACKET_SENT_BYTES_MAX = 1280 - 40 - 8;
 
 const HEADER_BYTES = 32;
 const TAG_BYTES = 16;
@@ -128,6 +131,11 @@ function headerOf(settings: SealSettings, { nodeId, incarnation }: SealSender): 
   clusterDigest(settings.clusterName).copy(header, 8);
   header.write(incarnation, 16, "hex");
   return header;
+}
+
+/** True when the header, which proves nothing yet, says that the packet is a message. */
+export function isMessagePacket(packet: Uint8Array): boolean {
+  return packet[2] === KINDS.message;
 }
 
 /** A sender that knows the secret. `high` and `low` are its incarnation, for fast comparison. */

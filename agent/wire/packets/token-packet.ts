@@ -23,6 +23,9 @@ const HAS_PROPOSAL = 2;
 /** Set by every release that reports whether it claims; older releases ignore these bits. */
 const SAYS_CLAIM = 4;
 const CLAIMS = 8;
+/** Set by every release that takes messages on the port of the tokens. */
+const RELAYS = 16;
+const FLAGS_AT = 6;
 const HOLDS_MAX = 16;
 const AGO_MS_MAX = 0xffff_ffff;
 
@@ -36,6 +39,8 @@ export interface TokenCodec {
 export interface OpenedToken {
   readonly kind: "opened";
   readonly token: Token;
+  /** The sender passes messages that arrive on this port to its agent. */
+  readonly isRelaying: boolean;
 }
 
 /** Makes the codec for the lifetime of one process; see `createSealer` about its incarnation. */
@@ -66,7 +71,8 @@ export function createTokenCodec(
       });
       if (body === null) return { kind: "refused", cause: "malformed" };
       const { from, link, incarnation } = opened;
-      return { kind: "opened", token: { ...body, from, link, incarnation } };
+      const isRelaying = ((opened.body[FLAGS_AT] ?? 0) & RELAYS) !== 0;
+      return { kind: "opened", token: { ...body, from, link, incarnation }, isRelaying };
     },
   };
 }
@@ -94,7 +100,7 @@ export function encodeToken(token: TokenBody): Uint8Array {
 function encodeBody(token: TokenBody, facts: Uint8Array): Uint8Array {
   const writer = createFieldWriter();
   writer.u48(token.sequence);
-  writer.u8(flagsOf(token));
+  writer.u8(flagsOf(token) | RELAYS);
   writeRing(writer, token.ring);
   writer.u8(token.memberIds.length);
   for (const id of token.memberIds) writer.u8(id);

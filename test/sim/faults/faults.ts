@@ -32,6 +32,7 @@ const SIDES: readonly [Side, Side] = [0, 1];
 export const FAULTS: readonly [FaultKind, ...FaultKind[]] = [
   { name: "heartbeat-cut", weight: 3, begin: cutHeartbeat },
   { name: "cluster-cut", weight: 2, begin: cutCluster },
+  { name: "message-port-blocked", weight: 2, begin: blockMessagePort },
   { name: "partition", weight: 3, begin: partition },
   { name: "service-link-down", weight: 1, begin: cutServiceLink },
   { name: "unplugged", weight: 2, begin: unplug },
@@ -82,6 +83,18 @@ function cutCluster({ sim, dice }: FaultContext): Lasting {
     sim.write("world", `heartbeat and messages of ${namesOf(sim, sides)} are back`);
   };
   return { forMs: dice.between(100, 40_000), end };
+}
+
+function blockMessagePort({ sim, dice }: FaultContext): Lasting {
+  const sides = dice.happens(500) ? SIDES : [dice.pick(SIDES)];
+  const change = (by: number, words: string): void => {
+    sim.network.change(({ messagePort }) => {
+      for (const side of sides) messagePort[side] += by;
+    });
+    sim.write("world", `message port of ${namesOf(sim, sides)} is ${words}`);
+  };
+  change(1, "blocked");
+  return { forMs: dice.between(1000, 90_000), end: () => change(-1, "open") };
 }
 
 function partition({ sim, dice }: FaultContext): Lasting {

@@ -99,6 +99,7 @@ export class HeartbeatProcess {
         this.life.after(0, then);
       },
       sendToken,
+      relay: () => {}, // The simulated network has the detour itself.
       noteRefused: () => {},
       report,
       placeOf: (ip, nic) => ({ name: `${ip} ${nic}`, address: ip, ip, nic }),

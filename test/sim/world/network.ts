@@ -34,6 +34,8 @@ export interface Receivers {
 interface Cuts {
   readonly tokens: [number, number];
   readonly packets: [number, number];
+  /** The port of the messages alone: their detour over the port of the tokens stays open. */
+  readonly messagePort: [number, number];
   /** Every frame to the other host: heartbeats, messages, questions and answers about addresses. */
   readonly frames: [number, number];
   /** Between the hosts on the service network: addresses do not answer to the other host. */
@@ -47,6 +49,7 @@ export class Network {
   readonly cuts: Cuts = {
     tokens: [0, 0],
     packets: [0, 0],
+    messagePort: [0, 0],
     frames: [0, 0],
     service: 0,
     serviceLink: [0, 0],
@@ -149,8 +152,9 @@ export class Network {
   }
 
   sendPacket(from: Side, packet: MessagePacket): void {
-    const { packets, frames } = this.cuts;
-    for (const delayMs of this.#delays(packets[from] + frames[from] === 0)) {
+    const { packets, frames, tokens, messagePort } = this.cuts;
+    const port = packet.isDetour === true ? tokens : messagePort;
+    for (const delayMs of this.#delays(packets[from] + frames[from] + port[from] === 0)) {
       this.#timeline.after(delayMs, () => this.#receivers.packet(otherSide(from), packet));
     }
   }

@@ -52,6 +52,7 @@ export function acceptHeartbeat(
     case "leaseHeld":
     case "leaseReleased":
     case "linksOpened": // Of interest to whoever starts the agent.
+    case "relayed": // The transport opens it.
     case "fatal": // The composition root ends the process.
       return withoutEffects(state);
   }

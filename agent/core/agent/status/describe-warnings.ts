@@ -3,7 +3,7 @@
 import { type Instant, OCF_STATUS, sortedText } from "../../../../base/index.ts";
 import { decidePresence, explainHold } from "../../arbitration/index.ts";
 import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
-import { isUnheard } from "../../messaging/index.ts";
+import { findTrouble } from "../../messaging/index.ts";
 import {
   type Finding,
   findingOf,
@@ -58,7 +58,7 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
   if (state.ring === null) {
     return [findingOf("no-dc", { text: "the heartbeat process has not reported a ring yet" })];
   }
-  if (hasPeer(state)) return explainMeeting(state);
+  if (hasPeer(state)) return explainMeeting(state, now);
   const peer = state.identity.peer.name;
   const { reason } = state.ring;
   const unseen = explainUnseen(state, now);
@@ -185,27 +185,39 @@ function explainOwnLink(state: AgentState, now: Instant): readonly Finding[] {
   );
 }
 
-function explainMeeting(state: AgentState): readonly Finding[] {
+function explainMeeting(state: AgentState, now: Instant): readonly Finding[] {
   const { problem } = state.meeting;
-  if (isMeetingOver(state)) return explainMessages(state);
+  if (isMeetingOver(state)) return explainMessages(state, now);
   if (problem === null) return [];
   const peer = state.identity.peer.name;
   const text = `no agreement with ${peer}, although its tokens arrive: ${problem}`;
   return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text })];
 }
 
-function explainMessages({ channel, identity }: AgentState): readonly Finding[] {
-  if (channel === null || !isUnheard(channel)) return [];
-  const { config, local, peer } = identity;
-  return [
-    findingOf("messages-lost", {
-      summary: `no messages between ${local.name} and ${peer.name}`,
-      text:
-        `messages between ${local.name} and ${peer.name} are lost, although tokens arrive: ` +
-        `changes and moves have to wait; open UDP ${config.port + 1} both ways in the firewalls`,
-      lookAt: "on both hosts: nft list ruleset",
-    }),
-  ];
+function explainMessages({ channel, identity }: AgentState, now: Instant): readonly Finding[] {
+  const trouble = channel === null ? null : findTrouble(channel, now);
+  if (trouble === null) return [];
+  const between = `between ${identity.local.name} and ${identity.peer.name}`;
+  const port = `UDP ${identity.config.port + 1}`;
+  const lookAt = "on both hosts: nft list ruleset";
+  switch (trouble) {
+    case "portBlocked": {
+      const summary = `${port} is blocked ${between}`;
+      const text = `${summary}, so messages share the port of the tokens; open ${port} both ways`;
+      return [findingOf("message-port-blocked", { summary, text, lookAt })];
+    }
+    case "largePacketsLost": {
+      const summary = `large packets are lost ${between}`;
+      const text = `${summary}, so changes and moves have to wait; the path needs an MTU of 1280`;
+      return [findingOf("messages-lost", { summary, text, lookAt: "on both hosts: lbctl doctor" })];
+    }
+    case "messagesLost": {
+      const text =
+        `messages ${between} are lost, although tokens arrive: ` +
+        `changes and moves have to wait; open ${port} both ways in the firewalls`;
+      return [findingOf("messages-lost", { summary: `no messages ${between}`, text, lookAt })];
+    }
+  }
 }
 
 function explainQuorum(state: AgentState, now: Instant): readonly Finding[] {

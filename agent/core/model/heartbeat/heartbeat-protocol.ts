@@ -84,6 +84,8 @@ export type HeartbeatCommand =
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
   /** For a drill: tokens from and to the peer are dropped for this long. */
   | { readonly kind: "muteTokens"; readonly forMs: number }
+  /** A sealed message, in base64, for the peer's token port; see `MessagePacket.isDetour`. */
+  | { readonly kind: "relay"; readonly link: number; readonly sealed: string }
   // Say goodbye a few times, then exit. Held addresses stay for good: they are no longer managed.
   | { readonly kind: "leave" }
   // Held addresses stay for this long, until the next agent of this host renews them.
@@ -196,6 +198,8 @@ export type HeartbeatReport =
     }
   /** Each port was opened, or waits for an address that is not on this host yet. */
   | { readonly kind: "linksOpened" }
+  /** A sealed message of the peer, in base64, that came to the token port. */
+  | { readonly kind: "relayed"; readonly sealed: string }
   | { readonly kind: "leaseHeld"; readonly requestId: number; readonly problem: string | null }
   | { readonly kind: "leaseReleased"; readonly requestId: number; readonly problem: string | null }
   /** A lease ended although the agent wanted it: a pause, or the kernel refused. */

@@ -54,4 +54,9 @@ export interface MessagePacket {
   readonly fragmentCount: number;
   /** Part of the UTF-8 form of one text. */
   readonly bytes: Uint8Array;
+  /**
+   * The packet goes, or came, over the port of the tokens, relayed by the heartbeat processes. It
+   * is not part of the sealed bytes: the receiver sees which way they came.
+   */
+  readonly isDetour?: true;
 }

@@ -31,6 +31,7 @@ const STAKES = {
   "agent-unsteady": "failover",
   "no-agreement": "failover",
   "messages-lost": "failover",
+  "message-port-blocked": "failover",
   "other-files": "failover",
   "cluster-files": "failover",
   "cib-damaged": "failover",
