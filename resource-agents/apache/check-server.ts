@@ -15,7 +15,7 @@ import {
   type WebChecksResult,
 } from "../web-checks/index.ts";
 import { describeServer, findParent, type Server } from "./server.ts";
-import { adviseOnStatus, findStatusPlace } from "./status-page.ts";
+import { adviseOnStatus, findDeepBase, findStatusPlace } from "./status-page.ts";
 
 const STATUS_REFUSED: readonly number[] = [401, 403, 404];
 const HTML_END = /<\/ *html *>/i;
@@ -91,7 +91,17 @@ export function findServerDeep(server: Server): Promise<DeepFinding> {
 
 /** The deep checks of the parameters and of the file that they name. */
 export function readServerChecks(server: Server): WebChecksResult {
-  return readWebChecks({ ...server.settings.deepChecks, base: findStatusPlace(server).url });
+  const { deepChecks } = server.settings;
+  const { url } = findStatusPlace(server);
+  // The listener for clients does not have the status page.
+  const place = (text: string) =>
+    text.split("?")[0] === url.pathname ? new URL(text, url).href : text;
+  const { testUrl, addresses } = deepChecks;
+  const placed = {
+    testUrl: testUrl === null ? null : place(testUrl),
+    addresses: addresses.map(place),
+  };
+  return readWebChecks({ ...deepChecks, ...placed, base: findDeepBase(server) });
 }
 
 function defaultRegex(url: URL): RegExp {

@@ -29,11 +29,14 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   metadata: APACHE_METADATA,
   readSettings: readApacheSettings,
   findParent,
-  // Only a status page that was not given has to be looked for in the configuration.
-  describeToMonitor: async (context, settings) =>
-    settings.statusUrl === null
+  // The configuration is needed for a status page that was not given, and for deep checks.
+  describeToMonitor: async (context, settings) => {
+    const known = describeKnownServer(context, settings);
+    const lacksListeners = known.config === null && context.checkLevel >= DEEP_CHECK_LEVEL;
+    return settings.statusUrl === null || lacksListeners
       ? describeServer(context, settings)
-      : describeKnownServer(context, settings),
+      : known;
+  },
   findProcesses: ({ settings }) => findServerProcesses(settings),
   explainServing: explainStatus,
   statusUrlOf: (server) => findStatusPlace(server).url,

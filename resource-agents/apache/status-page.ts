@@ -1,5 +1,5 @@
 import { isReachedHere, withoutBrackets } from "../host-checks/index.ts";
-import { originOf } from "../web-checks/index.ts";
+import { originOf, portOf } from "../web-checks/index.ts";
 import type { Listen, StatusPage } from "./config-facts.ts";
 import type { Server } from "./server.ts";
 
@@ -46,18 +46,42 @@ export function findStatusPlace({ settings, config }: StatusServer): StatusPlace
   return { url: makeUrl({ listen, port, loopback }, path), host };
 }
 
+/**
+ * The base of deep checks without a host: that of the status page, unless that has a listener on
+ * loopback to itself. Then it is the first listener for clients, without TLS if there is one.
+ */
+export function findDeepBase(server: StatusServer): URL {
+  const { url } = findStatusPlace(server);
+  const { listens = [], statusPages = [] } = server.config?.facts ?? {};
+  const isOwnPlace = statusPages.some(({ vhost }) => {
+    const listen = vhost === null ? null : listenOfVhost(vhost, listens);
+    return listen?.port === portOf(url) && isLoopback(listen.host);
+  });
+  const open = listens.filter(({ host }) => !isLoopback(host));
+  const here = open.filter(({ host }) => host === null || isReachedHere(host));
+  const choice = here.length > 0 ? here : open;
+  const listen = choice.find(({ isTls }) => !isTls) ?? choice[0];
+  if (!isOwnPlace || listen === undefined) return url;
+  const loopback = server.settings.isIpv6First && listen.isIpv4Only !== true ? "::1" : "127.0.0.1";
+  return makeUrl({ listen, port: null, loopback }, "/");
+}
+
+function isLoopback(host: string | null): boolean {
+  return host !== null && /^(?:127\.|::1$|localhost$)/.test(host);
+}
+
 /** Advice for an unexpected HTTP status of the status page; empty when there is none. */
 export function adviseOnStatus(status: number): string {
   if (status === 404) return `; ${STATUS_PAGE_ADVICE}`;
   if (status === 401 || status === 403) return '; expected "Require local" for it';
   if (status < 502 || status > 504) return "";
-  return '; expected "ProxyPass /server-status !" before the other ProxyPass lines';
+  return '; expected "ProxyPass !" in <Location /server-status>';
 }
 
 /** Chooses the most reliable page: one that all virtual hosts have, else one on loopback. */
 function choosePage(pages: readonly StatusPage[]): StatusPage | null {
-  const isLoopback = ({ vhost }: StatusPage) => /^(?:127\.|\[::1\])/.test(vhost?.address ?? "");
-  return pages.find(({ vhost }) => vhost === null) ?? pages.find(isLoopback) ?? pages[0] ?? null;
+  const isLocal = ({ vhost }: StatusPage) => /^(?:127\.|\[::1\])/.test(vhost?.address ?? "");
+  return pages.find(({ vhost }) => vhost === null) ?? pages.find(isLocal) ?? pages[0] ?? null;
 }
 
 function listenOfVhost(

@@ -189,7 +189,7 @@ suite("configurations of a real httpd", function () {
     [
       "proxied",
       `${modulesLines("proxy", "proxy_http")}\nProxyPass / http://127.0.0.1:1/`,
-      /answered 503.*expected "ProxyPass \/server-status !" before the other ProxyPass lines/,
+      /answered 503.*expected "ProxyPass !" in <Location \/server-status>/,
     ],
   ] as const) {
     test(`a status page that is ${what} fails, and says what to add`, async () => {

@@ -304,6 +304,24 @@ suite("apache with a real httpd", function () {
     await succeeds("monitor", { parameters });
   });
 
+  test("the shipped status page works beside ProxyPass /, and deep checks avoid it", async () => {
+    const shipped = readFileSync("examples/httpd/serverstatus.conf", "utf8");
+    const member = `http://127.0.0.1:${MEMBER_PORT}/`;
+    const lines = `${modulesLines("authz_host")}\n${proxyLines(member)}`;
+    appendFileSync(web.configFile, `${lines}Listen ${PORT + 2}\nProxyPass / ${member}\n${shipped}`);
+    const statusurl = "http://127.0.0.1:8009/server-status?auto";
+    const parameters = {
+      ...web.parameters,
+      statusurl,
+      deep_checks: "/frontend/about /server-status",
+    };
+    await succeeds("start", { parameters });
+    await succeeds("monitor", { parameters });
+    const { status, reason } = await act("monitor", { checkLevel: 10, parameters });
+    const url = `http://127.0.0.1:${PORT + 2}/frontend/about`;
+    assert.deepEqual([status, reason], [190, `members of "${url}" are down: 503`]);
+  });
+
   test("members that are down make the service degraded, not failed", async () => {
     appendFileSync(web.configFile, proxyLines(`http://127.0.0.1:${MEMBER_PORT}/`));
     await succeeds("start");
