@@ -88,6 +88,7 @@ export {
   createOpener,
   createSealer,
   isMessagePacket,
+  type Opener,
   PACKET_BYTES_MAX,
   PACKET_SENT_BYTES_MAX,
   type PacketKind,

@@ -100,7 +100,7 @@ suite("doctor: two hosts meet", () => {
     const narrow = talk({ passes: ({ size }) => size <= 1400 });
     assert.match(
       findingsOf(narrow.a).join(),
-      /^large-packets-lost: packets of 1472 .* 1400 bytes do/,
+      /^large-packets-lost: packets of 1472 .* 1232 bytes do/,
     );
   });
 

@@ -2,7 +2,7 @@ import type { Instant, Step } from "../../../base/index.ts";
 import type { MessagePacket, RingId } from "../model/index.ts";
 import type { DirectPath } from "./direct-path.ts";
 
-/** Bytes of one text in one packet. With seal, UDP and IPv6 headers it fits a path of 1280 bytes. */
+/** Bytes of one text in one packet. With seal, UDP and IPv6 headers, the packet has 1280. */
 export const FRAGMENT_BYTES = 1141;
 
 /** Most bytes in a fragment that is accepted: older releases send this many. */

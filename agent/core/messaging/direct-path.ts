@@ -14,11 +14,12 @@ import type { MessagePacket } from "../model/index.ts";
 const DETOUR_AFTER_MS = 100;
 
 /** An idle channel is probed this often, so that a blocked port is named before it is needed. */
-const PROBE_IDLE_MS = 4000;
+const PROBE_IDLE_MS = 3000;
 /** Time between two probes of a port that has not answered. */
 const PROBE_SILENT_MS = 200;
-/** The same once it is known to be blocked, or has been silent for `PROBE_IDLE_MS`. */
+/** The same once it is known to be blocked, or has been silent for `PROBE_QUICKLY_FOR_MS`. */
 const PROBE_BLOCKED_MS = 1000;
+const PROBE_QUICKLY_FOR_MS = 4000;
 
 /** Answers by the detour alone that show a blocked port. Loss would hit both ways equally. */
 const BLOCKED_ANSWERS = 12;
@@ -77,6 +78,6 @@ export function probeDueAt(path: DirectPath, hasFragmentsOut: boolean): Instant 
   const { askedAt, sentAt, probedAt } = path;
   if (askedAt === null) return sentAt + PROBE_IDLE_MS;
   if (hasFragmentsOut) return Math.max(askedAt, probedAt) + PROBE_BLOCKED_MS;
-  const isSettled = isBlocked(path) || sentAt - askedAt >= PROBE_IDLE_MS;
+  const isSettled = isBlocked(path) || sentAt - askedAt >= PROBE_QUICKLY_FOR_MS;
   return sentAt + (isSettled ? PROBE_BLOCKED_MS : PROBE_SILENT_MS);
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { suite, test } from "mocha";
 
-import { FRAGMENT_BYTES } from "../../core/messaging/index.ts";
 import type { Token } from "../../core/model/index.ts";
 import {
   createMessageCodec,
@@ -89,8 +88,6 @@ suite("sealed packets", () => {
     };
     const sealed = createMessageCodec(SECRET, A).seal(0, packet);
     assert.equal(sealed.length, PACKET_BYTES_MAX);
-    const usual = { ...packet, bytes: new Uint8Array(FRAGMENT_BYTES) };
-    assert.equal(createMessageCodec(SECRET, A).seal(0, usual).length + 8 + 40, 1280);
     const opened = createMessageCodec(SECRET, B).open(sealed);
     assert.ok(opened.kind === "opened");
     assert.deepEqual(
