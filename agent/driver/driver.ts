@@ -185,7 +185,7 @@ function operate(effect: RunnerEffect, runner: OperationRunner): void {
       runner.monitorNow(effect.resource);
       break;
     case "announceAgain":
-      runner.announceAgain(effect.resources);
+      runner.announceAgain(effect.resources, effect.isRepeat);
       break;
     default:
       assertNever(effect);

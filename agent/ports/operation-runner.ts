@@ -14,6 +14,6 @@ export interface OperationRunner {
   cancel(resource: ResourceId, operation: string, intervalMs: number): void;
   /** Runs the resource's quickest recurring monitor at once; ignored when it has none. */
   monitorNow(resource: ResourceId): void;
-  /** Announces the addresses that are started here again, after any doubt about their owner. */
-  announceAgain(resources: readonly ResourceId[]): void;
+  /** Announces the addresses that are started here again; see the effect of that name. */
+  announceAgain(resources: readonly ResourceId[], isRepeat?: boolean): void;
 }

@@ -29,6 +29,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "peer-away": "the other node is not a member",
   "agent-unsteady": "the agent of a node keeps exiting: resources avoid that node",
   "no-agreement": "the nodes hear each other but cannot agree",
+  "slow-start": "a copy of a server has been starting for 5 s, while the other copy works",
   "messages-lost": "the nodes hear each other, and their messages do not arrive",
   "message-port-blocked": "UDP 5406 is blocked: messages take a detour over the port of the tokens",
   "other-files": "the two `cluster.yaml` files differ",

@@ -15,6 +15,7 @@ import {
   TORN_WRITE,
 } from "./faults/process-faults.ts";
 import {
+  hasAutoRecovery,
   hasWatchdogs,
   isDense,
   PROTECTIONS,
@@ -208,7 +209,9 @@ class RandomRun {
     this.sim.fenceDevice.isInForce = isFenced;
     const without = hasWatchdogs(seed) ? WATCHDOG_CHANGES : FIRST_CHANGES;
     const first = isFenced ? [FENCE_DEVICE] : without;
-    const changes = [...first, ...this.#layout.changes].map((change) => {
+    const values = { "auto-recovery": "true" };
+    const recovery = hasAutoRecovery(seed) ? [{ kind: "setProperties", values } as const] : [];
+    const changes = [...first, ...recovery, ...this.#layout.changes].map((change) => {
       return isRecorded(seed) ? withPassword(change, 0) : change;
     });
     const request = { kind: "apply", changes, isDryRun: false, by: "setup", atWallMs: 0 } as const;

@@ -106,6 +106,13 @@ const COMMANDS: readonly Command[] = [
   },
   { form: /^cut cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, 1)) },
   { form: /^heal cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, -1)) },
+  {
+    form: /^ask (a|b): (\w+) prefers (a|b)$/,
+    run: (sim, [node, resource = "", place = ""]) => {
+      const location = { id: `${resource}-on-${place}`, resource, node: place, score: "50" };
+      askChange(sim, sideOf(node), { kind: "addLocation", ...location });
+    },
+  },
   { form: /^partition$/, run: (sim) => sim.partition(1) },
   { form: /^heal partition$/, run: (sim) => sim.partition(-1) },
   { form: /^create pair on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), PAIR) },

@@ -12,6 +12,12 @@ const WATCHDOG: ValueType = { kind: "durationOrAuto" };
  */
 export const PROPERTIES: readonly ValueDefinition[] = [
   {
+    name: "auto-recovery",
+    type: BOOLEAN,
+    default: "false",
+    description: "retry after failures, and leave a copy that keeps ending; true in new clusters",
+  },
+  {
     name: "batch-limit",
     type: integer(0),
     default: "0",
@@ -199,13 +205,6 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     type: BOOLEAN,
     default: "false",
     description: "whether to forget a resource once it has stopped; leave it false",
-  },
-  {
-    name: "retry-after-failure",
-    type: BOOLEAN,
-    default: "false",
-    description:
-      "whether failures that keep a resource off a node end by themselves; true in new clusters",
   },
   {
     name: "shutdown-escalation",

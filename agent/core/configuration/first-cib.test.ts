@@ -14,7 +14,7 @@ suite("the first configuration of a cluster", () => {
 
   test("it has the newer properties, under the stamp that older releases begin with", () => {
     const cib = firstCib(NODES);
-    assert.equal(cib.properties["retry-after-failure"], "true");
+    assert.equal(cib.properties["auto-recovery"], "true");
     assert.deepEqual(checkCib(cib, NODES), []);
     assert.deepEqual(stampOf(cib), stampOf({ ...cib, properties: {} }));
   });

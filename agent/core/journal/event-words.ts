@@ -41,6 +41,10 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   drillBegun: ({ by = "", scenario = "", node = "" }) =>
     `drill by ${personOf({ by })}: ${scenario} of ${node}`,
   drillEnded: tellDrillEnd,
+  failuresForgotten: ({ resource = "", isCauseGone }) =>
+    isCauseGone === "true"
+      ? `forgets the failures of ${resource}: their cause has gone`
+      : `forgets the failures of ${resource}, to try again`,
   fencingBegun: ({ target = "", device = "" }) => `fences ${target} with ${device}`,
   fencingEnded: ({ target = "", isOk, reason = "" }) =>
     isOk === "true" ? `${target} is fenced` : `${target} could not be fenced: ${reason}`,

@@ -44,6 +44,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
       "cibCommitted",
       "commandGiven",
       "dcChanged",
+      "failuresForgotten",
       "fencingEnded",
       "operationFinished",
       "stopping",

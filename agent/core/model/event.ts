@@ -183,7 +183,12 @@ export type AgentEffect =
     }
   /** Run the quickest recurring monitor at once, or once more when it is running. */
   | { readonly kind: "monitorNow"; readonly resource: ResourceId }
-  | { readonly kind: "announceAgain"; readonly resources: readonly ResourceId[] }
+  | {
+      readonly kind: "announceAgain";
+      readonly resources: readonly ResourceId[];
+      /** One packet of each kind, and only for an address that its start has announced. */
+      readonly isRepeat?: true;
+    }
   /** Take an address off this host now; the stop that follows finds out whether it has gone. */
   | {
       readonly kind: "removeStray";

@@ -61,11 +61,11 @@ export class Announcements {
   }
 
   /** Announces again all addresses of the resources that are here. Rejects as `list` does. */
-  async announceAgain(resources: readonly ResourceId[]): Promise<void> {
+  async announceAgain(resources: readonly ResourceId[], isRepeat = false): Promise<void> {
     const there = await this.#addresses.list();
     for (const resource of resources) {
       const said = new Map(this.#announced.get(resource));
-      for (const watch of this.#watched.get(resource) ?? []) {
+      for (const watch of isRepeat ? [] : (this.#watched.get(resource) ?? [])) {
         const found = there.find((each) => keyOf(each) === keyOf(watch));
         if (found === undefined || said.has(keyOf(watch))) continue;
         const { ip, prefixLength, nic } = found;
@@ -74,7 +74,8 @@ export class Announcements {
       }
       for (const [key, { request, options }] of said) {
         // Only addresses that are here: announcing another host's address would divert its traffic.
-        if (there.some((each) => keyOf(each) === key)) this.#addresses.announce(request, options);
+        if (!there.some((each) => keyOf(each) === key)) continue;
+        this.#addresses.announce(request, isRepeat ? { ...options, count: 1 } : options);
       }
     }
   }

@@ -99,8 +99,8 @@ export class Executor implements OperationRunner {
     this.#lanes.get(resource)?.noteEnd(performance.now());
   }
 
-  announceAgain(resources: readonly ResourceId[]): void {
-    this.#announcements.announceAgain(resources).catch((error: unknown) => {
+  announceAgain(resources: readonly ResourceId[], isRepeat = false): void {
+    this.#announcements.announceAgain(resources, isRepeat).catch((error: unknown) => {
       const fields = { reason: `not announced again: ${messageOf(error)}` };
       this.#ports.log({ level: "warning", event: "ipCommandFailed", fields });
     });

@@ -30,3 +30,8 @@ export function protectionOf(seed: number): Protection {
 export function hasWatchdogs(seed: number): boolean {
   return !isDense(seed) && seed % 11 === 7 && protectionOf(seed) !== "fencing";
 }
+
+/** True for a run with the property `auto-recovery`, as a new cluster has it. */
+export function hasAutoRecovery(seed: number): boolean {
+  return Math.floor(seed / 13) % 2 === 0;
+}

@@ -22,7 +22,12 @@ import type {
   TokenFacts,
   WitnessAnswer,
 } from "../../../agent/core/model/index.ts";
-import { questionsOfStart } from "../../../agent/core/model/index.ts";
+import {
+  type Cib,
+  listPrimitives,
+  questionsOfStart,
+  splitProperties,
+} from "../../../agent/core/model/index.ts";
 import { type Driver, openDriver } from "../../../agent/driver/index.ts";
 import type { Clock } from "../../../agent/ports/index.ts";
 import type { Dice } from "../dice.ts";
@@ -37,6 +42,9 @@ import type { Network } from "./network.ts";
 import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
 import type { Appointment, Timeline } from "./timeline.ts";
 import type { SimulatedWitness } from "./witness.ts";
+
+const INSPECTION_MS = 100;
+const PINGS_OF_INSPECTION = 5;
 
 /** Times that the driver's timer may fire in a second: probes and messages sent again need some. */
 const WAKES_A_SECOND_MAX = 250;
@@ -112,7 +120,8 @@ export class AgentProcess {
         localNode: host.name,
         release: "0.1.0",
         configHash: "0",
-        cib: host.disk.content.cib ?? firstCib(config.nodes.map(({ name }) => name)),
+        cib:
+          host.disk.content.cib ?? withoutRecovery(firstCib(config.nodes.map(({ name }) => name))),
         cibNotes: host.disk.content.notes,
         setAside: [],
         unshared: host.disk.content.unshared,
@@ -259,7 +268,15 @@ export class AgentProcess {
     // A pipe: what is told arrives a moment later, in order.
     this.life.after(0, () => {
       if (!this.#leases.take(report)) this.#take({ kind: "heartbeat", report });
+      if (report.kind === "ping") this.#takePing(report.ping);
     });
+  }
+
+  /** As in a real agent, each ping causes a step. Only `auto-recovery` acts on inspections. */
+  #takePing(ping: number): void {
+    this.#take({ kind: "timePassed", wallMs: this.#ports.host.wallMs() });
+    const isRecovering = this.#driver.state().cib.properties["auto-recovery"] === "true";
+    if (isRecovering && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
   }
 
   #openRunner(): SimulatedRunner {
@@ -284,6 +301,22 @@ export class AgentProcess {
     });
   }
 
+  /** A readiness check of this host. It finds only the troubles that are marked as shown. */
+  #inspect(askId: number): void {
+    const { host } = this.#ports;
+    this.life.after(INSPECTION_MS, () => {
+      const finding = { severity: "blocks", problem: "made to fail", remedy: "" } as const;
+      const resources = listPrimitives(this.#driver.state().cib).map(({ id }) => {
+        return {
+          resource: id,
+          findings: host.troubles.has(`${id} check`) ? [finding] : [],
+          facts: [],
+        };
+      });
+      this.#post({ kind: "inspected", inspection: { resources }, askId, wallMs: host.wallMs() });
+    });
+  }
+
   #openDriver(initial: AgentState): Driver {
     const { host, network, events } = this.#ports;
     return openDriver(initial, {
@@ -295,7 +328,7 @@ export class AgentProcess {
       deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
       // Hosts of the simulation have no files that could be shown.
       files: { read: () => {} },
-      inspector: { inspectNow: () => {} },
+      inspector: { inspectNow: (askId) => this.#inspect(askId) },
       monitorTrials: {
         tryOnce: (askId) => {
           this.life.after(1, () => this.#post({ kind: "monitorTried", askId, problem: "" }));
@@ -413,4 +446,9 @@ export class AgentProcess {
       events.onExit(host, "inOrder");
     });
   }
+}
+
+/** Clusters begin as upgraded ones: the scenarios and seeds that want the property set it. */
+function withoutRecovery(cib: Cib): Cib {
+  return splitProperties(cib, ["auto-recovery"]).kept;
 }

@@ -11,10 +11,12 @@ import { acceptInspection, closeQuestion, noteClockSet } from "../checks/inspect
 import { acceptWaiting } from "../checks/slow-servers.ts";
 import { endTrial } from "../checks/try-monitor.ts";
 import { acceptFenceEnd } from "../fencing/fence-peer.ts";
+import { retryFailed } from "../operations/retry-failed.ts";
 import { acceptPacket } from "../ring/channel-packets.ts";
 import { noteAddress, noteNic } from "../ring/down-nics.ts";
 import { acceptAddress } from "../ring/stray-address.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { repeatAnnouncements } from "../takeover/announce-again.ts";
 import { reprobeAfterFailure } from "../takeover/lost-address.ts";
 import { acceptProbe } from "../takeover/weigh-evidence.ts";
 import { acceptWitness } from "../takeover/witness-events.ts";
@@ -57,6 +59,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
         (next) => acceptInspection(next, event, now),
         writeAgain,
         (next) => answerChecks(next, event.askId, now),
+        (next) => retryFailed(next, now),
       ]);
     case "deepLooked":
       return acceptDeepLook(state, event, now);
@@ -73,7 +76,12 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "requested":
       return acceptRequest(state, event, now);
     case "timePassed":
-      return noteWallClock(state, event.wallMs - now);
+      // These need no timer of their own: the heartbeat process causes this event every second.
+      return inTurn(state, [
+        (next) => noteWallClock(next, event.wallMs - now),
+        (next) => retryFailed(next, now),
+        (next) => repeatAnnouncements(next, now),
+      ]);
   }
 }
 

@@ -13,6 +13,7 @@ import {
 } from "../../transition/index.ts";
 import { isServing } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { isAutoRecovering } from "../queries/effective-values.ts";
 import { isStartDoubtful } from "../queries/fencing-due.ts";
 import { isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import { avoidedUntil, ENDS } from "../queries/unsteady-peer.ts";
@@ -24,6 +25,7 @@ import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { endProspect } from "../updates/takeover-updates.ts";
 import { addressesAtOnce, startsBehind, startsForPeer } from "./addresses-at-once.ts";
+import { addressesStay } from "./addresses-stay.ts";
 import { isProbeOf, promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
 
@@ -69,7 +71,8 @@ function mayPlan(state: AgentState, now: Instant): boolean {
 }
 
 function beginTransition(state: AgentState, now: Instant, begin: BeginAction): AgentStep {
-  const scheduled = scheduleTransition(schedulerInput(state, now));
+  const whole = scheduleTransition(schedulerInput(state, now));
+  const scheduled = isAutoRecovering(state, now) ? addressesStay(state, whole) : whole;
   const plan = { ...scheduled, actions: addressesAtOnce(promoteAfterProbes(scheduled.actions)) };
   const { id: transitionId, taken } = takeId(endProspect(state));
   const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };

@@ -6,26 +6,30 @@ import { earliest, type Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import { type Action, INFINITY_SCORE, type ResourceId, withContents } from "../../model/index.ts";
 import { actionsUnderWay, markEnded, type Walk } from "../../transition/index.ts";
+import { listActiveIds } from "../queries/active.ts";
 import { cloneOf, findPrimitive, isForEveryNode } from "../queries/clone-instances.ts";
+import { isAutoRecovering } from "../queries/effective-values.ts";
 import { isWell } from "../queries/hanging-copies.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { waitsFor } from "./promote-after-probes.ts";
 
 /** Most servers start within a second, and a move of the address takes a fraction of one. */
 const PATIENCE_MS = 1000;
+/** Least patience with a copy that has failed. Clients are waiting, and the other copy works. */
+const RECOVERY_MIN_MS = 200;
 
 /** Stops waiting for starts that take long, where another copy works: a new plan follows. */
 export function passSlowStarts(state: AgentState, now: Instant): AgentState {
   const { walk } = state;
   if (walk === null) return state;
-  const slow = listStarts(state, walk).filter(({ beganAt }) => now - beganAt >= PATIENCE_MS);
+  const slow = listStarts(state, walk).filter((start) => now >= slowAt(state, start));
   return slow.reduce(passOne, state);
 }
 
 /** Time at which a start under way takes too long; null: none can. */
 export function slowStartDeadline(state: AgentState, now: Instant): Instant | null {
   if (state.walk === null) return null;
-  const deadlines = listStarts(state, state.walk).map(({ beganAt }) => beganAt + PATIENCE_MS);
+  const deadlines = listStarts(state, state.walk).map((start) => slowAt(state, start));
   return earliest(deadlines.filter((at) => at > now));
 }
 
@@ -50,11 +54,29 @@ function listStarts({ cib }: AgentState, walk: Walk): readonly Start[] {
   });
 }
 
-function passOne(state: AgentState, { action, resource }: Start): AgentState {
+/** After a failure, a start is slow when it takes twice as long as that of the other copy did. */
+function slowAt(state: AgentState, { action, resource, beganAt }: Start): Instant {
+  const { localHistory, peerHistory } = state;
+  const isHere = action.node === localHistory.node;
+  const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
+  const records = other.resources.find((entry) => entry.resource === resource)?.records;
+  const usualMs = records?.find(({ operation }) => operation === "start")?.ranForMs;
+  const hasFailed = own.failcounts.some((one) => one.resource === resource);
+  const isRecovery = hasFailed && isAutoRecovering(state, beganAt);
+  if (!isRecovery || usualMs === undefined) return beganAt + PATIENCE_MS;
+  return beganAt + Math.min(PATIENCE_MS, Math.max(RECOVERY_MIN_MS, 2 * usualMs));
+}
+
+function passOne(state: AgentState, { action, resource, beganAt }: Start): AgentState {
   const { walk, identity, localHistory, peerHistory } = state;
   const isHere = action.node === identity.local.name;
   const other = isHere ? peerHistory : localHistory;
-  if (walk === null || !isWell(other, resource) || !isWaitedFor(state, walk, action)) return state;
+  if (
+    walk === null ||
+    !isWell(other, resource) ||
+    !isWaitedFor(state, walk, { action, resource, beganAt })
+  )
+    return state;
   const slow = { transitionId: walk.transitionId, actionId: action.id, resource, isHere };
   return {
     ...state,
@@ -64,8 +86,12 @@ function passOne(state: AgentState, { action, resource }: Start): AgentState {
 }
 
 /** True when a resource that is colocated with the clone waits for this start. */
-function isWaitedFor({ cib }: AgentState, walk: Walk, { id, node, task }: Action): boolean {
-  const resource = task.kind === "operation" ? task.order.resource : "";
+function isWaitedFor(state: AgentState, walk: Walk, start: Start): boolean {
+  const { cib, localHistory, peerHistory } = state;
+  const {
+    resource,
+    action: { id, node },
+  } = start;
   const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "")?.clone;
   if (clone === undefined) return false;
   const copies = [clone, ...withContents(clone.child)].map((one) => one.id);
@@ -74,11 +100,14 @@ function isWaitedFor({ cib }: AgentState, walk: Walk, { id, node, task }: Action
       ? [one.resource]
       : [],
   );
+  const isTied = (other: ResourceId): boolean =>
+    [other, findWhole(cib, other)?.id].some((one) => tied.includes(one ?? ""));
+  // An address that has stayed beside the copy has no start in the plan, but its clients wait.
+  const active = listActiveIds(node === localHistory.node ? localHistory : peerHistory);
+  if (isAutoRecovering(state, start.beganAt) && active.some(isTied)) return true;
   return walk.actions.some((action) => {
     if (action.node !== node || walk.begun.has(action.id)) return false;
     if (action.task.kind !== "operation" || action.task.order.operation !== "start") return false;
-    const waiting = action.task.order.resource;
-    const isTied = [waiting, findWhole(cib, waiting)?.id].some((one) => tied.includes(one ?? ""));
-    return isTied && waitsFor(walk.actions, action, id);
+    return isTied(action.task.order.resource) && waitsFor(walk.actions, action, id);
   });
 }

@@ -25,7 +25,7 @@ export function schedulerInput(state: AgentState, now: Instant): SchedulerInput 
   const presence = hasPeer(state) ? "online" : decidePresence(state.arbitration);
   const isUnclean = presence === "held" && (state.isFencingDue || lacksDevice(state));
   const peerPresence = isUnclean ? "unclean" : presence;
-  const known = withoutTroubledPlaces(state);
+  const known = withoutTroubledPlaces(state, now);
   const leftByPeer = peerPresence === "held" ? { leavesToOthers: state.ownAtLoss } : {};
   const peerHistory = presence === "offline" ? historyOfGone(state) : state.peerHistory;
   return {

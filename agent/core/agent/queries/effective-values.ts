@@ -5,7 +5,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { readScore } from "../../configuration/index.ts";
+import { readBoolean, readScore } from "../../configuration/index.ts";
 import {
   INFINITY_SCORE,
   type NameValues,
@@ -34,6 +34,11 @@ export function viewAt(state: AgentState, wallMs: number): Viewpoint {
 
 export function propertiesOf({ cib, wallAheadMs }: AgentState, now: Instant): NameValues {
   return propertiesAt(cib, now + wallAheadMs);
+}
+
+/** True when the property `auto-recovery` is on. */
+export function isAutoRecovering(state: AgentState, now: Instant): boolean {
+  return readBoolean(propertiesOf(state, now), "auto-recovery", false);
 }
 
 /** The meta attributes that apply now to a primitive, or to an instance of it. */

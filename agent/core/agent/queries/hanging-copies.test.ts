@@ -5,6 +5,7 @@ import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type Cib, emptyCib, type NodeHistory } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
+import { explainSlowStarts } from "../status/describe-slow.ts";
 import { withoutTroubledPlaces } from "./hanging-copies.ts";
 
 const NOW = 5_000_000;
@@ -63,7 +64,7 @@ function withLast(history: NodeHistory, [operation, status]: Last): NodeHistory 
 suite("a server that runs on both nodes and hangs on one", () => {
   test("is kept away from that node, and the address is not handed over", () => {
     const state = stateOf(HANGS);
-    const { constraints, resources } = withoutTroubledPlaces(state);
+    const { constraints, resources } = withoutTroubledPlaces(state, 0);
     const kept = { kind: "location", resource: "web-clone", node: "ip1", score: -1_000_000 };
     assert.deepEqual(constraints, [{ ...kept, id: "web-hangs-on-ip1" }]);
     const address = resources.find(({ id }) => id === "vip");
@@ -84,9 +85,34 @@ suite("a server that runs on both nodes and hangs on one", () => {
   for (const [name, difference, count] of rows) {
     test(`${name}: ${count === 0 ? "stays what it is" : "is kept away"}`, () => {
       const state = stateOf({ ...HANGS, ...difference });
-      const cib = withoutTroubledPlaces(state);
+      const cib = withoutTroubledPlaces(state, 0);
       assert.equal(cib.constraints.length, count);
       if (count === 0) assert.equal(cib, state.cib);
     });
   }
+});
+
+suite("a copy whose start does not end", () => {
+  const state = stateOf({ ...HANGS, slow: [] });
+  const start = { ...EXAMPLE_RECORD, operation: "start", changedAt: NOW };
+  const records = [{ ...start, outcome: { kind: "pending" } } as const];
+  const localHistory = {
+    ...state.localHistory,
+    resources: [{ resource: "web", records, repairs: 0 }],
+  };
+  const ring = {
+    ring: { representative: 1, seq: 2 },
+    hasPeer: true,
+    reason: "joined",
+    peerIncarnation: "b",
+  } as const;
+  const found = (afterMs: number) =>
+    explainSlowStarts({ ...state, localHistory, ring }, NOW + afterMs).map(({ code, node }) => [
+      code,
+      node,
+    ]);
+
+  test("is a finding after 5 s", () => {
+    assert.deepEqual([found(4999), found(5000)], [[], [["slow-start", "ip1"]]]);
+  });
 });

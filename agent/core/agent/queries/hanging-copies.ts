@@ -5,7 +5,7 @@
  * copy answers.
  */
 
-import { OCF_STATUS } from "../../../../base/index.ts";
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import { isFailure } from "../../history/index.ts";
 import {
   type Cib,
@@ -20,21 +20,55 @@ import type { AgentState } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
 import { hasSucceeded, newestRecordOf } from "./active.ts";
 import { cloneOf, findPrimitive, isForEveryNode } from "./clone-instances.ts";
+import { isAutoRecovering } from "./effective-values.ts";
+import { hasPeer } from "./ring-members.ts";
 import { avoidPeer } from "./unsteady-peer.ts";
 
+/** A copy that fails this soon after its recovery is not worth another try with clients waiting. */
+const AGAIN_WITHIN_MS = 60_000;
+
 /**
- * The configuration with temporary constraints: a copy that hangs or starts slowly is banned from
- * its node, and resources avoid a node whose agent keeps crashing. Meanwhile there are no
- * handovers, in which both nodes hold the address: connections to a hung server are not worth that.
+ * The configuration with temporary constraints: a copy that hangs, starts slowly or keeps ending is
+ * banned from its node, and resources avoid a node whose agent keeps crashing. Meanwhile there are
+ * no handovers, in which both nodes hold the address: its connections are not worth that.
  */
-export function withoutTroubledPlaces(state: AgentState): Cib {
+export function withoutTroubledPlaces(state: AgentState, now: Instant): Cib {
   const { cib } = state;
   const hanging = state.slowServers.flatMap((slow) => keepAway(state, slow));
   const starting = state.slowStarts.flatMap((slow) => stayAway(state, slow, "starting"));
-  const away = [...hanging, ...starting, ...avoidPeer(state)];
+  const ending = listEndingAgain(state, now).flatMap((copy) => stayAway(state, copy, "ending"));
+  const away = [...hanging, ...starting, ...ending, ...avoidPeer(state)];
   if (away.length === 0) return cib;
   const constraints = [...cib.constraints, ...away];
   return { ...cib, constraints, resources: cib.resources.map(withoutHandover) };
+}
+
+/** Copies that have just failed again, while the other copy has been well for as long. */
+function listEndingAgain(
+  state: AgentState,
+  now: Instant,
+): readonly Pick<SlowServer, "resource" | "isHere">[] {
+  const { cib, localHistory, peerHistory } = state;
+  return [true, false].flatMap((isHere) => {
+    const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
+    return own.failcounts.flatMap(({ resource, operation, count }) => {
+      if (operation !== "monitor" || count < 2 || !hasFailedAfterStart(own, resource)) return [];
+      const isOtherFailing = other.failcounts.some(
+        (one) => one.resource === resource && now - one.lastFailureAt < AGAIN_WITHIN_MS,
+      );
+      const isBetter = hasPeer(state) && isWell(other, resource) && !isOtherFailing;
+      const isMeant = isBetter && isForEveryNode(cib, resource) && isAutoRecovering(state, now);
+      return isMeant ? [{ resource, isHere }] : [];
+    });
+  });
+}
+
+function hasFailedAfterStart(history: NodeHistory, id: ResourceId): boolean {
+  const newest = newestRecordOf(history, id);
+  const records = history.resources.find(({ resource }) => resource === id)?.records;
+  const start = records?.find(({ operation }) => operation === "start");
+  if (newest?.operation !== "monitor" || start === undefined || !isFailure(newest)) return false;
+  return newest.changedAt - start.changedAt < AGAIN_WITHIN_MS;
 }
 
 function withoutHandover(resource: Resource): Resource {
@@ -84,7 +118,7 @@ function keepAway(
 function stayAway(
   { cib, identity }: Pick<AgentState, "cib" | "identity">,
   { resource, isHere }: Pick<SlowServer, "resource" | "isHere">,
-  cause: "hanging" | "starting",
+  cause: "hanging" | "starting" | "ending",
 ): readonly LocationConstraint[] {
   const primitive = findPrimitive(cib, resource);
   const clone = primitive === null ? null : cloneOf(cib, primitive.id);

@@ -67,7 +67,7 @@ suite("alerts beside a node that knows none", () => {
 
 suite("newer properties beside a node that refuses them", () => {
   const plain = { ...EXAMPLE_START.cib, version: { adminEpoch: 0, epoch: 3, numUpdates: 0 } };
-  const values = { "retry-after-failure": "true" };
+  const values = { "auto-recovery": "true" };
   const cib = { ...plain, properties: { ...plain.properties, ...values } };
   const change: Change = { kind: "setProperties", values };
 

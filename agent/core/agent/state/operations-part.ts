@@ -54,6 +54,23 @@ export interface KeptResources {
   readonly ids: readonly ResourceId[];
 }
 
+/** A series of failures that keep one resource off this node, and of attempts to end it. */
+export interface Retry {
+  readonly resource: ResourceId;
+  /** Time of the first failure. */
+  readonly sinceAt: Instant;
+  /** The last time that the failures were forgotten; null: not yet. */
+  readonly triedAt: Instant | null;
+  /** True when a readiness check has found a cause since then. */
+  readonly wasBlocked: boolean;
+  /** The last time that an attempt was put off, and the facts of that time. */
+  readonly putOff: {
+    readonly at: Instant;
+    readonly wasDown: boolean;
+    readonly wasCauseGone: boolean;
+  } | null;
+}
+
 /** At the start of the agent: everything is managed. */
 const NOTHING_KEPT: KeptResources = { cib: null, wasAgreed: false, ids: [] };
 
@@ -71,6 +88,7 @@ export interface OperationsPart {
   readonly kept: KeptResources;
   /** Addresses that this node has released by itself, and has not held since. */
   readonly letGo: readonly string[];
+  readonly retries: readonly Retry[];
   /** Set while this node stops. */
   readonly stopping: Stopping | null;
 }
@@ -85,6 +103,7 @@ export function initialOperations({ local, peer }: Identity): OperationsPart {
     isDropping: false,
     kept: NOTHING_KEPT,
     letGo: [],
+    retries: [],
     stopping: null,
   };
 }

@@ -30,6 +30,8 @@ export interface TakeoverPart {
   readonly withheld: Withheld | null;
   /** Null: no other host can have announced the addresses of this node. */
   readonly announcing: Announcing | null;
+  /** The last time that the announcements of a move were repeated. */
+  readonly repeatedAt: Instant;
   /** True once an operator has confirmed that the peer is off. */
   readonly wasUnblocked: boolean;
   readonly wasQuorate: boolean;
@@ -64,6 +66,7 @@ export function initialTakeover(identity: Identity, now: Instant): TakeoverPart 
     lastRelease: null,
     withheld: null,
     announcing: null,
+    repeatedAt: now,
     wasUnblocked: false,
     wasQuorate: false,
   };

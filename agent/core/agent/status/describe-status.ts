@@ -45,7 +45,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
 import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
-import { explainSlow, listSlow } from "./describe-slow.ts";
+import { explainSlow, explainSlowStarts, listSlow } from "./describe-slow.ts";
 import { explainUnmonitored } from "./describe-unmonitored.ts";
 import { findTroubles } from "./describe-warnings.ts";
 import { describeWitness, witnessCoverage } from "./describe-witness.ts";
@@ -103,7 +103,11 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     watchdogs: describeWatchdogs(state),
     certificates: listCertificates(state),
   };
-  const troubles = [...findTroubles(state, now), ...explainSlow(state, now)];
+  const troubles = [
+    ...findTroubles(state, now),
+    ...explainSlow(state, now),
+    ...explainSlowStarts(state, now),
+  ];
   const switchedOff = [...listSwitchedOff(facts), ...explainUnmonitored(state.cib, resources)];
   const told = [...troubles, ...findHostTroubles(state), ...switchedOff];
   return {

@@ -4,8 +4,9 @@ import { suite, test } from "mocha";
 import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import type { OperationRecord } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { announcingDeadline, settleAnnouncing } from "./announce-again.ts";
+import { announcingDeadline, repeatAnnouncements, settleAnnouncing } from "./announce-again.ts";
 
 /** A node that runs `ip`, in a ring that came about for this reason. */
 function node(reason: "tokenLost" | "goodbye" | "joined", before?: AgentState): AgentState {
@@ -59,4 +60,35 @@ suite("an address that somebody else may have announced", () => {
   test("is nobody else's after a goodbye", () => {
     assert.deepEqual(announcesAt(node("goodbye"), 600_000), []);
   });
+});
+
+suite("an address that has just come here", () => {
+  const agent = { standard: "ocf", provider: "heartbeat", type: "IPaddr2" };
+  const came = { ...EXAMPLE_RECORD, callId: 5, changedAt: 1000 };
+
+  function repeatsAt(...records: readonly OperationRecord[]): readonly number[] {
+    const first = node("joined");
+    const resources = [
+      { resource: "ip", records, repairs: 0, lastCall: { agent, parameters: {} } },
+    ];
+    let state: AgentState = { ...first, localHistory: { ...first.localHistory, resources } };
+    return Array.from({ length: 60 }, (_, second) => 1000 * second).filter((now) => {
+      const step = repeatAnnouncements(state, now);
+      state = step.state;
+      return step.effects.length > 0;
+    });
+  }
+
+  for (const operation of ["start", "migrate_from"]) {
+    test(`by ${operation} is announced four more times`, () => {
+      assert.deepEqual(repeatsAt({ ...came, operation }), [3000, 5000, 9000, 17_000]);
+    });
+  }
+
+  for (const operation of ["stop", "migrate_to"]) {
+    test(`is not announced once its ${operation} has begun`, () => {
+      const leaves = { ...came, operation, callId: 6, outcome: { kind: "pending" } } as const;
+      assert.deepEqual(repeatsAt({ ...came, operation: "start" }, leaves), []);
+    });
+  }
 });

@@ -7,7 +7,8 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { listActive } from "../queries/active.ts";
+import { isAddressAgent, type ResourceHistory } from "../../model/index.ts";
+import { hasSucceeded, listActive } from "../queries/active.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
@@ -17,6 +18,33 @@ const GAP_MIN_MS = 3000;
 const GAP_MAX_MS = 60_000;
 /** The gap to the next one is the time apart, divided by this. */
 const GAP_SHARE = 3;
+
+/** Times after a move at which it is announced once more, for those who missed the first second. */
+const REPEATS_MS = [2000, 4000, 8000, 16_000];
+
+/** Repeats the announcement of the addresses that have come here in the last seconds. */
+export function repeatAnnouncements(state: AgentState, now: Instant): AgentStep {
+  const { localHistory, repeatedAt, isDropping } = state;
+  const due = localHistory.resources.filter((entry) => {
+    const at = arrivedAt(entry);
+    return at !== null && REPEATS_MS.some((ms) => repeatedAt < at + ms && at + ms <= now);
+  });
+  if (due.length === 0 || isDropping) return withoutEffects(state);
+  const resources = due.map(({ resource }) => resource);
+  return perform(
+    { ...state, repeatedAt: now },
+    { kind: "announceAgain", resources, isRepeat: true },
+  );
+}
+
+/** Null also once it has begun to leave: in a handover it is still here, and must keep silent. */
+function arrivedAt({ records, lastCall }: ResourceHistory): Instant | null {
+  if (lastCall === undefined || !isAddressAgent(lastCall.agent)) return null;
+  const changes = records.filter(({ operation }) => operation !== "monitor");
+  const last = changes.toSorted((a, b) => a.callId - b.callId).at(-1);
+  const isArrival = last?.operation === "start" || last?.operation === "migrate_from";
+  return isArrival && hasSucceeded(last) ? last.changedAt : null;
+}
 
 /** Announces this node's addresses when another host may have announced them since. */
 export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {

@@ -12,7 +12,7 @@ import type { NameValues } from "./shape.ts";
  * with. Other clusters have the default of `PROPERTIES` until somebody sets one.
  */
 export const NEWER_PROPERTIES: NameValues = {
-  "retry-after-failure": "true",
+  "auto-recovery": "true",
 };
 
 /** The newer members of one configuration. */

@@ -30,6 +30,7 @@ const STAKES = {
   "peer-away": "failover",
   "agent-unsteady": "failover",
   "no-agreement": "failover",
+  "slow-start": "failover",
   "messages-lost": "failover",
   "message-port-blocked": "failover",
   "other-files": "failover",
