@@ -144,6 +144,8 @@ for (const [server, form] of [
       for (const host of pair.lab.hosts) await must(host, BALANCERS[server].edit);
       await members.begin(pair);
       await formPair(pair);
+      // These tests look at failures that last until a cleanup.
+      await must(pair.first, "lbctl property set auto-recovery=false");
       await must(first, "lbctl resource defaults migration-threshold=1");
       const commands = form === "warm" ? warmCommands(server) : orderedCommands(server);
       const lines = commands.filter((line) => !/migration-threshold/.test(line));

@@ -62,6 +62,8 @@ suite("pair: what people do with resources", function () {
   suiteSetup(async () => {
     pair = await openPair();
     await formGuidePair(pair);
+    // These tests look at failures that last until a cleanup.
+    await must(pair.first, "lbctl property set auto-recovery=false");
   });
   suiteTeardown(async () => {
     await pair?.lab.close();

@@ -43,6 +43,8 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
     for (const host of pair.lab.hosts)
       await must(host, "cat >>/etc/httpd/conf/httpd.conf", TLS_CONF);
     await formGuidePair(pair);
+    // These tests look at failures that last until a cleanup.
+    await must(pair.first, "lbctl property set auto-recovery=false");
   });
 
   suiteTeardown(async () => {
