@@ -1,10 +1,11 @@
 // Servers that hang, by dice of their own and in some seeds only.
 
 import type { FaultContext, Lasting } from "./faults.ts";
+import { isDense } from "./protection.ts";
 
 /** True for the seeds in which servers hang. */
 export function hasHangs(seed: number): boolean {
-  return seed % 5 === 2 && seed % 7 >= 5;
+  return seed % 5 === 2 && (seed % 7 >= 5 || isDense(seed));
 }
 
 /** The processes of a server stand still, until something ends them or they go on by themselves. */
