@@ -288,11 +288,6 @@ export interface ResourceAgentContext {
    */
   readonly comingAddresses?: readonly string[];
   /**
-   * For `checkReadiness`: reports a TCP port at which clients reach this server, on either node, so
-   * that the path to it can be tested. Absent: the caller does not need it.
-   */
-  readonly noteClientPort?: (port: number) => void;
-  /**
    * Hardware addresses of the other node, in lower case. Absent: it has not reported them, and any
    * host that answers for an address may be that node.
    */
@@ -384,6 +379,29 @@ export type ComparedItem =
       readonly value: string;
     };
 
+/** A place where a server waits for clients. */
+export interface ServedListener {
+  /** One address; `0.0.0.0` or `::` for all of one family, `*` for all of both. */
+  readonly host: string;
+  readonly port: number;
+  /** `tcp`: it takes no plain request, because of the PROXY protocol for example. */
+  readonly speaks: "http" | "https" | "tcp";
+  /** Paths that it passes on, each with the name of its site; "": the site has no name. */
+  readonly pages: readonly { readonly site: string; readonly path: string }[];
+}
+
+/** A named group of the servers behind a balancer. It works while any one member does. */
+export interface ServedGroup {
+  readonly name: string;
+  readonly members: readonly { readonly host: string; readonly port: number }[];
+}
+
+/** The listeners and members that a server's files name. */
+export interface ServedParts {
+  readonly listeners: readonly ServedListener[];
+  readonly groups: readonly ServedGroup[];
+}
+
 export type ResourceAgentAction = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
 
 /** A resource agent: metadata and one function for each action. */
@@ -436,6 +454,8 @@ export interface ResourceAgent {
    * Touches nothing, and ends within the timeout.
    */
   readonly findDeep?: (context: ResourceAgentContext) => Promise<DeepFinding>;
+  /** For the service watch, whether the resource runs here or not. Null: its files are broken. */
+  readonly describeServed?: (context: ResourceAgentContext) => Promise<ServedParts | null>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */
   readonly listCompared?: (context: ResourceAgentContext) => Promise<readonly ComparedItem[]>;
 }

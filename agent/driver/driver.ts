@@ -21,6 +21,7 @@ import type {
   MonitorTrials,
   OperationRunner,
   Replies,
+  ServiceQuestions,
   StrayRemover,
   Transport,
   WitnessStore,
@@ -36,6 +37,7 @@ export interface DriverPorts {
   readonly strays: StrayRemover;
   readonly files: FileReader;
   readonly deepLooks: DeepLooks;
+  readonly serviceQuestions: ServiceQuestions;
   readonly monitorTrials: MonitorTrials;
   readonly fenceDevices: FenceDevices;
   readonly drillFaults: DrillFaults;
@@ -142,6 +144,9 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
       break;
     case "lookDeep":
       ports.deepLooks.look(effect.lookId, effect.order);
+      break;
+    case "focusWatch":
+      ports.serviceQuestions.focus(effect.focus);
       break;
     case "tryMonitor":
       ports.monitorTrials.tryOnce(effect.askId, effect.order);

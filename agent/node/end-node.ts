@@ -72,6 +72,7 @@ export async function closeNode(
   parts.transport?.close();
   parts.hints?.close();
   parts.inspector?.close();
+  parts.questions?.close();
   await parts.api?.close();
   if (parts.api !== null) removePidFile(parts.settings.runFolder);
   await parts.settings.disk.close();

@@ -10,6 +10,7 @@ import type { Inspector } from "../shell/inspector/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
 import type { ClusterFiles } from "../shell/read-cluster-files.ts";
+import type { RunningQuestions } from "../shell/service-questions/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import type { OpenTransport } from "../shell/transport/index.ts";
 import type { OpenEvents } from "./open-events.ts";
@@ -44,6 +45,7 @@ export interface NodeParts {
   transport: OpenTransport | null;
   hints: Hints | null;
   inspector: Inspector | null;
+  questions: RunningQuestions | null;
   supervisor: Supervisor | null;
   api: ApiServer | null;
   readonly signs: SignsOfLife;

@@ -39,6 +39,7 @@ import { closeNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
+import { openQuestions } from "./open-questions.ts";
 import { openRecorder } from "./open-recorder.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
 
@@ -118,6 +119,7 @@ export function openCore(
       ...given,
       onLooked: (lookId, finding) => post(parts, { kind: "deepLooked", lookId, finding }),
     }),
+    serviceQuestions: { focus: (focus) => parts.questions?.focus(focus) },
     monitorTrials: openMonitorTrials({
       ...given,
       onTried: (askId, problem) => post(parts, { kind: "monitorTried", askId, problem }),
@@ -139,6 +141,7 @@ export function openCore(
   });
   parts.driver = driver;
   openRehearsals(driver, log);
+  parts.questions = openQuestions(parts, { driver, given, link });
   parts.inspector = openInspection({
     settings,
     ports: given,
@@ -209,6 +212,7 @@ function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>):
     },
     watch: (resource, watches) => {
       parts.hints?.watch(resource, watches);
+      if (watches.length === 0) parts.questions?.release(resource);
       for (const { nic } of watches.filter((each) => each.kind === "address")) {
         post(parts, { kind: "addressPlaced", resource, nic });
       }

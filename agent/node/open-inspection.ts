@@ -6,7 +6,6 @@ import {
   isWorkUnderWay,
   listDifferingFiles,
   runsEverywhere,
-  wayToPeer,
 } from "../core/agent/index.ts";
 import {
   type AgentEvent,
@@ -18,10 +17,8 @@ import type { Driver } from "../driver/index.ts";
 import { openCibCheck } from "../shell/disk/index.ts";
 import {
   FileStamps,
-  findAskedAddress,
   type Inspector,
   type InspectorPorts,
-  listClosedPorts,
   openInspector,
 } from "../shell/inspector/index.ts";
 import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
@@ -42,7 +39,6 @@ export interface InspectionParts {
     | "isBusy"
     | "isStoppedHere"
     | "runsEverywhere"
-    | "findClosedPorts"
     | "host"
     | "occasion"
     | "onInspected"
@@ -66,14 +62,6 @@ export function openInspection(parts: InspectionParts): Inspector {
     isBusy: () => isWorkUnderWay(driver.state()),
     isStoppedHere: (resource) => isStoppedHere(driver.state(), resource),
     runsEverywhere: (resource) => runsEverywhere(driver.state().cib, resource),
-    findClosedPorts: async (ports) => {
-      const way = wayToPeer(driver.state(), Date.now());
-      const ip = way === null ? null : findAskedAddress(way);
-      if (ip === null) return null;
-      const closed = await listClosedPorts(ip, ports);
-      // A host that has gone down meanwhile accepts no connections either.
-      return wayToPeer(driver.state(), Date.now()) === null ? null : closed;
-    },
     host: {
       stateFolder,
       logFolder,

@@ -30,6 +30,7 @@ export function runNode(settings: NodeSettings): void {
     transport: null,
     hints: null,
     inspector: null,
+    questions: null,
     supervisor: null,
     api: null,
     signs: new SignsOfLife(() => performance.now()),

@@ -14,6 +14,7 @@ export type {
   LogSink,
   MonitorTrials,
   Replies,
+  ServiceQuestions,
   StrayRemover,
   Transport,
   WitnessStore,

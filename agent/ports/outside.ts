@@ -5,6 +5,7 @@ import type {
   HeartbeatCommand,
   MessagePacket,
   OperationRequest,
+  WatchFocus,
 } from "../core/model/index.ts";
 
 /** The heartbeat process: takes commands; its reports come back as events. */
@@ -40,6 +41,14 @@ export interface FileReader {
  */
 export interface DeepLooks {
   look(lookId: number, order: OperationRequest): void;
+}
+
+/**
+ * Asks the questions of the service watch again and again, as `describeWatched` of the core lists
+ * them. Changed answers, and all answers about suspects, come as `serviceAnswered` events.
+ */
+export interface ServiceQuestions {
+  focus(focus: WatchFocus): void;
 }
 
 /** Runs a monitor once. Each call ends in one `monitorTried` event, in bounded time. */

@@ -18,8 +18,12 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
     "somebody fences it",
   "own-link-down": "this node's own network link is down",
   "both-standby": "both nodes are in standby, or one is and the other one is offline",
-  "clients-shut-out":
-    "a firewall closes a port of the server on the host that serves, and not on the other one",
+  "clients-shut-out": "a port of the server is closed to clients on the host that serves",
+  "clients-not-served":
+    "the host that serves answers with errors, or cannot reach its gateway or its members",
+  "standby-cannot-serve": "the same on the host that would take over",
+  "service-moved": "the service has just left a host that served badly, and keeps away from it",
+  "cannot-ask": "one host cannot reach a port of the other, although that port is not closed",
   "switched-on": "`maintenance-mode` or `stop-all-resources` is on, or every resource is disabled",
   "no-fence-device": "fencing is on, but there is no fence device, or none for one of the nodes",
   "stopped-device": "a fence device could not be started, so it is not monitored",

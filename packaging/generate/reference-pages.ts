@@ -48,7 +48,7 @@ export function renderPropertyList(): string {
     "",
     "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default. Most",
     "pairs need only the two that [install](install.md#7-the-service) sets. The names are the",
-    "same as in Pacemaker, except `auto-recovery` and `drift-ignore`.",
+    "same as in Pacemaker, except `auto-recovery`, `drift-ignore` and those of the service watch.",
     "",
     ...SHORT_TYPES_NOTE,
     "",

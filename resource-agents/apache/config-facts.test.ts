@@ -11,6 +11,7 @@ import { findStatusPlace } from "./status-page.ts";
 const MODULES = new Set(["ssl_module", "proxy_module", "mpm_event_module"]);
 const NO_FACTS: ConfigFacts = {
   listens: [],
+  served: [],
   statusPages: [],
   certificatePairs: [],
   otherCertificates: [],
@@ -233,6 +234,24 @@ suite("directives of httpd", () => {
       assert.deepEqual([found.url.href, found.host], [url, host]);
     });
   }
+
+  test("each listener has the paths that its virtual hosts pass on", () => {
+    const { served } = facts([
+      ...["ServerName main.test", "Listen 80", "Listen 8443", "Listen 81"],
+      ...["<VirtualHost *:8443>", "ServerName https://a.test:8443", "SSLEngine on"],
+      ...["ProxyPass /own !", "ProxyPass /ws ws://m/", "ProxyPass /app balancer://app/"],
+      ...["<Location /api>", "ProxyPass http://m/", "</Location>", "</VirtualHost>"],
+      ...["<VirtualHost *:81>", "RemoteIPProxyProtocol On", "</VirtualHost>"],
+    ]);
+    assert.deepEqual(
+      served.map(({ speaks, pages }) => [speaks, ...pages.map((one) => one.site + one.path)]),
+      [
+        ["http", "main.test/"],
+        ["https", "a.test/app", "a.test/api"],
+        ["tcp", "main.test/"],
+      ],
+    );
+  });
 
   function facts(lines: readonly string[]): ConfigFacts {
     const path = file("facts", lines);

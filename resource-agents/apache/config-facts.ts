@@ -2,6 +2,7 @@
 
 import { dirname, isAbsolute, join } from "node:path";
 import { groupBy } from "../../base/index.ts";
+import type { ServedListener } from "../contract.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
 import {
   type FoundMember,
@@ -11,6 +12,7 @@ import {
   parseMember,
 } from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
+import { findServedListeners } from "./served-listeners.ts";
 
 /** One Listen directive. `host` is null when it listens on all addresses. */
 export interface Listen {
@@ -34,6 +36,8 @@ export interface StatusPage {
 /** The facts in the directives, in their order. Paths are absolute. */
 export interface ConfigFacts {
   readonly listens: readonly Listen[];
+  /** The same places, with the pages that are passed on there. */
+  readonly served: readonly ServedListener[];
   readonly statusPages: readonly StatusPage[];
   readonly certificatePairs: readonly CertificatePair[];
   /** Other certificate files: chains, authorities, and a proxy's client certificates. */
@@ -87,14 +91,16 @@ export function findConfigFacts(
 ): ConfigFacts {
   const absolute = (path: string): string => (isAbsolute(path) ? path : join(serverRoot, path));
   const isFile = (word: string): boolean => word !== "" && !/^(?:-|[a-z0-9]+:)/i.test(word);
-  const scopes = [...groupBy(directives, (each) => vhostOf(each)?.id ?? "").values()];
+  const byVhost = groupBy(directives, (each) => vhostOf(each)?.id ?? "");
+  const scopes = [...byVhost.values()];
   const certificates = modules.has("ssl_module") ? scopes.map(tlsOf(directives)) : [];
   const pairs = certificates.flatMap(({ pairs: each }) => each);
+  const listens = directives.flatMap(({ name, args }) =>
+    name === "listen" ? (parseListen(args.join(" ")) ?? []) : [],
+  );
   return {
-    listens: directives.flatMap(({ name, args }) => {
-      const listen = name === "listen" ? parseListen(args.join(" ")) : null;
-      return listen === null ? [] : [listen];
-    }),
+    listens,
+    served: findServedListeners(listens, byVhost),
     statusPages: findStatusPages(directives),
     certificatePairs: uniquePairs(
       pairs

@@ -52,6 +52,10 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   checkReadiness: checkServerReadiness,
   findDeep: async (context, settings) =>
     findServerDeep(await describeServer(context, settings, true)),
+  describeServed: async (context, settings) => {
+    const facts = (await describeServer(context, settings, true)).config?.facts;
+    return facts === undefined ? null : { listeners: facts.served, groups: facts.memberGroups };
+  },
   listCompared: listServerCompared,
 };
 

@@ -46,5 +46,9 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   prepareReload,
   checkReadiness: checkHaproxyReadiness,
   findDeep: (context, settings) => findHaproxyDeep(describeHaproxy(context, settings)),
+  describeServed: async (context, settings) => {
+    const { served, memberGroups } = describeHaproxy(context, settings).config;
+    return { listeners: served, groups: memberGroups };
+  },
   listCompared: listHaproxyCompared,
 });

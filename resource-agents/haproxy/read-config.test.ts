@@ -17,6 +17,25 @@ suite("configuration of haproxy", () => {
   });
   teardown(() => rmSync(folder, { recursive: true }));
 
+  test("a frontend is asked for pages only if it takes plain HTTP", () => {
+    const path = join(folder, "served.cfg");
+    const lines = [
+      ...["defaults", "mode http", "peers p", "bind :1024"],
+      ...["frontend a", "bind :::443 ssl", "bind :81 accept-proxy", "acl api path_beg -i /api"],
+      ...["listen b", "bind :82", "mode tcp"],
+    ];
+    writeFileSync(path, lines.join("\n"));
+    const { served } = readHaproxyConfig(settingsOf({ conffile: path }));
+    assert.deepEqual(
+      served.map(({ host, port, speaks }) => `${host} ${port} ${speaks}`),
+      ["* 443 https", "0.0.0.0 81 tcp", "0.0.0.0 82 tcp"],
+    );
+    assert.deepEqual(
+      served[0]?.pages.map((one) => one.path),
+      ["/", "/api"],
+    );
+  });
+
   test("words are split as haproxy does", () => {
     const text = `global\n  log "a b" 'c "\${X}' d\\ e "\${X}/f" \${X} # g\n\n`;
     const [, line] = parseHaproxyConfig(text, { X: "value" });

@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import type { ServedListener } from "../contract.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -8,6 +9,7 @@ import {
   stampFiles,
   withoutBrackets,
 } from "../host-checks/index.ts";
+import { joinListeners, toPages } from "../server-process/served-parts.ts";
 import {
   type FoundMember,
   gatherGroups,
@@ -40,6 +42,8 @@ export interface HaproxyConfig {
   /** Paths of the stats sockets in the configuration. */
   readonly statsSockets: readonly string[];
   readonly binds: readonly Bind[];
+  /** The places of frontends, with the pages that are passed on there. */
+  readonly served: readonly ServedListener[];
   /** The address at which `monitor-uri` is answered. */
   readonly monitorUrl: URL | null;
   /** The file of `server-state-file`, when a section loads it. */
@@ -138,6 +142,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
     files,
     statsSockets,
     binds: lines.filter(({ words }) => words[0] === "bind").flatMap(bindsOf),
+    served: findServed(lines),
     monitorUrl: findMonitorUrl(lines),
     stateFile:
       stateFile === null || !loadsState
@@ -151,6 +156,42 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
 
 function bindsOf({ words }: ConfigLine): Bind[] {
   return parseBind(words.slice(1));
+}
+
+/** Paths are known from `path_beg`. A section without a mode has that of the last defaults. */
+function findServed(lines: readonly ConfigLine[]): readonly ServedListener[] {
+  const fronts: { mode: string; binds: (readonly string[])[]; paths: string[] }[] = [];
+  const defaults = { mode: "tcp" };
+  for (const { section, words } of lines) {
+    const [first, ...rest] = words;
+    if (section === "defaults" && (first === section || first === "mode")) {
+      defaults.mode = first === section ? "tcp" : (rest[0] ?? "");
+    }
+    if (section !== "frontend" && section !== "listen") continue;
+    if (first === section) fronts.push({ ...defaults, binds: [], paths: ["/"] });
+    const front = fronts.at(-1);
+    if (front === undefined) continue;
+    if (first === "mode") front.mode = rest[0] ?? "";
+    if (first === "bind") front.binds.push(rest);
+    const at = rest.indexOf("path_beg");
+    if (at >= 0) front.paths.push(rest.slice(at).find((word) => word.startsWith("/")) ?? "");
+  }
+  const all = fronts.flatMap(({ mode, binds, paths }) =>
+    binds.flatMap((words) =>
+      parseBind(words).map(({ host, port, isTls }): ServedListener => {
+        const isAsked =
+          mode === "http" && !words.includes("accept-proxy") && !words.includes("proto");
+        const isBoth = host === "::" && !words.includes("v6only");
+        return {
+          host: isBoth ? "*" : (host ?? "0.0.0.0"),
+          port,
+          speaks: isAsked ? (isTls ? "https" : "http") : "tcp",
+          pages: paths.flatMap((path) => toPages("", path)),
+        };
+      }),
+    ),
+  );
+  return joinListeners(all);
 }
 
 /** A server whose port depends on that of the client's connection cannot be asked. */

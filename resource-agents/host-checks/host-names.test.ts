@@ -9,9 +9,9 @@ suite("names of hosts", () => {
     assert.deepEqual(await checkNames(["127.0.0.1", "[::1]", "localhost"], OPTIONS), []);
   });
 
-  test("a name that nobody knows warns, once however often it is there", async () => {
+  test("a name that nobody knows warns, in one finding with all others", async () => {
     const name = "no-such-member.invalid";
-    const findings = await checkNames([name, name], OPTIONS);
+    const findings = await checkNames([name, name, "other-member.invalid"], OPTIONS);
     assert.equal(findings.length, 1);
     assert.equal(findings[0]?.severity, "warns");
     assert.match(

@@ -16,8 +16,8 @@ const asked = new Map<string, Promise<boolean>>();
 const foundAtMs = new Map<string, number>();
 
 /**
- * Names that this host does not resolve as its programs would (hosts file and name service), each
- * as a warning. IP addresses are skipped. Waits `timeoutMs` at most for all names together.
+ * Names that this host does not resolve as its programs would (hosts file and name service), all
+ * in one warning. IP addresses are skipped. Waits `timeoutMs` at most for all names together.
  */
 export async function checkNames(
   names: Iterable<string>,
@@ -38,11 +38,13 @@ export async function checkNames(
   });
   await Promise.race([Promise.all(answers), deadline]);
   clearTimeout(timer);
-  return [...states].map(([name, state]) => {
-    const found = state === "late" ? `no answer within ${timeoutMs} ms` : "does not resolve";
-    const problem = `${what} "${name}": ${found}, expected an address`;
-    return warns(problem, `getent ahosts ${shellWord(name)}`, ONLY_SHOWS);
-  });
+  const [[name, state] = []] = states;
+  if (name === undefined) return [];
+  const found = state === "late" ? `no answer within ${timeoutMs} ms` : "does not resolve";
+  const more = states.size > 1 ? `; the same for ${states.size - 1} more` : "";
+  const problem = `${what} "${name}": ${found}, expected an address${more}`;
+  const remedy = `getent ahosts ${shellWord(name)}`;
+  return [warns(problem, remedy, { ...ONLY_SHOWS, code: "unknown-names" })];
 }
 
 /** One line of the hosts file. */

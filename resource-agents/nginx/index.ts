@@ -50,6 +50,10 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   prepareReload,
   checkReadiness: checkNginxReadiness,
   findDeep: async (context, settings) => findNginxDeep(await describeNginx(context, settings)),
+  describeServed: async (context, settings) => {
+    const { served, memberGroups } = (await describeNginx(context, settings)).config;
+    return { listeners: served, groups: memberGroups };
+  },
   listCompared: listNginxCompared,
 });
 

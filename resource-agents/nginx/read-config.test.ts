@@ -20,6 +20,33 @@ suite("configuration of nginx", () => {
     ]);
   });
 
+  test("each listener has the paths that its servers pass on", () => {
+    const folder = mkdtempSync(join(tmpdir(), "lb-nginx-"));
+    const configFile = join(folder, "nginx.conf");
+    const pass = "{ proxy_pass http://app; }";
+    writeFileSync(
+      configFile,
+      `http { server { listen 443 ssl; server_name a.test; location /a ${pass}
+        location ~ b ${pass} }
+        server { listen 443; server_name _; } server { listen [::]:81 proxy_protocol; } }
+      stream { server { listen 82; listen 99999; } server { listen 53 udp; } }`,
+    );
+    const { served } = readNginxConfig({ ...SETTINGS, configFile }, USUAL_BUILD);
+    rmSync(folder, { recursive: true });
+    assert.deepEqual(
+      served.map(({ host, speaks, pages }) => [
+        host,
+        speaks,
+        pages.map((one) => one.site + one.path),
+      ]),
+      [
+        ["0.0.0.0", "https", ["a.test/a", "/"]],
+        ["::", "tcp", ["/"]],
+        ["0.0.0.0", "tcp", ["/"]],
+      ],
+    );
+  });
+
   test("braces that do not match end it, and nothing hangs", () => {
     assert.deepEqual(parseNginxConfig("} a b;"), []);
     assert.deepEqual(parseNginxConfig("a { b c"), [{ name: "a", args: [], block: [] }]);

@@ -1,4 +1,5 @@
 import { dirname, resolve } from "node:path";
+import type { ServedListener } from "../contract.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -8,6 +9,7 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
+import { joinListeners, toPages } from "../server-process/served-parts.ts";
 import { gatherGroups, type MemberGroup, originOf, parseMember } from "../web-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
 import { type Directive, parseNginxConfig } from "./parse-config.ts";
@@ -55,6 +57,8 @@ export interface NginxConfig {
   readonly errorLog: string | null;
   readonly isDaemon: boolean;
   readonly listens: readonly Listen[];
+  /** The same places, with the pages that are passed on there. */
+  readonly served: readonly ServedListener[];
   readonly statusPage: StatusPage | null;
   readonly certificates: readonly CertificatePair[];
   /** Other files that the configuration names. */
@@ -164,6 +168,7 @@ function summarize(
     errorLog: /^(?:stderr|syslog:|memory:)/.test(errorLog) ? null : ofPrefix(errorLog),
     isDaemon: main("daemon") !== "off",
     listens: findListens(directives),
+    served: findServed(directives),
     statusPage: findStatusPage(directives),
     certificates: findCertificates(directives, ofFolder),
     namedFiles: [...new Set(named.filter((path) => !path.includes("$")).map(ofFolder))],
@@ -203,6 +208,37 @@ function listensOf(server: readonly Directive[], isHttp: boolean): Listen[] {
     return [{ host: null, port: 80, isTls: false, isHttp, isUdp: false }];
   }
   return given.flatMap(({ args }) => parseListen(args, isHttp) ?? []);
+}
+
+function findServed(directives: readonly Directive[]): readonly ServedListener[] {
+  const all = (["http", "stream", "mail"] as const).flatMap((context) =>
+    serversOf(directives, context).flatMap((server) => {
+      const site = server.find(({ name }) => name === "server_name")?.args[0] ?? "";
+      const passed = listPassedPaths(server).flatMap((path) => toPages(site, path));
+      const pages = passed.length > 0 ? passed : toPages(site, "/");
+      const given = server.filter(({ name }) => name === "listen").map(({ args }) => args);
+      return (given.length === 0 && context === "http" ? [["80"]] : given).flatMap((args) => {
+        const listen = parseListen(args, context === "http");
+        if (listen === null || listen.isUdp) return [];
+        const isPlainHttp2 = args.includes("http2") && !listen.isTls;
+        const isAsked = listen.isHttp && !args.includes("proxy_protocol") && !isPlainHttp2;
+        const speaks = isAsked ? (listen.isTls ? "https" : "http") : "tcp";
+        const host = args.includes("ipv6only=off") ? "*" : (listen.host ?? "0.0.0.0");
+        return [{ host, port: listen.port, speaks, pages } as const];
+      });
+    }),
+  );
+  return joinListeners(all);
+}
+
+/** Locations with a fixed path that pass requests on. */
+function listPassedPaths(block: readonly Directive[]): readonly string[] {
+  return block.flatMap(({ name, args, block: inner }) => {
+    if (name !== "location" || inner === null || /^~/.test(args[0] ?? "")) return [];
+    const has = (wanted: RegExp): boolean => inner.some((one) => wanted.test(one.name));
+    const isAsked = has(/^(?:proxy|fastcgi|uwsgi|scgi)_pass$/) && !has(/^internal$/);
+    return [...(isAsked ? args.slice(-1) : []), ...listPassedPaths(inner)];
+  });
 }
 
 /** The first location with stub_status, at the first TCP socket of its server block. */

@@ -5,8 +5,7 @@ import {
   explainAbsentAddress,
   type WantedPort,
 } from "../host-checks/index.ts";
-import type { ServerProcesses } from "./processes/find-processes.ts";
-import { allOf } from "./processes/find-processes.ts";
+import { allOf, type ServerProcesses } from "./processes/find-processes.ts";
 
 /** A place where a server wants to listen for TCP. `host` null: on all addresses of IPv4. */
 export interface WantedPlace {
@@ -46,7 +45,6 @@ export function checkPlaces(
     isPassing = () => false,
   }: ServerProcesses & { readonly isPassing?: (pid: number) => boolean },
 ): Obstacle[] {
-  noteClientPorts(context, places);
   // Leftovers of a dead server are ended before a start, so they are not in the way.
   const own = new Set(others.map(({ pid }) => pid));
   const wanted = places.map(toWantedPort);
@@ -56,20 +54,6 @@ export function checkPlaces(
     ({ host, port }) => checkListenAddress({ ip: host, port, comingAddresses }) ?? [],
   );
   return [...ports, ...addresses];
-}
-
-/** Reports the ports that clients connect to, which excludes those on loopback. */
-export function noteClientPorts(
-  { noteClientPort }: Pick<ResourceAgentContext, "noteClientPort">,
-  places: readonly WantedPlace[],
-): void {
-  for (const { host, port } of places) {
-    if (host === null || !isLoopback(host)) noteClientPort?.(port);
-  }
-}
-
-function isLoopback(host: string): boolean {
-  return /^(?:127\.|\[?::1\]?$)/.test(host);
 }
 
 function toWantedPort({ host, port }: WantedPlace): WantedPort {

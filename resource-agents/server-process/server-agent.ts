@@ -18,6 +18,7 @@ import {
   type ResourceAgentContext,
   type ResourceAgentMetadata,
   type ResourceAgentResult,
+  type ServedParts,
   SUCCEEDED,
 } from "../contract.ts";
 import { answerOrStill, type MemberGroup, withGroups } from "../web-checks/index.ts";
@@ -63,6 +64,7 @@ export interface ServerKind<Settings, Server> {
   readonly reload: WithSettings<Settings>;
   readonly checkReadiness: WithSettings<Settings, readonly Obstacle[]>;
   readonly findDeep: WithSettings<Settings, DeepFinding>;
+  readonly describeServed: WithSettings<Settings, ServedParts | null>;
   readonly listCompared: WithSettings<Settings, readonly ComparedItem[]>;
 }
 
@@ -96,6 +98,7 @@ export function serverAgent<Settings, Server>(kind: ServerKind<Settings, Server>
     },
     checkReadiness: checked(kind.checkReadiness, (all) => all.map((problem) => blocks(problem))),
     findDeep: checked(kind.findDeep, () => ({ checks: null, groups: null })),
+    describeServed: checked(kind.describeServed, () => null),
     listCompared: checked(kind.listCompared, () => []),
   };
 }

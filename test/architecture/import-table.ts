@@ -57,6 +57,7 @@ const CORE_MODULES = [
   "quorum",
   "replication",
   "scheduler",
+  "service-watch", // Finds out whether the other host would serve clients better.
   "transition",
   "witness", // Picks the node that may serve when they do not hear each other.
 ];

@@ -147,6 +147,8 @@ for (const [server, form] of [
       // These tests look at failures that last until a cleanup.
       await must(pair.first, "lbctl property set auto-recovery=false");
       await must(first, "lbctl resource defaults migration-threshold=1");
+      // The watch would move the service before a deep check has failed.
+      await must(first, "lbctl property set service-watch=warn");
       const commands = form === "warm" ? warmCommands(server) : orderedCommands(server);
       const lines = commands.filter((line) => !/migration-threshold/.test(line));
       for (const line of lines) {

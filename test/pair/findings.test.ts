@@ -79,6 +79,7 @@ suite("pair: findings are the same everywhere, and no longer there than they las
   });
 
   test("a firewall that shuts clients out on one host is named while it does", async () => {
+    await must(active, "lbctl property set service-watch=warn");
     const chain = "add chain inet site input { type filter hook input priority 0; }";
     const drop = "add rule inet site input tcp dport 80 drop";
     for (const [host, code] of [
@@ -86,10 +87,7 @@ suite("pair: findings are the same everywhere, and no longer there than they las
       [standby, "port-closed"],
     ] as const) {
       await must(host, `nft 'add table inet site; ${chain}; ${drop}'`);
-      const { text } = await named(pair.first, code);
-      const other = host === active ? standby : active;
-      const expected = `port 80 of ${host.name} accepts nothing from ${other.name}`;
-      assert.ok(text.startsWith(expected), text);
+      assert.equal((await named(pair.first, code)).node, host.name);
       await must(host, "nft delete table inet site");
       await gone(pair.second, code);
     }

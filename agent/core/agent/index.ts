@@ -10,7 +10,6 @@ export {
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { runsEverywhere } from "./queries/clone-instances.ts";
-export { wayToPeer } from "./queries/closed-ports.ts";
 export {
   inspectedResources,
   isStoppedHere,
@@ -18,6 +17,12 @@ export {
   listDifferingFiles,
   restingResources,
 } from "./queries/inspected.ts";
+export {
+  describeWatched,
+  hasSameWatchGrounds,
+  isPeerSteady,
+  isTakeoverNear,
+} from "./queries/watched-service.ts";
 export { hasSameStrayGrounds } from "./ring/stray-address.ts";
 export { type AgentState, initialAgent } from "./state/agent-state.ts";
 export type { AgentStart } from "./state/identity.ts";

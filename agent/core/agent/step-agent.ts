@@ -18,6 +18,7 @@ import { settleChecks } from "./checks/check-now.ts";
 import { deepDeadline, settleDeepChecks } from "./checks/deep-checks.ts";
 import { shareInspection } from "./checks/inspect.ts";
 import { settleSlow } from "./checks/slow-servers.ts";
+import { serviceWatchDeadline, settleServiceWatch } from "./checks/watch-service.ts";
 import { acceptEvent } from "./dispatch/agent-events.ts";
 import { beginAction } from "./dispatch/run-task.ts";
 import { settleDrill } from "./drill/settle-drill.ts";
@@ -76,6 +77,7 @@ const UPDATE_INPUT: readonly Pass[] = [
   settleCommits,
   settleDeepChecks,
   settleSlow, // Looks at the history, in which the pass before may have recorded a result.
+  settleServiceWatch, // The two passes before are among its sources.
 ];
 
 /** Starts and stops resources. Before all reports, because effects are performed in order. */
@@ -132,6 +134,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     announcingDeadline(state),
     ownLinkDeadline(state, now),
     deepDeadline(state),
+    serviceWatchDeadline(state, now),
     settleWitnessAt(state, now),
     selfFencingDeadline(state, now),
     letGoDeadline(state, now),

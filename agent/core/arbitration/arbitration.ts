@@ -292,6 +292,8 @@ export interface Veto {
   readonly lacksWitness: boolean;
   /** The peer may still run what it could not stop, until its watchdog has surely reset it. */
   readonly mayStillRun: boolean;
+  /** This host's own link keeps going down, so the peer's silence says little. */
+  readonly isLinkFlapping?: boolean;
 }
 
 /** True when any reason forbids a takeover. */

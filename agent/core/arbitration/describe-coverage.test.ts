@@ -13,6 +13,12 @@ const FACTS = {
 const WITNESS = { takeoverMaxMs: 4675, startsAfterMs: 7323, keepsRecords: true };
 
 suite("what is covered", () => {
+  test("with a second link, a dead service network is covered only by the service watch", () => {
+    const last = (isWatched: boolean) =>
+      describeCoverage({ ...FACTS, secondLink: { isWatched } }).at(-1);
+    assert.deepEqual([last(true)?.isCovered, last(false)?.isCovered], [true, false]);
+  });
+
   test("without fencing a full cut has two owners, and a stop that fails no service", () => {
     const open = describeCoverage(FACTS).filter(({ isCovered }) => !isCovered);
     assert.deepEqual(

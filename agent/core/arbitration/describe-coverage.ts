@@ -38,13 +38,30 @@ export interface CoverageFacts {
    * because one does not work; null: watchdogs are not used.
    */
   readonly resetWaitMs: number | null;
+  /**
+   * With a second heartbeat link, tokens do not show that the service network is dead. `isWatched`:
+   * the service watch may move, and both hosts have a gateway to ask. Absent: one link.
+   */
+  readonly secondLink?: { readonly isWatched: boolean };
 }
 
 /** Time for which a hanging agent keeps its addresses, unless two token timeouts are longer. */
 const HANG_NOTICED_MS = 2500;
 
+/** Time for the next question of the service watch, its verdict, and the handover. */
+const WATCH_MOVES_MS = 5000;
+
 /** One entry for each kind of failure, the likeliest first. */
 export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
+  const { secondLink } = facts;
+  if (secondLink === undefined) return describeLosses(facts);
+  const failure = "service network dead, heartbeat alive";
+  const watched = covered(failure, "the service watch moves it", { outageMs: WATCH_MOVES_MS });
+  const open = openWithout("service-watch=move and a gateway, or ocf:pacemaker:ping,", watched);
+  return [...describeLosses(facts), secondLink.isWatched ? watched : open];
+}
+
+function describeLosses(facts: CoverageFacts): readonly Coverage[] {
   const { unfenceable = [] } = facts;
   if (facts.isFenced) return withFencing(facts).map((one) => withDevices(one, unfenceable));
   const { witness, resetWaitMs } = facts;

@@ -207,6 +207,20 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description: "whether to forget a resource once it has stopped; leave it false",
   },
   {
+    name: "service-watch",
+    type: choice("move", "warn", "off"),
+    default: "warn",
+    description:
+      "what happens when the other host would serve clients better; move in new clusters",
+  },
+  {
+    name: "service-watch-paths",
+    type: { kind: "paths" },
+    default: "",
+    description:
+      "paths that the service watch asks for, separated by blanks; none: the proxied ones",
+  },
+  {
     name: "shutdown-escalation",
     type: DURATION,
     default: "20min",

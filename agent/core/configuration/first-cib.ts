@@ -11,5 +11,6 @@ import { type Cib, emptyCib, NEWER_PROPERTIES, type NodeName } from "../model/in
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
   const resourceDefaults = { "resource-stickiness": "1" };
-  return { ...emptyCib(nodes), properties: NEWER_PROPERTIES, resourceDefaults };
+  const set = Object.entries(NEWER_PROPERTIES).filter(([, value]) => value !== "");
+  return { ...emptyCib(nodes), properties: Object.fromEntries(set), resourceDefaults };
 }

@@ -25,6 +25,8 @@ export type ValueType =
       /** Choices of other releases of Pacemaker, each with the choice that is stored for it. */
       readonly otherWords?: Readonly<Record<string, string>>;
     }
+  /** Paths of URLs, separated by blanks. */
+  | { readonly kind: "paths" }
   | { readonly kind: "text" };
 
 /** One name that may be set, with its type and what it means to people. */
@@ -99,6 +101,8 @@ export function normalValue(type: ValueType, text: string): string | null {
       return /^(\d|[1-9]\d|100)%$/.test(text) ? text : null;
     case "choice":
       return type.choices.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? null;
+    case "paths":
+      return text.split(" ").every((path) => /^(?:\/[!-~]*)?$/.test(path)) ? text : null;
     case "text":
       return text;
   }
@@ -125,6 +129,8 @@ export function renderValueType(type: ValueType): string {
       return "a percentage such as 80%";
     case "choice":
       return `one of ${type.choices.join(", ")}`;
+    case "paths":
+      return "paths that begin with /, separated by blanks";
     case "text":
       return "a string";
   }

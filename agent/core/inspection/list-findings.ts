@@ -6,6 +6,7 @@ import {
   type ClusterStatus,
   type Finding,
   findingOf,
+  isAboutClients,
   KEPT_BY,
   mergeFindings,
   type NodeStatus,
@@ -142,7 +143,8 @@ export function listFindings(
   // A node that waits for the other one has no quorum either, and says how to go on.
   const unserved = listUnserved(status).filter(({ code }) => code !== "no-quorum" || !isWaiting);
   return sortFindings([
-    ...mergeFindings(unserved, told),
+    ...told.filter(isAboutClients),
+    ...mergeFindings(unserved, told).filter((one) => !isAboutClients(one)),
     ...status.readiness.flatMap((one) => tellReadiness(one, status, told)),
     ...tellDrift(status),
   ]);
@@ -271,6 +273,10 @@ function tellProblem(
   }
   const isRunning = state === "active";
   const { fix, lookAt } = told(node);
+  if (finding.code === "port-closed" || finding.code === "standby-cannot-serve") {
+    const text = `${node} would not serve clients: ${problem}`;
+    return [{ ...finding, summary: notReady(node, problem), text, fix, lookAt }];
+  }
   // A witness or a watchdog is not a resource to start, but it can block every start.
   const isResource = status.resources.some(({ id }) => withoutNumber(id) === resource);
   const cannot = isResource

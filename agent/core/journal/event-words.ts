@@ -1,5 +1,7 @@
 /** Events in a few plain words; the node is named beside them. */
+
 import type { ClusterEvent, EventCode } from "../model/index.ts";
+import { describeServiceCause, parseServiceCause } from "../model/index.ts";
 import { numberOf, readOperation } from "./operation-end.ts";
 
 /** Shorter run times of operations are not shown. */
@@ -33,6 +35,9 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   cibCommitted: tellPerson,
   cibSetAside: () => "configuration of this node set aside after a split",
   cibWriteFailed: ({ problem = "" }) => `configuration not written: ${problem}`,
+  clientsServed: ({ node = "", servedMsAgo }) =>
+    servedMsAgo === undefined ? null : `clients are served again, by ${node}`,
+  clientsUnserved: (fields) => `clients are not served: ${tellCause(fields)}`,
   commandGiven: tellPerson,
   commandRefused: tellRefusal,
   dcChanged: DETAIL,
@@ -72,6 +77,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   ringChanged: tellRing,
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
   serverTakesConnections: ({ resource = "" }) => `${resource} serves its clients again`,
+  serviceLeaves: (fields) => `the service is to move: ${tellCause(fields)}`,
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
   takeoverAllowed: ({ peer = "" }) => `may take over from ${peer}`,
@@ -192,4 +198,9 @@ function tellOperation({ reason = "" }: Fields, event: ClusterEvent): string | n
 
 function quoted(text: string): string {
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text);
+}
+
+function tellCause(fields: Readonly<Record<string, string>>): string {
+  const cause = parseServiceCause(fields);
+  return cause === null ? "cause unknown" : describeServiceCause(cause, fields["node"] ?? "");
 }

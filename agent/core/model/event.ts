@@ -10,6 +10,7 @@ import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { ApiReply, ApiRequest } from "./request.ts";
+import type { ServiceAnswer, WatchFocus } from "./service-evidence.ts";
 import type { LogEventName } from "./status/cluster-event.ts";
 import type { DeepFinding, HostFacts, Inspection, ShownFile } from "./status/inspection.ts";
 import type { OperationRequest } from "./transition.ts";
@@ -121,6 +122,8 @@ export type AgentEvent =
    * is the longest wait. Reported each second while it lasts; 0: the wait is over.
    */
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
+  /** Answers to the questions of the service watch. */
+  | { readonly kind: "serviceAnswered"; readonly answers: readonly ServiceAnswer[] }
   /** A monitor was run for a requested change; "": it works, or that cannot be found out. */
   | { readonly kind: "monitorTried"; readonly askId: number; readonly problem: string }
   /** A fence device has finished its action on a node. */
@@ -214,6 +217,8 @@ export type AgentEffect =
   | { readonly kind: "readFiles"; readonly askId: number; readonly names: readonly string[] }
   /** Find out which deep checks of this monitor fail here, within its timeout. */
   | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationRequest }
+  /** Ask the questions of the service watch at this pace from now on. */
+  | { readonly kind: "focusWatch"; readonly focus: WatchFocus }
   /** Run this monitor once, beside the operations of its resource. */
   | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationRequest }
   /** Run a fence device against a node. */

@@ -231,6 +231,22 @@ export type {
   MonitorTrial,
 } from "./request.ts";
 export {
+  type Departure,
+  OUTCOME_GRADES,
+  parseServiceCause,
+  type ServiceAnswer,
+  type ServiceCause,
+  type ServiceNews,
+  type ServiceOutcome,
+  type Standing,
+  SUBJECT_KINDS,
+  type Subject,
+  serviceCauseFields,
+  subjectKey,
+  type WatchedService,
+  type WatchFocus,
+} from "./service-evidence.ts";
+export {
   type ClusterEvent,
   type EventCode,
   eventId,
@@ -254,13 +270,13 @@ export {
   type FixStep,
   findingOf,
   findingOfObstacle,
+  isAboutClients,
   makeFinding,
   mergeFindings,
   renderFinding,
   sortFindings,
 } from "./status/finding.ts";
 export type {
-  ClientsWay,
   ComparedFact,
   DeepFinding,
   DeepQuestion,
@@ -283,6 +299,7 @@ export {
   type ReportPart,
   reportPartName,
 } from "./status/report-part.ts";
+export { describeServiceCause, isPortClosed, lookAtServiceCause } from "./status/service-words.ts";
 export type {
   ClusterStatus,
   DifferenceStatus,

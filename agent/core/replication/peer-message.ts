@@ -15,6 +15,7 @@ import type {
   NameValues,
   Pause,
   ResourceId,
+  ServiceNews,
   WatchdogFacts,
 } from "../model/index.ts";
 import type { WireFailcount, WireHistory, WireResourceHistory } from "./wire-history.ts";
@@ -39,6 +40,8 @@ export interface Hello {
   readonly release: string;
   /** The sender answers `askDeep`; an older release does not say so, and is not asked. */
   readonly answersDeep?: true;
+  /** The sender takes part in the service watch; an older release is not asked. */
+  readonly watchesService?: true;
   /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */
   readonly newer?: string;
   /** The `NEWER_PROPERTIES` that the sender knows, with their values; "": not set. */
@@ -106,6 +109,8 @@ export type PeerMessage =
   | { readonly kind: "deepAnswer"; readonly askId: number; readonly finding: DeepFinding | null }
   /** Connections wait for a server of the sender; sent each second while it lasts, 0 at the end. */
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
+  /** Changes in what the service watch of the sender sees; an older release says nothing. */
+  | ({ readonly kind: "serviceNews" } & ServiceNews)
   /** Changes that the sender accepted and then lost in a split; an older release says nothing. */
   | { readonly kind: "lostChanges"; readonly lost: readonly LostChange[] }
   /** Fencings by the sender, failed ones included; an older release says nothing. */

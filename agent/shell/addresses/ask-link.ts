@@ -36,6 +36,9 @@ const MAC = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/;
  */
 const ANSWERED = "nud reachable nud stale nud delay nud probe nud permanent";
 
+/** Enough questions to find a neighbour although packets are lost. */
+const FINDING: Asking = { waitMs: 100, questions: 5 };
+
 /** Time for which one reading is shared by all waiting callers. */
 const LIST_FRESH_MS = 2;
 
@@ -53,6 +56,10 @@ export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce">
   readonly noteOwners: (place: Place, macs: readonly string[]) => void;
   /** Notes an address that is asked for together with the next one. */
   readonly expect: (place: Place) => void;
+  /** Makes the kernel ask for a neighbour again, before it sends the next packet to it. */
+  readonly forget: (ip: string, nic: string) => Promise<void>;
+  /** Like `whoHas`, but a silence is not remembered as evidence for a takeover. */
+  readonly find: (ip: string, nic: string) => Promise<string | null>;
   /** Ends the children. */
   readonly close: () => void;
 }
@@ -113,6 +120,8 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
       return await askBeforeStart({ ip, nic }, waitMs);
     },
     askAgain,
+    forget: neighbours.forget,
+    find: (ip, nic) => ask({ ip, nic }, FINDING),
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
     announce: (request, { count, intervalMs }) => {

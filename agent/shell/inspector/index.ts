@@ -1,4 +1,3 @@
 export { FileStamps } from "./file-stamps.ts";
 export { type Inspector, type InspectorPorts, openInspector } from "./inspector.ts";
 export { openFileReader } from "./shown-files.ts";
-export { findAskedAddress, listClosedPorts } from "./way-of-clients.ts";

@@ -5,6 +5,7 @@
  * hangs is abandoned.
  */
 
+import { statfs } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, compareText, messageOf, type Obstacle } from "../../../base/index.ts";
 import { blocks, type ResourceAgent, warns } from "../../../resource-agents/contract.ts";
@@ -32,6 +33,8 @@ const INTERVAL_MS = 30_000;
 const AMISS_INTERVAL_MS = 5_000;
 /** Time between two readings of how busy and how full the host is, unless somebody asks. */
 const FACTS_INTERVAL_MS = 60_000;
+/** Time between two checks of the log's folder alone. */
+const GLANCE_INTERVAL_MS = 4500;
 /** Time between two checks whether an inspection is due. */
 const TICK_MS = 1000;
 /** An agent's metadata are read again after so many inspections: its package may be updated. */
@@ -60,8 +63,6 @@ export interface InspectorPorts extends ActionPorts {
   readonly isStoppedHere: (resource: ResourceId) => boolean;
   /** True for a resource that has a copy on each node, wherever the others are. */
   readonly runsEverywhere: (resource: ResourceId) => boolean;
-  /** The given ports that are blocked from here to the other node; null: not known. */
-  readonly findClosedPorts?: (ports: readonly number[]) => Promise<readonly number[] | null>;
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
   readonly resourceMaxMs?: number;
@@ -124,8 +125,7 @@ class RunningInspector implements Inspector {
   #isHostAmiss = false;
   readonly #lookAtHost: () => Promise<HostLook>;
   #factsDueAtMs = 0;
-  /** Ports at which the servers of this inspection expect clients. */
-  #clientPorts = new Set<number>();
+  #glanceDueAtMs = 0;
   /** Ids of the latest request for an inspection, and of the latest one that was served. */
   #askedId = 0;
   #begunId = 0;
@@ -155,6 +155,7 @@ class RunningInspector implements Inspector {
 
   async #tick(): Promise<void> {
     this.#timer = null;
+    this.#glanceAtLog();
     const occasion = this.#ports.occasion();
     const isAsked = this.#askedId > this.#begunId;
     const isDue =
@@ -175,9 +176,19 @@ class RunningInspector implements Inspector {
     this.start();
   }
 
+  /** A full log disk loses the requests' lines at once, so it is noticed within seconds. */
+  #glanceAtLog(): void {
+    if (this.#isHostAmiss || performance.now() < this.#glanceDueAtMs) return;
+    this.#glanceDueAtMs = Number.POSITIVE_INFINITY; // The disk may hang.
+    statfs(this.#ports.host.logFolder, (error, space) => {
+      this.#glanceDueAtMs = performance.now() + GLANCE_INTERVAL_MS;
+      const isFull = error === null && space.blocks > 0 && space.bavail === 0;
+      if (isFull) this.#dueAtMs = 0;
+    });
+  }
+
   async #inspectAll(orders: readonly OperationRequest[], look: WholeLook): Promise<void> {
     const { askId, isAsked } = look;
-    this.#clientPorts = new Set();
     // An explicit request wants the present state, not cached results.
     if (isAsked) this.#pass = 0;
     if (this.#pass % RESOURCE_AGENTS_KEPT_FOR === 0) this.#agents = new Map();
@@ -197,14 +208,8 @@ class RunningInspector implements Inspector {
       this.#dueAtMs = Math.min(this.#dueAtMs, performance.now() + AMISS_INTERVAL_MS);
     }
     const facts = await this.#readFacts(orders, disks);
-    const closedPorts = (await this.#ports.findClosedPorts?.([...this.#clientPorts])) ?? null;
     if (this.#abort.signal.aborted) return;
-    const inspection = {
-      resources: withinLimit(resources),
-      host,
-      macs: listOwnMacs(),
-      ...(closedPorts === null ? {} : { closedPorts }),
-    };
+    const inspection = { resources: withinLimit(resources), host, macs: listOwnMacs() };
     this.#ports.onInspected(inspection, askId, ...facts);
   }
 
@@ -278,11 +283,7 @@ class RunningInspector implements Inspector {
         this.#last.delete(key);
         return { ...only(blocks(agent)), facts: [] };
       }
-      const context = {
-        ...questionContext(order, this.#ports, signal),
-        comingAddresses,
-        noteClientPort: (port: number) => this.#clientPorts.add(port),
-      };
+      const context = { ...questionContext(order, this.#ports, signal), comingAddresses };
       return (await untilAborted(this.#look(agent, { context, before, key }), signal)) ?? late;
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.

@@ -7,10 +7,11 @@ import {
   renderSeconds,
   wordsOf,
 } from "../../../agent/core/journal/index.ts";
-import type {
-  ClusterStatus,
-  Interruption,
-  ResourceStatus,
+import {
+  type ClusterStatus,
+  type Interruption,
+  isAboutClients,
+  type ResourceStatus,
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
@@ -51,6 +52,9 @@ export function judgeStatus(status: ClusterStatus) {
   const isBad = stakes.includes("service") || isUnclean;
   const tone: Tone = isBad ? "bad" : isAmiss ? "warning" : "good";
   const parts = [
+    ...findingsOf(status).flatMap((one) =>
+      isAboutClients(one) ? [one.text.replace(/^./, (first) => first.toUpperCase())] : [],
+    ),
     ...describeStopped(status, wanted),
     ...describeRunning(status, wanted),
     ...(wanted.length === 0 ? ["Nothing is configured to run"] : describeStandby(status)),
@@ -108,7 +112,7 @@ function describeRunning(
   const active = wanted.filter(({ nodes }) => nodes.length > 0);
   const places = groupBy(active, ({ nodes }) => nodes.join(" and "));
   const trouble = findingsOf(status).find(
-    ({ affects, code }) => affects === "service" && code !== "stopped-resource",
+    (one) => one.affects === "service" && one.code !== "stopped-resource" && !isAboutClients(one),
   );
   const unclean = status.nodes.filter(({ state }) => state === "UNCLEAN").map(({ name }) => name);
   const clauses = [...places].map(([place, ones]) => {

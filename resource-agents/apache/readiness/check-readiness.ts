@@ -4,7 +4,6 @@ import type { Obstacle, ResourceAgentContext } from "../../contract.ts";
 import { blocks, warns } from "../../contract.ts";
 import { checkFolders, checkNames, checkUnitDisabled, shellWord } from "../../host-checks/index.ts";
 import { checkLogs } from "../../server-process/check-logs.ts";
-import { noteClientPorts } from "../../server-process/check-places.ts";
 import { verifyWith } from "../../server-process/config-complaint.ts";
 import { readEnvironmentFile } from "../../server-process/environment-file.ts";
 import { explainAbsence } from "../../server-process/installed.ts";
@@ -40,7 +39,6 @@ export async function checkServerReadiness(
     const remedy = verifyWith(words.map(shellWord));
     return [blocks(server.problem ?? "configuration unknown", remedy), ...checkUnits()];
   }
-  noteClientPorts(context, server.config.facts.listens);
   return [
     ...findConfigFaults(server.config, Date.now()),
     ...findListenFaults(server.config, settings, context.comingAddresses ?? null),

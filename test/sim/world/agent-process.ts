@@ -325,6 +325,7 @@ export class AgentProcess {
       transport: { send: (packet) => network.sendPacket(host.side, packet) },
       runner: this.#runner,
       disk: host.disk.open(this.life, host.kernel),
+      serviceQuestions: { focus: () => {} },
       deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
       // Hosts of the simulation have no files that could be shown.
       files: { read: () => {} },
@@ -450,5 +451,5 @@ export class AgentProcess {
 
 /** Clusters begin as upgraded ones: the scenarios and seeds that want the property set it. */
 function withoutRecovery(cib: Cib): Cib {
-  return splitProperties(cib, ["auto-recovery"]).kept;
+  return splitProperties(cib, ["auto-recovery", "service-watch"]).kept;
 }

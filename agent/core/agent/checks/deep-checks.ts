@@ -40,6 +40,7 @@ import type { DeepQuestions, HeldReport } from "../state/checks-part.ts";
 import type { OpenOrder } from "../state/operations-part.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
+import { noteDeepFault } from "./watch-service.ts";
 
 /** The longest wait for the peer's answer; half of the monitor's own timeout where that is less. */
 const ANSWER_MAX_MS = 10_000;
@@ -182,10 +183,12 @@ function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): 
   const isEnd = endsService(freed, open.order, counted, clock);
   const verdict = isEnd ? "alone" : compared;
   const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }, now) : counted;
-  if (isKnown(freed, open, report)) return withoutEffects(freed);
   const { resource } = open.order;
+  const isLeftToWatch = verdict === "onlyHere" && !canMove(freed, open.order, now);
+  const noted = isLeftToWatch ? noteDeepFault(freed, resource, now) : freed;
+  if (isKnown(noted, open, report)) return withoutEffects(noted);
   const fields = { resource, verdict, peer: state.identity.peer.name };
-  return inTurn(freed, [
+  return inTurn(noted, [
     (next) => perform(next, log("warning", "deepCheckJudged", fields)),
     (next) => finishOperation(next, report, clock),
   ]);

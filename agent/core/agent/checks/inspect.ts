@@ -14,6 +14,7 @@ import {
   type ResourceInspection,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
+import { watchAfterRing } from "../../service-watch/index.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -220,8 +221,11 @@ function listProblems(
 export function checksAfterRing({
   inspections,
   slowServers,
-}: ChecksPart): Pick<ChecksPart, "inspections" | "slowServers"> {
+  serviceWatch,
+}: ChecksPart): Omit<ChecksPart, "deepQuestions" | "unserved"> {
   return {
+    serviceWatch: watchAfterRing(serviceWatch),
+    isWatchShared: false,
     inspections: inspectionsAfterRing(inspections),
     // A peer that was restarted never says that connections no longer wait.
     slowServers: slowServers.filter(({ isHere }) => isHere),

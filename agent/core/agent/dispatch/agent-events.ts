@@ -10,6 +10,7 @@ import { acceptDeepLook, acceptOperation } from "../checks/deep-checks.ts";
 import { acceptInspection, closeQuestion, noteClockSet } from "../checks/inspect.ts";
 import { acceptWaiting } from "../checks/slow-servers.ts";
 import { endTrial } from "../checks/try-monitor.ts";
+import { acceptAnswers, noteLinkLoss, noteOperation } from "../checks/watch-service.ts";
 import { acceptFenceEnd } from "../fencing/fence-peer.ts";
 import { retryFailed } from "../operations/retry-failed.ts";
 import { acceptPacket } from "../ring/channel-packets.ts";
@@ -39,6 +40,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return inTurn(state, [
         (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),
         (next) => reprobeAfterFailure(next, state.orders.get(event.report.orderId), now),
+        (next) =>
+          noteOperation(next, { ...event, open: state.orders.get(event.report.orderId) }, now),
       ]);
     case "cibWritten":
       return acceptWritten(state, event, now);
@@ -51,7 +54,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "witnessAnswered":
       return acceptWitness(state, event, now);
     case "nicChanged":
-      return withoutEffects(noteNic(state, event, now));
+      return withoutEffects(noteLinkLoss(noteNic(state, event, now), event.nic, now));
     case "addressPlaced":
       return withoutEffects(noteAddress(state, event));
     case "inspected":
@@ -65,6 +68,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return acceptDeepLook(state, event, now);
     case "connectionsWait":
       return acceptWaiting(state, event, now);
+    case "serviceAnswered":
+      return acceptAnswers(state, event.answers, now);
     case "filesRead":
       return closeQuestion(state, event.askId, { kind: "files", files: event.files }, now);
     case "monitorTried":

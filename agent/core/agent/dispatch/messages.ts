@@ -9,6 +9,7 @@ import { acceptForwardReply } from "../changes/forwarded-requests.ts";
 import { acceptDeepAnswer, acceptDeepQuestion } from "../checks/deep-checks.ts";
 import { acceptPeerInspection } from "../checks/inspect.ts";
 import { acceptPeerWaiting } from "../checks/slow-servers.ts";
+import { acceptServiceNews } from "../checks/watch-service.ts";
 import { acceptFencings } from "../fencing/fencing-records.ts";
 import { acceptPeerWatchdog, resetThisHost } from "../fencing/reset-host.ts";
 import { noteActionEnd } from "../operations/end-action.ts";
@@ -55,6 +56,8 @@ export function acceptMessage(state: AgentState, message: PeerMessage, now: Inst
       return acceptDeepAnswer(state, message, now);
     case "connectionsWait":
       return acceptPeerWaiting(state, message, now);
+    case "serviceNews":
+      return acceptServiceNews(state, message, now);
     case "dropped":
       return notePeerDropped(state);
     case "forward":

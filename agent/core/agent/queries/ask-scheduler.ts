@@ -19,13 +19,14 @@ import { lacksDevice } from "./fencing-due.ts";
 import { withoutTroubledPlaces } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
 import { usesWatchdog } from "./self-fencing.ts";
+import { preferBetterHost } from "./watched-service.ts";
 
 export function schedulerInput(state: AgentState, now: Instant): SchedulerInput {
   const { local, peer } = state.identity;
   const presence = hasPeer(state) ? "online" : decidePresence(state.arbitration);
   const isUnclean = presence === "held" && (state.isFencingDue || lacksDevice(state));
   const peerPresence = isUnclean ? "unclean" : presence;
-  const known = withoutTroubledPlaces(state, now);
+  const known = withConstraints(withoutTroubledPlaces(state, now), preferBetterHost(state));
   const leftByPeer = peerPresence === "held" ? { leavesToOthers: state.ownAtLoss } : {};
   const peerHistory = presence === "offline" ? historyOfGone(state) : state.peerHistory;
   return {
@@ -42,6 +43,10 @@ export function schedulerInput(state: AgentState, now: Instant): SchedulerInput 
     now,
     wallNowMs: now + state.wallAheadMs,
   };
+}
+
+function withConstraints(cib: Cib, more: Cib["constraints"]): Cib {
+  return more.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...more] };
 }
 
 /**

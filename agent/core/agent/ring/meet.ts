@@ -45,6 +45,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     history: packHistory(state.localHistory, now),
     release: state.identity.release,
     answersDeep: true,
+    watchesService: true,
     ...describeNewer(state.cib),
     takesBack: true,
     startsTogether: true,

@@ -5,9 +5,12 @@ import type {
   DeepFinding,
   HostFacts,
   Inspection,
+  NodeName,
   OperationReport,
   ResourceId,
+  Standing,
 } from "../../model/index.ts";
+import { NOT_WATCHED, type ServiceWatch } from "../../service-watch/index.ts";
 import type { Asker } from "./asker.ts";
 import type { RingState } from "./ring-part.ts";
 
@@ -110,10 +113,18 @@ export interface ChecksPart {
   readonly deepQuestions: DeepQuestions;
   /** Servers that leave connections waiting, on both nodes. */
   readonly slowServers: readonly SlowServer[];
+  readonly serviceWatch: ServiceWatch;
+  /** True once the peer of this ring was sent the whole view of the watch. */
+  readonly isWatchShared: boolean;
+  /** The outage that the watch has seen begin; null: clients are served, as far as it knows. */
+  readonly unserved: { readonly node: NodeName; readonly cause: Standing } | null;
 }
 
 export const NOTHING_CHECKED: ChecksPart = {
   inspections: NOT_INSPECTED,
   deepQuestions: NO_DEEP_QUESTIONS,
   slowServers: [],
+  serviceWatch: NOT_WATCHED,
+  isWatchShared: false,
+  unserved: null,
 };

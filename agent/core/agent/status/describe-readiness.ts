@@ -16,10 +16,12 @@ import {
 } from "../../model/index.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
+import { hasClients } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
 import { whyNotFenced, whyNothingStarts } from "./describe-fencing.ts";
 import { findWatchdogTrouble } from "./describe-self-fencing.ts";
+import { findServiceObstacle } from "./describe-service.ts";
 import { listSlow } from "./describe-slow.ts";
 import { findWitnessTrouble } from "./describe-witness.ts";
 import { findForbidden } from "./find-forbidden.ts";
@@ -86,7 +88,11 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
         ...findWitnessTrouble(state, name, now),
         ...findWatchdogTrouble(state, name),
       ];
-  const findings = [...kept, ...slow, ...(known === null ? [] : listObstacles(state, name, known))];
+  const served = isActive || hasClients(state, isHere) ? [] : findServiceObstacle(state, name);
+  const obstacles = known === null ? [] : listObstacles(state, name, known);
+  // The watch has judged the names, by comparing the nodes.
+  const others = obstacles.filter(({ code }) => code !== "unknown-names" || served.length === 0);
+  const findings = [...kept, ...served, ...slow, ...others];
   const reason = whyNever ?? whyUnknown(known, now + state.wallAheadMs);
   const isBlocked = findings.some(({ severity }) => severity === "blocks");
   const found = isActive ? "active" : isBlocked || whyNever !== null ? "notReady" : "ready";

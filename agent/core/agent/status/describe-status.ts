@@ -45,6 +45,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
 import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
+import { isNetworkWatched } from "./describe-service.ts";
 import { explainSlow, explainSlowStarts, listSlow } from "./describe-slow.ts";
 import { explainUnmonitored } from "./describe-unmonitored.ts";
 import { findTroubles } from "./describe-warnings.ts";
@@ -99,6 +100,9 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       aloneAfterMs: config.quorum.aloneAfterMs,
       witness: witnessCoverage(state),
       resetWaitMs: watchdogCoverage(state),
+      ...(local.addresses.length > 1 && {
+        secondLink: { isWatched: isNetworkWatched(state, now) },
+      }),
     }),
     watchdogs: describeWatchdogs(state),
     certificates: listCertificates(state),

@@ -12,7 +12,6 @@ import {
   renderFinding,
   renderRing,
 } from "../../model/index.ts";
-import { explainClosedPorts } from "../queries/closed-ports.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
@@ -26,19 +25,20 @@ import { explainLoss, findPeerFencing } from "./describe-loss.ts";
 import { explainPauses } from "./describe-pauses.ts";
 import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
+import { explainService } from "./describe-service.ts";
 import { explainSetAside } from "./describe-set-aside.ts";
 import { explainWitness, explainWitnessHold } from "./describe-witness.ts";
 
 /** Finds the troubles that only the agent's own state shows; empty when all is well. */
 export function findTroubles(state: AgentState, now: Instant): readonly Finding[] {
   return [
+    ...explainService(state, now),
     ...explainPeer(state, now),
     ...explainQuorum(state, now),
     ...explainWitness(state, now),
     ...explainWatchdogs(state),
     ...explainDegraded(state),
     ...explainUnsteadyPeer(state),
-    ...explainClosedPorts(state),
     ...explainFiles(state),
     ...explainProtection(state, now),
     ...explainUnfenceable(state, now),

@@ -23,6 +23,7 @@ import { listEvidence, mustFencePeer, witnessInForce } from "../queries/fencing-
 import { markLeftThere } from "../queries/left-at-loss.ts";
 import { hasOtherFiles, hasPeer } from "../queries/ring-members.ts";
 import { mayPeerStillRun } from "../queries/self-fencing.ts";
+import { isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
@@ -106,5 +107,6 @@ function findVeto(state: AgentState, now: Instant): Veto {
     mustFence: mustFencePeer(state),
     lacksWitness: witness !== null && !mayTakeOver(witness, now),
     mayStillRun: mayPeerStillRun(state, now),
+    isLinkFlapping: isLinkFlapping(state, now),
   };
 }

@@ -9,10 +9,12 @@ import type { NameValues } from "./shape.ts";
 
 /**
  * Cluster properties that earlier releases refuse, each with the value that a new cluster begins
- * with. Other clusters have the default of `PROPERTIES` until somebody sets one.
+ * with; "": none. Other clusters have the default of `PROPERTIES` until somebody sets one.
  */
 export const NEWER_PROPERTIES: NameValues = {
   "auto-recovery": "true",
+  "service-watch": "move",
+  "service-watch-paths": "",
 };
 
 /** The newer members of one configuration. */

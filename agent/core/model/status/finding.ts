@@ -20,6 +20,7 @@ const STAKES = {
   "host-resets": "service",
   "own-link-down": "service",
   "clients-shut-out": "service",
+  "clients-not-served": "service",
   "both-standby": "service",
   "switched-on": "failover",
   "no-fence-device": "failover",
@@ -46,12 +47,15 @@ const STAKES = {
   "not-checked": "failover",
   "readiness-warning": "failover",
   "port-closed": "failover",
+  "standby-cannot-serve": "failover",
   "disk-failed": "failover",
   "state-folder": "failover",
   "disk-nearly-full": "failover",
   "short-of-memory": "failover",
   "stray-resource": "failover",
   "link-down": "failover",
+  "service-moved": "nothing",
+  "cannot-ask": "nothing",
   "clocks-apart": "nothing",
   "hosts-entry": "nothing",
   "log-folder": "nothing",
@@ -142,6 +146,11 @@ export function mergeFindings(
 export function sortFindings<One extends Pick<Finding, "affects">>(all: readonly One[]): One[] {
   const stakes = ["service", "failover", "nothing"];
   return stakes.flatMap((stake) => all.filter(({ affects }) => affects === stake));
+}
+
+/** True for a finding of the service watch that says that clients are not served. */
+export function isAboutClients({ code }: Pick<Finding, "code">): boolean {
+  return code === "clients-shut-out" || code === "clients-not-served";
 }
 
 /** The sentence followed by the remedy, as warnings show it. */

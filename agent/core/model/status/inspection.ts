@@ -61,15 +61,6 @@ export interface Inspection {
   readonly macs?: readonly string[];
   /** Left out by releases that do not inspect the host. */
   readonly host?: HostInspection;
-  /** Server ports that the other node blocks for this one. Absent: not tested. */
-  readonly closedPorts?: readonly number[];
-}
-
-/** The facts that a node needs to test the clients' path to the other one. */
-export interface ClientsWay {
-  readonly peerAddresses: readonly string[];
-  /** Addresses of the cluster's resources. */
-  readonly serviceAddresses: readonly string[];
 }
 
 /** A difference between the nodes; "" stands for a value that a node does not have. */

@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { EXAMPLE_ADDRESS } from "../../../../test/agent/example-address.ts";
+import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { type Cib, type Constraint, emptyCib, type NameValues } from "../../model/index.ts";
+import { NOT_WATCHED, noteLinkDown } from "../../service-watch/index.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { placementsOf } from "./ask-scheduler.ts";
+import { describeWatched, isLinkFlapping } from "./watched-service.ts";
+
+const NOW = 5_000_000;
+const LINK = { kind: "link", resource: "", name: "eth0", port: 0 } as const;
+const SECOND = { ...EXAMPLE_ADDRESS, id: "second", parameters: { ip: "192.0.2.11" } };
+const TOGETHER: Constraint = {
+  kind: "colocation",
+  id: "together",
+  resource: "second",
+  withResource: "vip",
+  score: 1_000_000,
+};
+
+/** Node ip1, which the watch wants to leave, in a ring with ip2. */
+function stateOf(constraints: readonly Constraint[], properties: NameValues = {}): AgentState {
+  const cib: Cib = {
+    ...emptyCib(["ip1", "ip2"]),
+    properties: { "stonith-enabled": "false", "service-watch": "move", ...properties },
+    resources: [EXAMPLE_ADDRESS, SECOND],
+    constraints: [TOGETHER, ...constraints],
+  };
+  const cause = { subject: LINK, outcome: "failing", detail: "" } as const;
+  const departure = { node: "ip1", cause, at: NOW, count: 1, hold: "leaving" } as const;
+  const ring = { representative: 1, seq: 4 };
+  return {
+    ...initialAgent(EXAMPLE_START, NOW, 1),
+    cib,
+    survey: "done",
+    ring: { ring, hasPeer: true, reason: "joined", peerIncarnation: "b" },
+    serviceWatch: { ...NOT_WATCHED, departure },
+  };
+}
+
+suite("the verdict of the service watch", () => {
+  for (const [name, node, score, expected] of [
+    ["beats an ordinary preference", "ip1", 5000, "ip2"],
+    ["yields to an operator's move", "ip1", 1_000_000, "ip1"],
+    ["yields to a ban, and leaves the service a node", "ip2", -1_000_000, "ip1"],
+  ] as const) {
+    test(name, () => {
+      const state = stateOf([{ kind: "location", id: "own", resource: "vip", node, score }]);
+      const { vip, second } = placementsOf(state, NOW);
+      assert.deepEqual([vip, second], [expected, expected]);
+    });
+  }
+
+  test("nothing is asked where the watch is off", () => {
+    const count = (mode: string): number =>
+      describeWatched(stateOf([], { "service-watch": mode }), 1).addresses.length;
+    assert.deepEqual(["move", "warn", "off"].map(count), [2, 2, 0]);
+  });
+
+  // Seconds at which the link went down, the present second, and whether a takeover waits.
+  for (const [downs, second, waits] of [
+    [[0], 3, false],
+    [[0, 4], 7, true],
+    [[0, 4], 9, false],
+    [[28, 32], 35, false],
+  ] as const) {
+    test(`a link that went down at ${downs} s holds a takeover at ${second} s: ${waits}`, () => {
+      const serviceWatch = downs.reduce(
+        (watch, at) => noteLinkDown(watch, "eth0", NOW + 1000 * at),
+        NOT_WATCHED,
+      );
+      assert.equal(isLinkFlapping({ ...stateOf([]), serviceWatch }, NOW + 1000 * second), waits);
+    });
+  }
+});

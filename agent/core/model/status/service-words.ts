@@ -1,0 +1,81 @@
+/** Sentences for the faults that the service watch finds. */
+import type { ServiceCause } from "../service-evidence.ts";
+
+/** Says what is wrong on `host`, which may be a name or "both hosts". No full stop. */
+export function describeServiceCause(cause: ServiceCause, host: string): string {
+  const { subject, outcome, detail } = cause;
+  const { resource, name, port } = subject;
+  switch (subject.kind) {
+    case "link":
+      return `link ${name} of ${host} keeps going down`;
+    case "gateway":
+      if (outcome === "noRoute") return `the default route for ${name} is missing on ${host}`;
+      return outcome === "lossy"
+        ? `packets are lost between ${host} and gateway ${detail}`
+        : `gateway ${detail} does not answer ${host}`;
+    case "largePackets":
+      return `large packets do not get through on ${host}, but small ones do (MTU)`;
+    case "members":
+      return describeMembers(cause, host);
+    case "workers":
+      return `the workers of ${resource} keep crashing on ${host}`;
+    case "page":
+      return describePage(cause, host);
+    case "deepCheck":
+      return `the deep checks of ${resource} fail only on ${host}`;
+    case "clients":
+      return `connections of clients to port ${port} are dropped on ${host}`;
+    default:
+      return describeWay(cause, host);
+  }
+}
+
+/** A command that shows more on the host with the fault. */
+export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
+  if (subject.kind === "gateway") return outcome === "noRoute" ? "ip route" : "ip -s link";
+  if (subject.kind === "link" || subject.kind === "largePackets") return "ip -s link";
+  if (outcome === "noName") return "/etc/hosts and /etc/resolv.conf";
+  if (subject.kind === "members") return "ip route; nft list ruleset";
+  return isPortClosed({ subject, outcome }) ? "nft list ruleset" : `the log of ${subject.resource}`;
+}
+
+/** True for a fault that keeps clients from the server, as a firewall does. */
+export function isPortClosed({ subject, outcome }: Omit<ServiceCause, "detail">): boolean {
+  if (subject.kind === "page") return outcome === "noAnswer" || outcome === "refused";
+  return subject.kind === "clients" || subject.kind === "wayIn" || subject.kind === "wayBack";
+}
+
+function describeMembers({ subject, outcome, detail }: ServiceCause, host: string): string {
+  if (outcome === "lossy") return `packets are lost between ${host} and members of ${subject.name}`;
+  const verb = outcome === "noName" ? "resolves on" : "accepts connections from";
+  const some = Number(detail) > 1 ? `none of the ${detail} members` : "no member";
+  return `${some} of ${subject.name} ${verb} ${host}`;
+}
+
+function describePage({ subject, outcome, detail }: ServiceCause, host: string): string {
+  const { name, port } = subject;
+  switch (outcome) {
+    case "serverError":
+    case "notFound":
+      return `${name} on port ${port} answers ${detail} on ${host}`;
+    case "expired":
+      return `the certificate of port ${port} on ${host} expired on ${detail}`;
+    case "wrongName":
+      return `the certificate of port ${port} on ${host} is not for ${detail}`;
+    case "stalled":
+      return `${name} on port ${port} gives no answer on ${host}: its workers or members hang`;
+    case "cut":
+      return `port ${port} of ${host} closes connections without an answer`;
+    default:
+      return `port ${port} of ${host} is closed`;
+  }
+}
+
+function describeWay({ subject, outcome }: ServiceCause, host: string): string {
+  const { kind, name, port } = subject;
+  if (outcome === "noNeighbour") {
+    return `${name.includes(":") ? "NDP" : "ARP"} requests for ${name} get no answer from ${host}`;
+  }
+  if (outcome === "stalled") return `port ${port} of ${host} connects, and then gives no answer`;
+  return `port ${port} of ${host} is closed${kind === "wayIn" ? ` at ${name}` : ""}`;
+}

@@ -1,0 +1,182 @@
+/**
+ * Turns single answers into a standing. One answer changes nothing: it raises a doubt, the subject
+ * is asked closely, and only a run of answers confirms another outcome.
+ *
+ *   assumed ──late or different answer──▶ doubted, failing ──run of answers──▶ proven ──▶ assumed
+ */
+import type { Instant } from "../../../base/index.ts";
+import {
+  OUTCOME_GRADES,
+  type ServiceAnswer,
+  type ServiceOutcome,
+  type Standing,
+  type Subject,
+} from "../model/index.ts";
+
+/** Time for which one odd answer keeps its subject in doubt. */
+const DOUBT_MS = 2500;
+/** A run proves something for this long after its last answer. */
+const FRESH_MS = 3500;
+/** A fault has to last this long, however many answers show it: a reload or a hiccup is shorter. */
+const FAULT_LEAST_MS = 900;
+/** A fault that comes and goes is confirmed by this many of the last answers. */
+const WINDOW = { answers: 12, faults: 5 } as const;
+/**
+ * After a fault, a good answer proves nothing for this long. Balancers try a failed member again
+ * after some seconds, each at its own moment, so one host recovers from a common fault first.
+ */
+const RECOVERY_MS = 12_000;
+/** The same after one bad answer. On a path that loses packets, a few good answers are luck. */
+const TAINT_MS: Partial<Record<Subject["kind"], number>> = {
+  page: RECOVERY_MS,
+  members: RECOVERY_MS,
+  wayIn: 4000,
+  wayBack: 4000,
+};
+
+/** Answers in a row that confirm an outcome. Kinds with few have many packets behind one answer. */
+const RUNS: Readonly<Record<Subject["kind"], number>> = {
+  link: 1,
+  deepCheck: 1,
+  workers: 1,
+  gateway: 2,
+  largePackets: 2,
+  clients: 2,
+  members: 4,
+  wayIn: 4,
+  wayBack: 4,
+  page: 5,
+};
+
+/** The recent answers about one subject. */
+export interface Track extends Omit<Standing, "certainty" | "wasBetter"> {
+  /** The best confirmed grade so far. */
+  readonly best: number;
+  /** The last answers, as far as they have the same grade. */
+  readonly run: { readonly grade: number; readonly count: number; readonly sinceAt: Instant };
+  /** For each of the last answers, oldest first: true for a fault. */
+  readonly faults: readonly boolean[];
+  readonly answeredAt: Instant;
+  readonly doubtedUntilAt: Instant;
+  readonly recoveredAt: Instant;
+}
+
+/** The grade of an outcome; one of a newer release counts as neither good nor a fault. */
+export function gradeOf({ outcome }: { readonly outcome: ServiceOutcome }): number {
+  return OUTCOME_GRADES[outcome] ?? 1;
+}
+
+/** The track after one more answer; `known` undefined: the first. */
+export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: Instant): Track {
+  const track = known ?? firstTrack(answer, now);
+  const { outcome, detail } = answer;
+  if (outcome === "late" || outcome === "slow" || outcome === "gone") {
+    // A question that is still open may yet join a run of faults.
+    const count = outcome === "late" && track.run.grade === 2 ? track.run.count : 0;
+    return { ...track, run: { ...track.run, count }, doubtedUntilAt: now + DOUBT_MS };
+  }
+  const noted = noteGrade(track, { grade: gradeOf({ outcome }), answer }, now);
+  if (gradeOf({ outcome }) === gradeOf(track)) {
+    // A fault keeps its first description, unless the answers have settled on another.
+    const isSettled = noted.run.count >= RUNS[track.subject.kind];
+    const best = Math.min(track.best, gradeOf(track));
+    return isSettled || known === undefined ? { ...noted, outcome, detail, best } : noted;
+  }
+  if (!isConfirmed(noted, now)) {
+    const goodAt = answer.goodMsAgo === null ? null : now - answer.goodMsAgo;
+    return { ...noted, doubtedUntilAt: now + DOUBT_MS, ...(gradeOf(track) === 0 && { goodAt }) };
+  }
+  const best = Math.min(track.best, noted.run.grade);
+  const recoveredAt = gradeOf(track) === 2 ? now + RECOVERY_MS : noted.recoveredAt;
+  const sinceAt = noted.run.sinceAt;
+  return { ...noted, outcome, detail, best, sinceAt, recoveredAt, doubtedUntilAt: now + DOUBT_MS };
+}
+
+/** The standing that a track amounts to at this time. */
+export function standingOf(track: Track, now: Instant): Standing {
+  const { subject, outcome, detail, sinceAt, goodAt } = track;
+  const wasBetter = track.best < gradeOf(track);
+  const certainty = certaintyOf(track, now);
+  return { subject, outcome, detail, certainty, wasBetter, sinceAt, goodAt };
+}
+
+/** The next time at which the standing changes without an answer; null: it stays. */
+export function trackDeadline(track: Track, now: Instant): Instant | null {
+  const provenUntilAt = certaintyOf(track, now) === "proven" ? track.answeredAt + FRESH_MS : now;
+  const times = [track.doubtedUntilAt, provenUntilAt].filter((at) => at > now);
+  return times.length === 0 ? null : Math.min(...times);
+}
+
+function firstTrack({ subject, outcome }: ServiceAnswer, now: Instant): Track {
+  return {
+    subject,
+    // Clients count as served only once that was seen.
+    outcome: subject.kind === "clients" && outcome !== "ok" ? "quiet" : "ok",
+    detail: "",
+    sinceAt: now,
+    goodAt: null,
+    best: 2,
+    run: { grade: 0, count: 0, sinceAt: now },
+    faults: [],
+    answeredAt: now - FRESH_MS,
+    doubtedUntilAt: now,
+    recoveredAt: now,
+  };
+}
+
+function noteGrade(
+  track: Track,
+  { grade, answer }: { readonly grade: number; readonly answer: ServiceAnswer },
+  now: Instant,
+): Track {
+  const { run, subject } = track;
+  // Questions that hang are asked rarely, so their run goes on over a gap.
+  const isRecent = now - track.answeredAt < FRESH_MS || grade === 2;
+  const goesOn = grade === run.grade && run.count > 0 && isRecent;
+  return {
+    ...track,
+    run: goesOn
+      ? { ...run, count: run.count + 1 }
+      : { grade, count: 1, sinceAt: now - answer.askedMsAgo },
+    faults: [...(isRecent ? track.faults : []), grade === 2].slice(-WINDOW.answers),
+    answeredAt: now,
+    recoveredAt: Math.max(track.recoveredAt, grade === 2 ? now + (TAINT_MS[subject.kind] ?? 0) : 0),
+  };
+}
+
+function isConfirmed(track: Track, now: Instant): boolean {
+  const { run } = track;
+  const needed = neededRun(track);
+  if (needed === 1) return true;
+  if (run.grade === 2 && isUnsteady(track)) return true;
+  // A fault that comes and goes has not ended with a few good answers.
+  const isMixed = track.faults.slice(0, -run.count).includes(false) && gradeOf(track) === 2;
+  if (run.count < (isMixed && isBroken(track.faults) ? 2 * needed : needed)) return false;
+  return run.grade < gradeOf(track) || now - run.sinceAt >= FAULT_LEAST_MS;
+}
+
+/** Served and dropped clients are counts of many requests. Their absence needs time to show. */
+function neededRun({ subject, run }: Track): number {
+  return subject.kind === "clients" && run.grade !== 1 ? 1 : RUNS[subject.kind];
+}
+
+function isUnsteady({ faults }: Track): boolean {
+  return isBroken(faults) && faults.filter((isFault) => isFault).length >= WINDOW.faults;
+}
+
+/** True when faults have come more than once, with good answers between them. */
+function isBroken(faults: readonly boolean[]): boolean {
+  return faults.slice(faults.indexOf(true), faults.lastIndexOf(true)).includes(false);
+}
+
+function certaintyOf(track: Track, now: Instant): Standing["certainty"] {
+  const { run } = track;
+  const grade = gradeOf(track);
+  const isDoubted = now < track.doubtedUntilAt;
+  if (isDoubted && run.grade > grade && run.count > 0) return "failing";
+  const isRepeated = run.count >= neededRun(track) || (grade === 2 && isUnsteady(track));
+  const isFresh = now - track.answeredAt < FRESH_MS;
+  const hasRecovered = grade === 2 || now >= track.recoveredAt;
+  if (run.grade === grade && isRepeated && isFresh && hasRecovered) return "proven";
+  return isDoubted ? "doubted" : "assumed";
+}

@@ -1,0 +1,1 @@
+export { RunningQuestions, type ServiceQuestionPorts } from "./service-questions.ts";

@@ -1,0 +1,139 @@
+import assert from "node:assert/strict";
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import { killGroup, type ServerName, warmCommands } from "../lab/index.ts";
+import {
+  formPair,
+  holds,
+  must,
+  openPair,
+  type Pair,
+  run,
+  untilQuiet,
+  untilServedBy,
+  untilStatus,
+} from "./pair.ts";
+
+/** The client is also the gateway of both hosts, and the member of their balancers. */
+const GATEWAY = "192.168.33.1";
+const MEMBER = `
+  const names = { "192.168.33.18": "ip1", "192.168.33.19": "ip2" };
+  require("node:http")
+    .createServer((request, response) => response.end(names[request.socket.remoteAddress]))
+    .listen(8080, "${GATEWAY}", () => console.log("begun"));
+`;
+const FIREWALL =
+  "add table inet site; add chain inet site input { type filter hook input priority 0; }";
+
+interface Case {
+  readonly server: ServerName;
+  /** Makes the server a balancer. */
+  readonly edit: string;
+  readonly fault: string;
+  readonly plant: string;
+  readonly undo: string;
+  /** The cause in the log, and the finding about the host once it is the standby. */
+  readonly cause: RegExp;
+  readonly code: string;
+}
+
+const CASES: readonly Case[] = [
+  {
+    server: "apache",
+    edit: `cat >>/etc/httpd/conf/httpd.conf <<'END'
+LoadModule proxy_module modules/mod_proxy.so
+LoadModule proxy_http_module modules/mod_proxy_http.so
+ProxyPass /server-status !
+ProxyPass / http://${GATEWAY}:8080/
+END`,
+    fault: "a lost default route",
+    plant: "ip route del default",
+    undo: `ip route add default via ${GATEWAY}`,
+    cause: /"cause":"gateway","outcome":"noRoute"/,
+    code: "standby-cannot-serve",
+  },
+  {
+    server: "nginx",
+    edit: `sed -i 's|index index.html;|location / { if (-f /run/503) { return 503; } \
+proxy_pass http://${GATEWAY}:8080; }|' /etc/nginx/nginx.conf`,
+    fault: "503 for everything",
+    plant: "touch /run/503",
+    undo: "rm /run/503",
+    cause: /"cause":"page","outcome":"serverError"/,
+    code: "standby-cannot-serve",
+  },
+  {
+    server: "haproxy",
+    edit: `sed -i 's|http-request return.*|default_backend app\\nbackend app\\n\
+  server one ${GATEWAY}:8080|' /etc/haproxy/haproxy.cfg`,
+    fault: "a firewall rule",
+    plant: `nft '${FIREWALL}; add rule inet site input iif != lo tcp dport 80 drop'`,
+    undo: "nft delete table inet site",
+    cause: /"cause":"wayIn","outcome":"noAnswer"/,
+    code: "port-closed",
+  },
+];
+
+suite("pair: the service leaves a host that is alive and serves badly", function () {
+  this.timeout(240_000);
+  let pair: Pair;
+  let member: ChildProcess;
+
+  suiteSetup(async () => {
+    pair = await openPair();
+    member = pair.lab.client.spawn("node", ["-e", MEMBER]);
+    await once(member.stdout ?? assert.fail("no output"), "data");
+    const edits = [`ip route replace default via ${GATEWAY}`, ...CASES.map(({ edit }) => edit)];
+    for (const host of pair.lab.hosts) await must(host, edits.join("\n"));
+    await formPair(pair);
+  });
+
+  suiteTeardown(async () => {
+    if (member !== undefined) killGroup(member);
+    await pair?.lab.close();
+  });
+
+  const codesOf = ({ findings }: ClusterStatus) => findings.map(({ code }) => code);
+  const isReady = ({ readiness }: ClusterStatus) =>
+    readiness.some(({ state }) => state === "ready");
+
+  for (const { server, fault, plant, undo, cause, code } of CASES) {
+    test(`${server}, ${fault}: it only warns, then moves, and the host is not ready`, async () => {
+      await must(pair.first, "lbctl property set service-watch=warn");
+      for (const line of warmCommands(server).slice(2)) await must(pair.first, line);
+      await untilQuiet(pair);
+      await untilStatus(pair.first, "a ready standby", isReady);
+      const sick = (await holds(pair.first)) ? pair.first : pair.second;
+      const well = pair.lab.peerOf(sick);
+      await untilServedBy(pair, sick.name);
+
+      await must(sick, plant);
+      const warned = await untilStatus(well, "would move", ({ findings }) => {
+        return findings[0]?.affects === "service" && findings[0].fix !== "";
+      });
+      assert.equal(warned.findings[0]?.node, sick.name);
+      assert.equal((await run(well, "lbctl mon -s")).status, 1);
+      assert.ok(await holds(sick));
+
+      await must(well, warned.findings[0]?.fix ?? "");
+      await untilServedBy(pair, well.name);
+      const moved = await untilStatus(well, code, (status) => codesOf(status).join() === code);
+      assert.equal(moved.readiness.find(({ node }) => node === sick.name)?.state, "notReady");
+      const logs = pair.lab.hosts.map((host) => host.readFile("/var/log/lb-cluster/agent.log"));
+      const lines = logs.join("").split("\n");
+      for (const event of ["clientsUnserved", "serviceLeaves"]) {
+        assert.ok(
+          lines.some((line) => line.includes(event) && cause.test(line)),
+          event,
+        );
+      }
+
+      await must(sick, undo);
+      await untilStatus(well, "ready again", isReady);
+      assert.ok(await holds(well));
+      await must(well, "lbctl resource delete virtual_ip; lbctl resource delete webserver");
+    });
+  }
+});
