@@ -8,7 +8,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { markLeftActive, releaseLocks, unmarkLeftActive } from "../../history/index.ts";
+import { isProbe, markLeftActive, releaseLocks, unmarkLeftActive } from "../../history/index.ts";
 import { isQuiet, isUnheard } from "../../messaging/index.ts";
 import type {
   ApiReply,
@@ -30,6 +30,7 @@ import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 import { dropResources } from "./drop-resources.ts";
 import { changeHistory, setAttributes, shareAttributes } from "./local-operations.ts";
+import { probeUnknown } from "./survey.ts";
 
 /**
  * Begins to stop this node; a second request joins the first. The attributes make the scheduler
@@ -58,6 +59,11 @@ export function beginStopping(state: AgentState, asker: Asker | null, now: Insta
 export function settleStopping(state: AgentState, now: Instant): AgentStep {
   const { stopping } = state;
   if (stopping === null || stopping.hasLeft || isBusy(state)) return withoutEffects(state);
+  // The DC would probe what was forgotten too, but only in its next plan.
+  return inTurn(state, [(next) => probeUnknown(next, now), (next) => leaveIfEmpty(next, now)]);
+}
+
+function leaveIfEmpty(state: AgentState, now: Instant): AgentStep {
   const mine = listActiveIds(state.localHistory);
   const states = describePresent(schedulerInput(state, now));
   // A resource that could not be stopped is left alone like an unmanaged one, and still runs.
@@ -78,6 +84,11 @@ export function settleStopping(state: AgentState, now: Instant): AgentStep {
  * which says that nothing is held. Otherwise it would start a second copy.
  */
 function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: Instant): AgentStep {
+  // What is being probed may not run here at all, and would be kept for this node in vain.
+  const isProbing = [...state.orders.values()].some(
+    ({ order }) => isProbe(order) && unmanaged.includes(order.resource),
+  );
+  if (isProbing) return withoutEffects(state);
   const untold = state.localHistory.resources.filter(
     ({ resource, wasLeftActive }) => unmanaged.includes(resource) && wasLeftActive !== true,
   );
