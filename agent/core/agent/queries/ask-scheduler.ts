@@ -16,7 +16,7 @@ import { describePresent, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
 import { lacksDevice } from "./fencing-due.ts";
-import { withoutTroubledPlaces } from "./hanging-copies.ts";
+import { withoutHandoversBehindStops, withoutTroubledPlaces } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
 import { usesWatchdog } from "./self-fencing.ts";
 import { preferBetterHost } from "./watched-service.ts";
@@ -29,9 +29,10 @@ export function schedulerInput(state: AgentState, now: Instant): SchedulerInput 
   const known = withConstraints(withoutTroubledPlaces(state, now), preferBetterHost(state));
   const leftByPeer = peerPresence === "held" ? { leavesToOthers: state.ownAtLoss } : {};
   const peerHistory = presence === "offline" ? historyOfGone(state) : state.peerHistory;
+  // A peer that is fenced first has no address any more.
+  const cib = isUnclean ? known : withoutDoubted(state, known);
   return {
-    // A peer that is fenced first has no address any more.
-    cib: withWatchdog(state.identity, isUnclean ? known : withoutDoubted(state, known)),
+    cib: withWatchdog(state.identity, withoutHandoversBehindStops(state, cib)),
     nodes: [
       { name: local.name, presence: "online" },
       { name: peer.name, presence: peerPresence, ...leftByPeer },

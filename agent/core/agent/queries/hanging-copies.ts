@@ -13,6 +13,7 @@ import {
   type LocationConstraint,
   type NodeHistory,
   ownConstraintId,
+  primitivesOf,
   type Resource,
   type ResourceId,
 } from "../../model/index.ts";
@@ -79,6 +80,23 @@ function withoutHandover(resource: Resource): Resource {
     return { ...one, meta: { ...one.meta, "allow-migrate": "false" } };
   });
   return { ...resource, meta, members };
+}
+
+/**
+ * The configuration without handovers of resources whose stop from a former ring is under way. If
+ * that stop fails, the handover behind it would add a second owner beside one that cannot let go.
+ */
+export function withoutHandoversBehindStops(state: AgentState, cib: Cib): Cib {
+  const stopping = [...state.localHistory.resources, ...state.peerHistory.resources]
+    .filter(({ records }) =>
+      records.some(({ operation, outcome }) => operation === "stop" && outcome.kind === "pending"),
+    )
+    .map(({ resource }) => resource);
+  if (stopping.length === 0) return cib;
+  const resources = cib.resources.map((whole) =>
+    primitivesOf(whole).some(({ id }) => stopping.includes(id)) ? withoutHandover(whole) : whole,
+  );
+  return { ...cib, resources };
 }
 
 /**
