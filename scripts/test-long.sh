@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
 #   sim                   100 simulated hours
+#   sim-calm              60 seeds with calm times between faults, some with watchdogs
 #   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
 #                         released packages where ../shared/released has them
 #   vagrant               two emulated machines
@@ -8,7 +9,7 @@
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim debian-11 debian-12 vagrant)
+all=(sim sim-calm debian-11 debian-12 vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -24,6 +25,7 @@ results=() failed=0
 for name in "$@"; do
   case $name in
     sim) words=(sim -- --hours 100) ;;
+    sim-calm) words=(sim -- --seeds 1-60) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
     vagrant) words=(test:vagrant) ;;
   esac

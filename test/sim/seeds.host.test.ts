@@ -6,13 +6,13 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
 import { type BatchResult, runBatch } from "./batch.ts";
 import { DENSE_SEED_FIRST, hasWatchdogs, PROTECTIONS } from "./faults/protection.ts";
-import { ADDRESSES, CLONES, WARM } from "./faults/workload.ts";
+import { ADDRESSES, CLONES, LAYOUTS, WARM } from "./faults/workload.ts";
 import { bundleSimulator } from "./find-defects.ts";
 import { FAULT_NAMES, runSeed } from "./random-run.ts";
 
-/** Seeds with faults close together; `npm run sim` runs more. */
-const DENSE_SEEDS = 20;
-/** Seeds with long calm times between faults; only such seeds have watchdogs. */
+/** Seeds with faults close together: the fewest that have every layout. `npm run sim` runs more. */
+const DENSE_SEEDS = 21;
+/** Seeds with long calm times between faults; only they have watchdogs. `test:long` runs 60. */
 const SPARSE_SEEDS = [1, 2, 6, 7, 18, 29];
 
 /** A machine that is busy with much else takes minutes for what a quiet one does in seconds. */
@@ -47,10 +47,11 @@ suite("seeds", () => {
     for (const seed of SPARSE_SEEDS) await runSeeds(seed, seed);
   }).timeout(BUSY_MAX_MS);
 
-  test("seeds with every kind of fault and protection keep every rule", async () => {
+  test("seeds with every kind of fault, layout and protection keep every rule", async () => {
     const batch = await runSeeds(DENSE_SEED_FIRST, DENSE_SEED_FIRST + DENSE_SEEDS - 1);
     assert.deepEqual(new Set(batch.faults.keys()), new Set(FAULT_NAMES));
-    for (const { name } of [ADDRESSES, CLONES, WARM]) assert.ok(batch.layouts.has(name), name);
+    const layouts = [...LAYOUTS, ADDRESSES, CLONES, WARM].map(({ name }) => name);
+    assert.deepEqual(batch.layouts, new Set(layouts));
     assert.deepEqual(new Set(batch.byProtection.keys()), new Set(PROTECTIONS));
     for (const [what, count] of Object.entries({ ...batch.packets, ...batch.handovers })) {
       assert.ok(count > 0, `none was ${what}`);

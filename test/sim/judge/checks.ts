@@ -178,13 +178,10 @@ export class Checks {
   /** A stop that failed leaves a doubt until a later one works, or somebody looked. */
   noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
     this.#sim.handovers.noteEnd(host, order, outcome);
-    const key = `${host.name} ${order.resource}`;
-    const isDone = outcome.kind === "exited" && outcome.status === 0;
-    // A source that has agreed to a handover since is in no doubt either.
-    if (order.operation === "migrate_to" && isDone) this.#failedStops.delete(key);
     if (order.operation !== "stop") return;
+    const key = `${host.name} ${order.resource}`;
     this.#stopsUnderWay.delete(key);
-    if (isDone) this.#failedStops.delete(key);
+    if (outcome.kind === "exited" && outcome.status === 0) this.#failedStops.delete(key);
     else this.#failedStops.add(key);
   }
 
@@ -334,7 +331,7 @@ export class Checks {
       if (isStuck && !this.#hasWatchdogs) return "a stop failed";
       // Heard by nobody, it cannot let go: its lease ends it (docs/decisions/0021).
       const isAskable = this.#sim.network.isServiceOpen;
-      const hasStood = this.#now - each.resumedAtMs <= this.#unawareMs;
+      const hasStood = this.#now - each.resumedAtMs <= this.#unawareMs(each);
       if ((each.freezes > 0 || hasStood) && !isAskable) {
         return `${each.name} stood still and cannot be asked`;
       }
@@ -342,10 +339,12 @@ export class Checks {
     return null;
   }
 
-  /** How long a host whose clock stood still may keep an address (docs/decisions/0028). */
-  get #unawareMs(): number {
+  /** Longer if its clock stood too, and the witness has not answered since (decision 0028). */
+  #unawareMs({ side, resumedAtMs, clockResumedAtMs }: Host): number {
     const { witness, tokenTimeoutMs } = this.#sim;
-    return witness === null ? tokenTimeoutMs : witnessTimes(tokenTimeoutMs).holdMs;
+    const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
+    const isUnaware = isCutOff && clockResumedAtMs === resumedAtMs;
+    return isUnaware ? witnessTimes(tokenTimeoutMs).holdMs : tokenTimeoutMs;
   }
 
   get #hasWatchdogs(): boolean {

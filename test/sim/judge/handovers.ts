@@ -52,8 +52,8 @@ export class Handovers {
     const handover = this.#open.get(resource);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
-    // A node drops in the very event in which it loses its peer.
-    if (!this.#sim.checks.areMet()) this.disturb();
+    // A node drops in the very event in which it loses its peer (docs/decisions/0012).
+    if (host.agent?.state().ring?.hasPeer !== true) this.disturb();
     for (const [address, { source, target, phase, isDisturbed }] of this.#open) {
       if (isDisturbed) continue;
       if (address === resource && host === source && phase !== "shared") {

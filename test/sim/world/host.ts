@@ -100,6 +100,8 @@ export class Host {
   freezes = 0;
   /** When the host last began to run again after a pause. */
   resumedAtMs = Number.NEGATIVE_INFINITY;
+  /** The same for a pause in which its clock stood still too. */
+  clockResumedAtMs = Number.NEGATIVE_INFINITY;
   agent: AgentProcess | null = null;
   heartbeat: HeartbeatProcess | null = null;
   readonly active = new Map<ResourceId, ActiveResource>();
@@ -226,6 +228,7 @@ export class Host {
     this.isPaused = false;
     this.resumedAtMs = this.#ports.timeline.nowMs;
     const stoodMs = this.resumedAtMs - (this.#clockStoodAtMs ?? this.resumedAtMs);
+    if (stoodMs > 0) this.clockResumedAtMs = this.resumedAtMs;
     this.#clockStoodAtMs = null;
     this.#clockOffsetMs -= Math.ceil(stoodMs * this.#rate);
     this.kernel.resume(1);
