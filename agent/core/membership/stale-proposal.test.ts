@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Instant } from "../../../base/index.ts";
 import type { Token } from "../model/index.ts";
+import { standAlone } from "./change-ring.ts";
 import { initialMembership, type Membership, nextDeadline, stepMembership } from "./index.ts";
 
 const TOKEN_MS = 1000;
@@ -64,4 +65,11 @@ test("a proposal to a former incarnation, installed late by the next one, ends i
   for (const until = now + 2 * TOKEN_MS; now < until; now++) run(now, [1, 2]);
   assert.deepEqual(states.get(1)?.memberIds, [1, 2]);
   assert.deepEqual(states.get(2)?.ring, states.get(1)?.ring);
+});
+
+test("a lone ring has a number above the node's own proposal, which may be installed late", () => {
+  const proposal = { representative: 1, seq: 50 };
+  const proposing = { ...start(1, "1".repeat(16), 0), proposal };
+  const { state } = standAlone(proposing, { reason: "evicted", hasPeerReleased: false }, 10);
+  assert.equal(state.ring.seq, 51);
 });
