@@ -15,11 +15,13 @@ export { OCF_STATUS } from "./ocf-status.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export {
   HIDDEN,
+  hasHiddenPart,
   hideSecrets,
   isSecretName,
   isShownValue,
   replaceSecret,
   secretValues,
+  shownCommands,
   shownValue,
   withoutAssignedSecrets,
   withoutSecret,

@@ -5,6 +5,7 @@ import {
   isSecretName,
   isShownValue,
   secretValues,
+  shownCommands,
   shownValue,
   withoutSecret,
   withoutSecrets,
@@ -13,13 +14,13 @@ import {
 const SECRET = [
   "password passwd test_passwd monpassword admin_password db_passwd secret client_secret",
   "passphrase api_key apikey access-key secret_key auth_token token snmp_priv_passwd",
-  "smtp.pass PASSWORD community",
+  "smtp.pass PASSWORD community hexadecimal_kg",
 ].join(" ");
 const OPEN = [
   "pcmk_host_map pcmk_password sslkey key key_file keyfile passwd_script",
   "check_passwd_use_empty token_timeout smb_passdb_backend auth_url private_ip_address",
   "secondary_private_ip compass bypass named_keytab_file replication_master_ssl_key login",
-  "user port_hairpin ip statusurl",
+  "user port_hairpin ip statusurl pkg",
 ].join(" ");
 
 suite("secret values", () => {
@@ -59,6 +60,10 @@ suite("secret values", () => {
     ["password=", "password="],
     ["testurl=http://me:word@www.example/a?b=1", "testurl=http://(hidden)@www.example/a?b=1"],
     ["testurl=http://www.example/@a", "testurl=http://www.example/@a"],
+    ["value=https://chat.example/T0/B0?token=x", "value=https://chat.example/(hidden)"],
+    ["value=http://me:word@chat.example?k=x", "value=http://(hidden)@chat.example?(hidden)"],
+    ["webhook_url=https://chat.example/T0", "webhook_url=https://chat.example/(hidden)"],
+    ["value=https://chat.example/", "value=https://chat.example/"],
     ["standby=on", "standby=on"],
     ["ip1", "ip1"],
   ] as const;
@@ -67,6 +72,30 @@ suite("secret values", () => {
       assert.equal(withoutSecret(word), shown);
     });
   }
+
+  const commands = [
+    ["lbctl x hexadecimal_kg=5EC2 a=1", "lbctl x hexadecimal_kg=(hidden) a=1"],
+    ["lbctl x 'community=it'\\''s me' a=1", "lbctl x 'community=(hidden)' a=1"],
+    ["lbctl x 'value=http://h/a?b=c' id=r", "lbctl x 'value=http://h/(hidden)' id=r"],
+    [
+      '{"command":"x value=http://h/a","by":"b"}',
+      '{"command":"x value=http://h/(hidden)","by":"b"}',
+    ],
+    ["lbctl x statusurl=http://h/a token=", "lbctl x statusurl=http://h/a token="],
+  ] as const;
+  for (const [stored, shown] of commands) {
+    test(`the stored command ${stored} is shown as ${shown}`, () => {
+      assert.deepEqual([shownCommands(stored), shownCommands(shown)], [shown, shown]);
+      assert.deepEqual(hideSecrets({ command: stored }), { command: shown });
+    });
+  }
+
+  test("the path of a webhook is a secret, but a plain word in it stays in other texts", () => {
+    const hide = (value: string, text: string) => withoutSecrets(text, secretValues({ value }));
+    assert.equal(hide("http://h/T0/B0/SECRETPATH", "no /T0/B0/SECRETPATH"), "no /(hidden)");
+    assert.equal(hide("http://h/hook", "hook to http://h/hook"), "hook to (hidden)");
+    assert.ok(isShownValue(shownValue("value", "http://h/hook")));
+  });
 
   test("the password of an address is a secret, and its placeholder none", () => {
     const testurl = "http://me:hunter2@www.example/";

@@ -13,7 +13,7 @@ export const HIDDEN = "(hidden)";
 const SECRET_NAME = new RegExp(
   [
     "(?:passw(?:or)?d|passphrase|secret|credentials?)",
-    "(?:^|[_.-])(?:pass|pwd|psk|pin|token|community)",
+    "(?:^|[_.-])(?:pass|pwd|psk|pin|token|community|kg)",
     "(?:api|access|auth|secret|private|shared|encryption)[_.-]?(?:key|token)",
   ]
     .map((end) => `${end}$`)
@@ -31,6 +31,18 @@ const SECRET_MIN_CHARACTERS = 4;
 /** The user and the password of a URL such as `http://me:word@host/`. */
 const IN_ADDRESS = /\/\/[^/@:\s]*:([^/@\s]+)@/g;
 
+/** Names of the address of a webhook; `value` is that of an alert's recipient. */
+const WEBHOOK_NAME = /^value$|hook(?:[_.-]?url)?$/i;
+/** A URL up to its host, and the rest: for chat services, the path or the query is the credential. */
+const AFTER_HOST = /^(https?:\/\/[^/?#\s]*[/?#])(.+)$/is;
+/** A shorter path may be a plain word, and is hidden only together with its address. */
+const PATH_ALONE_MIN_CHARACTERS = 12;
+
+/** Name of the members that hold a typed command. */
+const COMMAND_NAME = "command";
+/** `name=value` in a command line, within single quotation marks or without any. */
+const IN_COMMAND = /(?<=')[\w.-]+=(?:'\\+''|[^'\n])*|(?<![\w.-])[\w.-]+=[^\s'"]+/g;
+
 export interface DescribedParameter {
   readonly name: string;
   /** It is described as a password or the like, whatever its name. */
@@ -42,14 +54,44 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name) && !name.startsWith("pcmk_");
 }
 
-/** The value for display: a secret is hidden completely, a URL loses its user and password. */
+/**
+ * The value for display: a secret is hidden completely, a URL loses its user and password, and that
+ * of a webhook all but its host.
+ */
 export function shownValue(name: string, value: string): string {
   if (value !== "" && isSecretName(name)) return HIDDEN;
-  return value.includes("//") ? value.replace(IN_ADDRESS, `//${HIDDEN}@`) : value;
+  const shown = replaceByName(name, value, () => HIDDEN);
+  return shown.includes("//") ? shown.replace(IN_ADDRESS, `//${HIDDEN}@`) : shown;
+}
+
+/** A text with commands, without the secrets in them. Stored commands may hold some. */
+export function shownCommands(text: string): string {
+  return shownValue(COMMAND_NAME, text);
+}
+
+/** Replaces the path of a webhook, and the secrets in a command. */
+function replaceByName(name: string, value: string, standIn: (secret: string) => string): string {
+  if (name !== COMMAND_NAME) return replacePath(name, value, standIn);
+  return value.replace(IN_COMMAND, (word) => {
+    const at = word.indexOf("=");
+    const [key, given] = [word.slice(0, at), word.slice(at + 1)];
+    const isWhole = isSecretName(key) && given !== "" && given !== HIDDEN;
+    return `${key}=${isWhole ? standIn(given) : replacePath(key, given, standIn)}`;
+  });
+}
+
+function replacePath(name: string, value: string, standIn: (secret: string) => string): string {
+  const path = webhookPath(name, value);
+  return path === "" || path === HIDDEN ? value : `${value.slice(0, -path.length)}${standIn(path)}`;
+}
+
+/** The part of a webhook's address after its host; "": none, or this is another value. */
+function webhookPath(name: string, value: string): string {
+  return WEBHOOK_NAME.test(name) ? (AFTER_HOST.exec(value)?.[2] ?? "") : "";
 }
 
 /**
- * Replaces each secret in a value by `standIn`: the whole value, or the password in a URL.
+ * Replaces each secret in a value by `standIn`: the whole value, or the secret parts of it.
  * `isSecret`: treat the value as a secret, whatever its name.
  */
 export function replaceSecret(
@@ -58,15 +100,21 @@ export function replaceSecret(
 ): string {
   if (value === "" || value === HIDDEN) return value;
   if (isSecret || isSecretName(name)) return standIn(value);
-  if (!value.includes("//")) return value;
-  return value.replace(IN_ADDRESS, (found, secret: string) => {
+  const replaced = replaceByName(name, value, standIn);
+  if (!replaced.includes("//")) return replaced;
+  return replaced.replace(IN_ADDRESS, (found, secret: string) => {
     return `${found.slice(0, -secret.length - 1)}${standIn(secret)}@`;
   });
 }
 
 /** True for the placeholder of a secret, and for a URL that contains the placeholder. */
 export function isShownValue(value: string): boolean {
-  return value === HIDDEN || value.includes(`//${HIDDEN}@`);
+  return value === HIDDEN || value.includes(`//${HIDDEN}@`) || hasHiddenPart(value);
+}
+
+/** True for the address of a webhook, or a command, in the form in which it is shown. */
+export function hasHiddenPart(value: string): boolean {
+  return AFTER_HOST.exec(value)?.[2] === HIDDEN || value.includes(`=${HIDDEN}`);
 }
 
 /**
@@ -81,7 +129,10 @@ export function secretValues(
   return Object.entries(values)
     .flatMap(([name, value]) => {
       if (isSecretName(name) || names.has(name)) return [value];
-      return [...value.matchAll(IN_ADDRESS)].map(([, password = ""]) => password);
+      const passwords = [...value.matchAll(IN_ADDRESS)].map(([, password = ""]) => password);
+      const path = webhookPath(name, value);
+      if (path === "") return passwords;
+      return [...passwords, path.length >= PATH_ALONE_MIN_CHARACTERS ? path : value];
     })
     .filter((value) => value.length >= SECRET_MIN_CHARACTERS)
     .flatMap((value) => [value, oneLine(value), visibleLine(value)]);

@@ -82,7 +82,7 @@ export function openAlerts(parts: AlertParts): OpenAlerts {
       return Promise.all(
         calls.map(async (call) => {
           const { alert, recipient } = call;
-          const value = shownValue("", recipient?.value ?? "");
+          const value = shownValue("value", recipient?.value ?? "");
           const to = recipient === null ? alert.path : `${value} (${alert.path})`;
           return { to, ...(await runAlert(withSettings(call), ports)) };
         }),

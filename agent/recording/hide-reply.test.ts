@@ -91,3 +91,16 @@ suite("answers for readers", () => {
     assert.notDeepEqual(decisionsOf(renamed), decisionsOf(INPUT));
   });
 });
+
+test("a reader gets neither the key of a fence device nor the path of a webhook", () => {
+  const settings = { options: {}, meta: {} };
+  const recipients = [{ id: "r", value: "https://chat.example/SECRET?token=SECRET", ...settings }];
+  const cib: Cib = {
+    ...CIB,
+    resources: [{ ...DB, parameters: { hexadecimal_kg: "SECRET" } }],
+    alerts: [{ id: "hook", path: "webhook", recipients, ...settings }],
+  };
+  const shown = JSON.stringify(hideReply({ kind: "cib", cib }, []));
+  assert.doesNotMatch(shown, /SECRET/);
+  assert.match(shown, /chat\.example/);
+});

@@ -194,6 +194,7 @@ export class Recorder implements StepRecorder {
     this.#write({
       kind: "recording",
       format: RECORDING_FORMAT,
+      hidesWebhooks: true,
       release: identity.release,
       node: identity.local.name,
       began: new Date(at + wallAheadMs).toISOString(),

@@ -32,6 +32,8 @@ export type RecordingLine =
       readonly kind: "recording";
       readonly format: number;
       readonly release: string;
+      /** Absent in older files, which may hold IPMI keys and the addresses of webhooks. */
+      readonly hidesWebhooks?: true;
       readonly node: string;
       /** The wall clock at the first step, and how far it is ahead of the steps' times. */
       readonly began: string;

@@ -44,7 +44,9 @@ export async function runAlert(
     ? runExecutable({ ...call, options, message: call.message }, ports)
     : runOwn({ ...call, options, message: call.message }, ports));
   const said = result.kind === "notSpawned" ? result.reason : `${result.stdout}\n${result.stderr}`;
-  const secrets = secretValues({ ...options, "": call.recipient?.value ?? "" });
+  const secrets = [options, { value: call.recipient?.value ?? "" }].flatMap((one) =>
+    secretValues(one),
+  );
   const shown = reasonLine(withoutSecrets(said, secrets));
   const isOk = result.kind === "exited" && result.status === 0;
   // The built-in agents describe their errors in words; their exit status adds nothing.

@@ -55,6 +55,22 @@ suite("what a host has for a report", () => {
     assert.deepEqual(readdirSync(join(folder, "to")), ["cib.json", "cluster.yaml", "versions.txt"]);
   });
 
+  test("logs and recordings of an earlier build give no secret away", async () => {
+    writeFileSync(join(folder, "lib/cib.json"), "{}");
+    const command = "lbctl x hexadecimal_kg=SECRET 'value=https://chat.example/SECRET?a=SECRET'";
+    writeFileSync(join(folder, "log/agent.log"), JSON.stringify({ command }));
+    const [older, newer] = ["080000", "090000"].map((at) => `recording-2026-12-23T${at}.000Z.rec`);
+    writeFileSync(join(folder, `log/${older}`), '{}\n{"hexadecimal_kg":"SECRET"}\n');
+    writeFileSync(join(folder, `log/${newer}`), '{"hidesWebhooks":true}\n{"hexadecimal_kg":"*"}\n');
+    await collect();
+    const names = readdirSync(join(folder, "to"));
+    assert.doesNotMatch(names.map(textOf).join(""), /SECRET/);
+    assert.deepEqual(
+      names.filter((name) => name.endsWith(".rec")),
+      [newer],
+    );
+  });
+
   test("what is missing or damaged is named, and the rest is there", async () => {
     writeFileSync(join(folder, "lib/cib.json"), "{");
     rmSync(join(folder, "log"), { recursive: true });

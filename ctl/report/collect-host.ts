@@ -11,7 +11,7 @@ import {
 import { release, version } from "node:os";
 import { join } from "node:path";
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { asObject, messageOf } from "../../base/index.ts";
+import { asObject, messageOf, shownCommands } from "../../base/index.ts";
 import { systemCode } from "../ctl-error.ts";
 import { clusterFilePaths } from "../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../parameter-secrets.ts";
@@ -27,6 +27,7 @@ export interface Period {
 
 const LOG_NAME = /^agent\d*\.log$/;
 const RECORDING_NAME = /^recording-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d+Z)\.rec$/;
+const LEFT_OUT = "An earlier build made this recording. It may hold an IPMI key or a webhook.\n";
 const TIME_OF_LINE = /^\{"at":"([^"]+)"/;
 
 /** Commands of `lbctl` and of the host; if one is missing or fails, its file says so. */
@@ -89,13 +90,22 @@ function copyLogs(from: string, folder: string, { sinceMs, untilMs }: Period): v
         const at = Date.parse(TIME_OF_LINE.exec(line)?.[1] ?? "");
         return !(at < sinceMs || at > untilMs);
       });
-      writeFileSync(join(folder, name), wanted.join("\n"));
+      writeFileSync(join(folder, name), shownCommands(wanted.join("\n")));
     }
     const [, hour, minute, second] = RECORDING_NAME.exec(name) ?? [];
     if (hour === undefined || isOver) continue;
-    if (Date.parse(`${hour}:${minute}:${second}`) <= untilMs)
-      copyFileSync(path, join(folder, name));
+    if (Date.parse(`${hour}:${minute}:${second}`) > untilMs) continue;
+    if (mayHoldSecrets(readFileSync(path, "utf8"))) {
+      writeFileSync(join(folder, `${name}.left-out`), LEFT_OUT);
+    } else copyFileSync(path, join(folder, name));
   }
+}
+
+/** A recording cannot be cleaned afterwards: its digests are made of the secrets. */
+function mayHoldSecrets(recording: string): boolean {
+  if (/^.*"hidesWebhooks":true/.test(recording)) return false;
+  const hasWebhook = /recipient/i.test(recording) && /https?:\/\//.test(recording);
+  return hasWebhook || /hexadecimal[_-]kg/.test(recording);
 }
 
 /** The configuration on this disk, without its digests: they would allow guessing passwords. */

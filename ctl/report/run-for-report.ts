@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
+import { shownCommands } from "../../base/index.ts";
 
 /** Longest time for each command; the report is made without those that hang. */
 const COMMAND_MAX_MS = 15_000;
@@ -16,7 +17,7 @@ export async function runForReport(outputs: Outputs, folder: string): Promise<vo
     const isOwn = program === "lbctl";
     const args = isOwn ? [...own, ...rest] : rest;
     const text = await outputOf(isOwn ? process.execPath : program, args);
-    writeFileSync(join(folder, name), text);
+    writeFileSync(join(folder, name), isOwn ? text : shownCommands(text));
   });
   await Promise.all(runs);
 }

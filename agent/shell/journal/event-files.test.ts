@@ -41,6 +41,17 @@ suite("events of one node on the disk", () => {
     );
   });
 
+  test("a secret that an earlier build wrote is not read", async () => {
+    const files = new EventFiles(folder, { allMax: 1e6, oneMax: 1e5 });
+    await files.append([{ ...eventOf(1), fields: { command: "lbctl x hexadecimal_kg=5EC2" } }]);
+    const events = [...(await files.read(ALL)).events, ...(await files.readNewest(ALL))];
+    const fields = { command: "lbctl x hexadecimal_kg=(hidden)" };
+    assert.deepEqual(
+      events.map((event) => event.fields),
+      [fields, fields],
+    );
+  });
+
   test("pages follow one another through packed files too", async () => {
     const files = new EventFiles(folder, { allMax: 1e6, oneMax: 2000 });
     for (let from = 1; from <= 91; from += 10) await files.append(eventsOf(from, 10));

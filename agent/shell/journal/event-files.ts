@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
+import { shownCommands } from "../../../base/index.ts";
 import { type ClusterEvent, eventNumber } from "../../core/model/index.ts";
 import { decodeEvent, encodeEvent } from "../../wire/index.ts";
 
@@ -102,7 +103,7 @@ export class EventFiles {
       const lines = await readLines(segment);
       for (const [number, line] of lines.entries()) {
         if (number % LINES_AT_ONCE === LINES_AT_ONCE - 1) await nextTurn();
-        const event = decodeEvent(line);
+        const event = readEvent(line);
         if (event === null || eventNumber(event) <= after || event.atWallMs < sinceMs) continue;
         if (events.length >= countMax) return { events, hasMore: true };
         events.push(event);
@@ -117,7 +118,7 @@ export class EventFiles {
     for (const segment of (await this.#list()).toReversed()) {
       for (const [number, line] of (await readLines(segment)).toReversed().entries()) {
         if (number % LINES_AT_ONCE === LINES_AT_ONCE - 1) await nextTurn();
-        const event = decodeEvent(line);
+        const event = readEvent(line);
         if (event === null) continue;
         if (event.atWallMs < sinceMs || events.length >= countMax) return events.reverse();
         events.push(event);
@@ -166,6 +167,14 @@ export class EventFiles {
       if (bytes > this.#limits.allMax) await rm(path, { force: true });
     }
   }
+}
+
+/** Hides the secrets of a command: an earlier build may have written it, which knew fewer of them. */
+function readEvent(line: string): ClusterEvent | null {
+  const event = decodeEvent(line);
+  const command = event?.fields["command"];
+  if (event === null || typeof command !== "string") return event;
+  return { ...event, fields: { ...event.fields, command: shownCommands(command) } };
 }
 
 async function readLines({ path, isPacked }: Segment): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 import {
   HIDDEN,
   isSecretName,
+  shownCommands,
   withoutAssignedSecrets,
   withoutSecrets,
 } from "../../../base/index.ts";
@@ -28,7 +29,10 @@ export function redactFields(fields: LogFields, secrets: readonly string[]): Log
 export function hideSecrets(command: string, secrets: readonly string[] = []): string {
   // As they are, and as a command line quotes them.
   const written = secrets.flatMap((secret) => [secret, secret.replaceAll("'", "'\\''")]);
-  return cut(redactText(withoutSecrets(command, written), []), COMMAND_MAX_CHARACTERS);
+  return cut(
+    redactText(shownCommands(withoutSecrets(command, written)), []),
+    COMMAND_MAX_CHARACTERS,
+  );
 }
 
 function redactText(text: string, secrets: readonly string[]): string {

@@ -8,7 +8,7 @@
  * change is applied to that copy too, so that it survives when they are taken back.
  */
 
-import type { Instant } from "../../../../base/index.ts";
+import { type Instant, shownCommands } from "../../../../base/index.ts";
 import {
   applyChanges,
   type ChangeContext,
@@ -55,7 +55,7 @@ export function applyCommit(state: AgentState, commit: Commit, now: Instant): Co
     // The new version distinguishes this configuration from that of a node that missed the
     // confirmation.
     const next = result.cib === cib ? nextVersion(cib, cib, stamp) : result.cib;
-    const notes = unconfirmed.commands.map((one) => `Confirmed: ${one}`);
+    const notes = unconfirmed.commands.map((one) => `Confirmed: ${shownCommands(one)}`);
     return { kind: "changed", cib: next, notes, cibNotes: { command, unconfirmed: null } };
   }
   if (result.cib === cib) return { ...result, cibNotes: state.cibNotes };

@@ -1,4 +1,4 @@
-import { HIDDEN } from "../../../../base/index.ts";
+import { HIDDEN, shownCommands } from "../../../../base/index.ts";
 import { type Finding, findingOf, type LostChange } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -17,7 +17,9 @@ export function explainSetAside(state: AgentState): readonly Finding[] {
   ];
 }
 
-function explainLost({ command, by, at }: LostChange, node: string, isHere: boolean): Finding {
+function explainLost(lost: LostChange, node: string, isHere: boolean): Finding {
+  const { by, at } = lost;
+  const command = shownCommands(lost.command);
   const where = isHere ? "" : `on ${node}: `;
   const what = command === "" ? "a change of the configuration" : `"${command}"`;
   const who = `${by === "" ? "" : `, by ${by}`}${at === "" ? "" : ` at ${at}`}`;

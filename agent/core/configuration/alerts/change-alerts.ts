@@ -1,4 +1,5 @@
 /** Changes of alerts and their recipients; `checkCib` checks the result. */
+import { shownValue } from "../../../../base/index.ts";
 import type { Alert, AlertRecipient, ChangeOf, Cib, Problem } from "../../model/index.ts";
 import { checkGivenId } from "../change/constraint-words.ts";
 import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "../change/edit.ts";
@@ -88,7 +89,12 @@ function setRecipient(cib: Cib, { alert, recipient, change, problems }: Recipien
   const other = alert.recipients.find((each) => each.id !== id && each.value === value);
   const expected = `is already the value of ${other?.id}; use --force to add it anyway`;
   const isRepeated = other !== undefined && change.value !== null && !change.isForced;
-  const repeated: Problem = { code: "already-exists", path, found: quote(value), expected };
+  const repeated: Problem = {
+    code: "already-exists",
+    path,
+    found: quote(shownValue("value", value)),
+    expected,
+  };
   const isNew = alert.recipients.every((each) => each.id !== id);
   const recipients = isNew ? [...alert.recipients, next] : replaceIn(alert.recipients, next);
   return finish(cib, replaceIn(cib.alerts ?? [], { ...alert, recipients }), [

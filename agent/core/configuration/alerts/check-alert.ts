@@ -1,4 +1,4 @@
-import { shownValue } from "../../../../base/index.ts";
+import { hasHiddenPart, shownValue } from "../../../../base/index.ts";
 import {
   ALERT_AGENTS,
   type Alert,
@@ -80,6 +80,7 @@ export function checkAlert(alert: Alert): readonly Problem[] {
       const form = forms?.recipient ?? ANY;
       return [
         ...checkText(`${at} value`, ["value", recipient.value], form),
+        ...(hasHiddenPart(recipient.value) ? checkFreeValues(at, { value: recipient.value }) : []),
         ...check(at, recipient),
       ];
     }),
