@@ -17,5 +17,10 @@ export interface Obstacle {
   /** The problem without the advice in it, if it has any. */
   readonly summary?: string;
   /** Set for the problems that other code has to recognize. */
-  readonly code?: "port-taken" | "server-starts-itself" | "tool-missing" | "unknown-names";
+  readonly code?:
+    | "device-says-off"
+    | "port-taken"
+    | "server-starts-itself"
+    | "tool-missing"
+    | "unknown-names";
 }

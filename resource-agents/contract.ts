@@ -283,6 +283,13 @@ export interface ResourceAgentContext {
   /** The other node. Absent: not known. */
   readonly peer?: string;
   /**
+   * For `checkReadiness`: true if the other node is a member, and stays one for longer than a dead
+   * node could. Absent: not known.
+   */
+  readonly isPeerAlive?: () => Promise<boolean>;
+  /** For `checkReadiness`: its last findings with these parameters. Absent: there was no check. */
+  readonly foundBefore?: readonly Obstacle[];
+  /**
    * For `checkReadiness`: addresses that resources of the cluster bring to this node before this
    * one would start. Absent: not known, and an address that is not here may come or not.
    */
@@ -407,6 +414,8 @@ export type ResourceAgentAction = (context: ResourceAgentContext) => Promise<Res
 /** A resource agent: metadata and one function for each action. */
 export interface ResourceAgent {
   readonly metadata: ResourceAgentMetadata;
+  /** The reason why no new resource should use this agent. Existing ones are not affected. */
+  readonly unsuited?: string;
   readonly start: ResourceAgentAction;
   /**
    * True where a start takes effect by `addresses.hold` alone. Such starts may run at the same time

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
   type AgentStart,
@@ -23,6 +24,9 @@ import {
 } from "../shell/inspector/index.ts";
 import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
 
+/** No dead node stays a member for this many token timeouts. */
+const OUTLIVED_TIMEOUTS = 2;
+
 type InUse = Pick<ClusterFiles, "configHash" | "authkeys">;
 
 export interface InspectionParts {
@@ -39,6 +43,7 @@ export interface InspectionParts {
     | "isBusy"
     | "isStoppedHere"
     | "runsEverywhere"
+    | "isPeerAlive"
     | "host"
     | "occasion"
     | "onInspected"
@@ -62,6 +67,12 @@ export function openInspection(parts: InspectionParts): Inspector {
     isBusy: () => isWorkUnderWay(driver.state()),
     isStoppedHere: (resource) => isStoppedHere(driver.state(), resource),
     runsEverywhere: (resource) => runsEverywhere(driver.state().cib, resource),
+    isPeerAlive: async () => {
+      const { ring } = driver.state();
+      if (ring?.hasPeer !== true) return false;
+      await sleep(start.config.tokenTimeoutMs * OUTLIVED_TIMEOUTS, null, { ref: false });
+      return isDeepStrictEqual(driver.state().ring, ring);
+    },
     host: {
       stateFolder,
       logFolder,

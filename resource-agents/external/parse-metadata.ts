@@ -81,11 +81,11 @@ export function parseMetadata(
   };
 }
 
-/** The names of all actions in metadata, also those that only fence agents have. */
-export function parseActionNames(xml: string): ReadonlySet<string> {
+/** The attributes of all actions in metadata by name, also of those that only fence agents have. */
+export function parseActions(xml: string): ReadonlyMap<string, XmlElement["attributes"]> {
   const root = readRoot(xml);
   const actions = root === null ? [] : nested(root, "actions", "action");
-  return new Set(actions.map(({ attributes }) => attributes["name"] ?? ""));
+  return new Map(actions.map(({ attributes }) => [attributes["name"] ?? "", attributes]));
 }
 
 function readRoot(xml: string): XmlElement | null {
@@ -149,7 +149,8 @@ function childText(element: XmlElement, name: string): string {
   return childOf(element, name)?.text.trim() ?? "";
 }
 
-function isOn(text: string | undefined): boolean {
+/** True for an attribute of metadata that is switched on. */
+export function isOn(text: string | undefined): boolean {
   return text === "1" || text === "true";
 }
 

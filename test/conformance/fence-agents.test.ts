@@ -50,7 +50,7 @@ suite("fence agents", () => {
     const parameters = { ip: "192.0.2.1", password: "secret words", pcmk_host_map: "ip1:4" };
     const { result, told } = await fence({ ...parameters, "stonith-timeout": "9s", priority: "1" });
     assert.deepEqual(result, { kind: "done" });
-    const lines = ["ip=192.0.2.1", "password=secret words", "nodename=ip1", "port=4", "action=off"];
+    const lines = ["ip=192.0.2.1", "password=secret words", "port=4", "nodename=ip1", "action=off"];
     assert.deepEqual(told, [lines]);
   });
 

@@ -135,6 +135,25 @@ suite("pair: a lost node is fenced", function () {
     });
   });
 
+  test("a device that says off of a running node is named, and is passed over", async () => {
+    const active = await whole();
+    const standby = pair.lab.peerOf(active);
+    const words = `status_file=/run/wrong-outlet pcmk_host_list=${active.name} priority=9`;
+    await must(standby, `lbctl stonith create liar fence_dummy ${words}`);
+    await untilStatus(standby, "the device is named", ({ readiness }) =>
+      readiness
+        .flatMap(({ findings }) => findings)
+        .some(({ code, resource }) => code === "device-says-off" && resource === "liar"),
+    );
+    await must(standby, "lbctl stonith history cleanup");
+    await active.crash();
+    await untilServedBy(pair, standby.name);
+    const { fencings = [] } = await statusOf(standby);
+    assert.deepEqual(fencings[0]?.by, [`power-${active.name}`]);
+    await whole();
+    await must(standby, "lbctl stonith delete liar");
+  });
+
   test("a device that refuses is named before it is needed; a person can help out", async () => {
     const active = await whole();
     const standby = pair.lab.peerOf(active);

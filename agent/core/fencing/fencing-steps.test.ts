@@ -97,6 +97,17 @@ suite("fencing", () => {
     assert.deepEqual(half.told, ["off by a", "off by b", "reboot by c", "fenced"]);
   });
 
+  test("the on of a reboot is marked, and that of an unfencing is not", () => {
+    const marked = (method: "reboot" | "on", ...answers: readonly FenceOutcome[]) => {
+      const play = new Play([level("a", "b")], { method }).run(...answers);
+      const ended = { callId: play.fencing.open?.callId ?? 0, outcome: DONE };
+      const order = noteFenceEnd(play.fencing, ended, play.facts())?.order?.order;
+      return [order?.method, order?.endsReboot];
+    };
+    assert.deepEqual(marked("reboot", DONE), ["on", true]);
+    assert.deepEqual(marked("on"), ["on", undefined]);
+  });
+
   test("it is tried again after a rest, which is long after many failures", () => {
     const play = new Play([level("a")]).run(REFUSED);
     const rests: number[] = [];

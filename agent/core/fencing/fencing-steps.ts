@@ -210,6 +210,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     ...device,
     target,
     method,
+    ...(method === "on" && open.method === "reboot" ? ({ endsReboot: true } as const) : {}),
     timeoutMs: facts.timeoutMs,
     isDelayed: isDelayed && isFirst,
     letsTargetWin: letsTargetWin && isDelayed && isFirst,

@@ -13,5 +13,5 @@ export {
   noteFenceEnd,
   stepFencing,
 } from "./fencing-steps.ts";
-export { listDevices, listLevels } from "./list-devices.ts";
+export { coversEveryLoss, listDevices, listLevels } from "./list-devices.ts";
 export { mayFence } from "./may-fence.ts";

@@ -29,9 +29,24 @@ export function listDevices(cib: Cib): readonly Primitive[] {
 
 /**
  * The levels for a node: those that the configuration has for it, else each device by itself, the
- * one with the highest priority first.
+ * one with the highest priority first. A level needs a device that fences.
  */
 export function listLevels(cib: Cib, question: DeviceQuestion): readonly FencingLevel[] {
+  return listAllLevels(cib, question).filter((level) => !level.every(isCondition));
+}
+
+/** True for a level that can fence a node whatever has happened to it. */
+export function coversEveryLoss(level: FencingLevel): boolean {
+  // fence_kdump switches nothing: it waits for a message from a kernel that has crashed.
+  return level.every(({ agent }) => agent.type !== "fence_kdump");
+}
+
+/** Such an agent only decides whether the rest of its level is used, but reports a fencing. */
+function isCondition({ agent }: FenceDevice): boolean {
+  return agent.type.startsWith("fence_heuristics_");
+}
+
+function listAllLevels(cib: Cib, question: DeviceQuestion): readonly FencingLevel[] {
   const usable = listDevices(cib).filter(({ id }) => question.isAllowedHere(id));
   const own = (cib.fencingLevels ?? [])
     .filter(({ target }) => isFor(target, question))

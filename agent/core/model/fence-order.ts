@@ -18,6 +18,8 @@ export interface FenceOrder {
   readonly parameters: NameValues;
   readonly target: NodeName;
   readonly method: FencingMethod;
+  /** Set for the `on` that follows the `off` of a whole level. Not every device may get it. */
+  readonly endsReboot?: true;
   /** For devices without a timeout of their own, in milliseconds. */
   readonly timeoutMs: number;
   /** True: the device's own delay is kept. */

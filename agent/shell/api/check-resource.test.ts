@@ -26,11 +26,11 @@ const BODY = { agent: NAME, parameters: LOGIN, meta: {}, operations: [] };
 const CIB: Cib = { ...emptyCib(["ip1"]), resources: [{ kind: "primitive", id: "page", ...BODY }] };
 
 suite("secrets that an agent's metadata tells", () => {
-  const check = (change: Change, isForced: boolean) =>
+  const check = (change: Change, isForced: boolean, more = {}) =>
     checkResourceChanges([change], {
       agents: {
         list: async () => [],
-        find: async () => AGENT,
+        find: async () => ({ ...AGENT, ...more }),
         validate: async () => SUCCEEDED,
         findObstacles: async () => [],
       },
@@ -57,6 +57,14 @@ suite("secrets that an agent's metadata tells", () => {
     meta: {},
     operations: [],
   };
+
+  test("an unsuited agent is refused for a new resource, and for no existing one", async () => {
+    const unsuited = { unsuited: "it fences nothing" };
+    const created = await check(create({}), false, unsuited);
+    assert.deepEqual(created.kind === "refused" && created.problems[0]?.code, "agent-refused");
+    assert.equal((await check(create({}), true, unsuited)).kind, "changes");
+    assert.equal((await check(update, false, unsuited)).kind, "changes");
+  });
 
   for (const change of [create(LOGIN), update]) {
     test(`${change.kind} names them, for what is said of the command`, async () => {

@@ -139,7 +139,11 @@ async function checkCreate(given: CreateResource, check: ResourceCheck): Promise
     ({ name: operation }) => !withoutDefaultOperations || operation === "monitor",
   );
   const change = { ...completed, defaultOperations };
-  return { change, ...(await checkProposal(agent, proposal, check)) };
+  const checked = await checkProposal(agent, proposal, check);
+  if (agent.unsuited === undefined) return { change, ...checked };
+  const expected = `${agent.unsuited} (--force accepts it anyway)`;
+  const problem = { code: "agent-refused", path: `resource "${id}"`, found: `agent "${name}"` };
+  return { change, ...checked, problems: [{ ...problem, expected }, ...checked.problems] };
 }
 
 async function checkUpdate(change: UpdateResource, check: ResourceCheck): Promise<CheckedChange> {

@@ -63,6 +63,8 @@ export interface InspectorPorts extends ActionPorts {
   readonly isStoppedHere: (resource: ResourceId) => boolean;
   /** True for a resource that has a copy on each node, wherever the others are. */
   readonly runsEverywhere: (resource: ResourceId) => boolean;
+  /** See `ResourceAgentContext`. */
+  readonly isPeerAlive?: () => Promise<boolean>;
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
   readonly resourceMaxMs?: number;
@@ -283,7 +285,12 @@ class RunningInspector implements Inspector {
         this.#last.delete(key);
         return { ...only(blocks(agent)), facts: [] };
       }
-      const context = { ...questionContext(order, this.#ports, signal), comingAddresses };
+      const context = {
+        ...questionContext(order, this.#ports, signal),
+        comingAddresses,
+        foundBefore: before?.findings ?? [],
+        isPeerAlive: async () => (await this.#ports.isPeerAlive?.()) ?? false,
+      };
       return (await untilAborted(this.#look(agent, { context, before, key }), signal)) ?? late;
     } catch (error) {
       // One agent's mistake is a finding about its resource, not the end of the daemon.

@@ -6,8 +6,8 @@ import type { CommandResult } from "../../contract.ts";
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
 import { type DeviceAction, isClusterParameter } from "./cluster-parameters.ts";
-import type { FenceAgent } from "./describe-agent.ts";
-import { nameOnDevice } from "./node-names.ts";
+import { type FenceAgent, parameterOf } from "./describe-agent.ts";
+import { nameOnDevice, plugOf } from "./node-names.ts";
 
 const ATTEMPTS_DEFAULT = 2;
 const ATTEMPTS_MAX = 10;
@@ -35,6 +35,9 @@ export interface DeviceAnswer {
   /** One line; "" on success. */
   readonly reason: string;
 }
+
+/** Errors with which the agents' library ends, after it has given the reason. */
+const CLOSING_WORDS = /^(?:Please use|validate-all failed)/;
 
 /** Status of a call that did not run or did not finish. */
 const NO_STATUS = -1;
@@ -78,16 +81,22 @@ function attemptsOf({ parameters, action }: DeviceCall): number {
 /** The agent's standard input; null when a value would be read as several parameters. */
 function inputOf({ agent, parameters, action, node }: DeviceCall): string | null {
   const own = Object.entries(parameters).filter(([name]) => !isClusterParameter(name));
-  const values = new Map(own.filter(([name]) => name !== "action" && name !== "nodename"));
-  const argument = parameters["pcmk_host_argument"] ?? agent.nameParameter;
+  const values = new Map(own.filter(([name]) => name !== "action"));
+  if (parameterOf(agent, "nodename") === undefined) values.delete("nodename");
   if (node !== null) {
-    values.set("nodename", node);
-    const isNamed = argument !== null && argument !== "none" && argument !== "";
-    // A configured value wins: the device may have one fixed outlet for this node.
-    const isFree = isNamed && ["", "dynamic"].includes(values.get(argument) ?? "");
-    if (isFree) values.set(argument, nameOnDevice(parameters, node));
+    const argument = parameters["pcmk_host_argument"] ?? agent.nameParameter ?? "none";
+    if (argument === "plug" || argument === "port") {
+      // To the agent both are one option, and the later line would win.
+      values.delete("plug");
+      values.delete("port");
+      values.set(argument, plugOf(parameters, node, agent.able));
+    } else if (argument !== "none" && argument !== "") {
+      const isFree = ["", "dynamic"].includes(values.get(argument) ?? "");
+      if (isFree) values.set(argument, nameOnDevice(parameters, node));
+    }
+    if (!values.has("nodename")) values.set("nodename", node);
   }
-  values.set("action", parameters[`pcmk_${action}_action`] ?? action);
+  values.set("action", parameters[`pcmk_${action}_action`] || action);
   const lines = [...values].map(([name, value]) => `${name}=${value}`);
   return lines.some((line) => /[\r\n\0]/.test(line)) ? null : `${lines.join("\n")}\n`;
 }
@@ -110,6 +119,6 @@ function readReason(stderr: string): string | null {
   const lines = stderr.split("\n").map((line) => line.replace(/^[\d-]+ [\d:,]+ /, "").trim());
   const errors = lines.filter((line) => line.startsWith("ERROR: "));
   const messages = errors.map((line) => line.slice("ERROR: ".length));
-  const last = messages.filter((line) => !line.startsWith("Please use")).at(-1);
+  const last = messages.filter((line) => !CLOSING_WORDS.test(line)).at(-1);
   return last ?? lines.filter((line) => line !== "").at(-1) ?? null;
 }

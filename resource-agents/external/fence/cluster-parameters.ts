@@ -47,7 +47,7 @@ const GENERAL: readonly ResourceAgentParameter[] = [
     longDescription: "With two nodes, only one can be fenced at a time.",
   }),
   describeParameter("provides", "Accepted, as in older configurations", {
-    longDescription: "unfencing is read from the agent's metadata.",
+    longDescription: "It has no effect here: unfencing needs the meta attribute of this name.",
   }),
   describeParameter("stonith-timeout", "Time for an action of this device", {
     longDescription: "Overrides the property of the same name.",

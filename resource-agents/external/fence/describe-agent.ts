@@ -10,10 +10,10 @@ export const FENCE_FOLDER_DEFAULT = "/usr/sbin";
 const METADATA_TIMEOUT_MS = 30_000;
 
 /** Number of agents that are cached: fencing must not wait for metadata. */
-const KNOWN_MAX = 64;
+const KNOWN_MAX = 128;
 
-/** Parameters that the cluster gives: they need not be configured. */
-const GIVEN_BY_CLUSTER: readonly string[] = ["port", "plug", "nodename"];
+/** Parameters that name a node, the preferred one first. The cluster gives them. */
+const GIVEN_BY_CLUSTER: readonly string[] = ["plug", "port", "nodename"];
 
 /** A monitor of a device goes over the network, so it runs rarely. */
 const MONITOR_INTERVAL_MS = 60_000;
@@ -26,6 +26,10 @@ export interface FenceAgent {
   readonly able: ReadonlySet<string>;
   /** The parameter that names the node to the agent; null: its device controls only one node. */
   readonly nameParameter: string | null;
+  /** True: `off` cuts a node off from a network or a disk, and `on` lets it in again. */
+  readonly isFabric: boolean;
+  /** True: only the fenced node itself can run `on`. */
+  readonly isOnRunByTarget: boolean;
 }
 
 interface Known {
@@ -68,7 +72,7 @@ async function askFenceAgent(
   if (result.kind === "notSpawned") return "not found or not executable";
   if (result.kind === "timedOut") return "no metadata within its timeout";
   // Imported here, so that a program sets up the XML parser only when it needs it.
-  const { parseActionNames, parseMetadata } = await import("../parse-metadata.ts");
+  const { isOn, parseActions, parseMetadata } = await import("../parse-metadata.ts");
   const parsed = parseMetadata(result.stdout, "", "stonith");
   if (parsed === null) return "prints no metadata";
   const names = parsed.parameters.map((parameter) => parameter.name);
@@ -79,8 +83,18 @@ async function askFenceAgent(
     parameters: [...parsed.parameters.flatMap(withoutGiven), ...CLUSTER_PARAMETERS],
     actions: [{ name: "monitor", timeoutMs: MONITOR_TIMEOUT_MS, intervalMs: MONITOR_INTERVAL_MS }],
   } as const;
-  const nameParameter = ["port", "plug"].find((each) => names.includes(each)) ?? null;
-  return { path, metadata, able: parseActionNames(result.stdout), nameParameter };
+  const nameParameter = GIVEN_BY_CLUSTER.find((each) => names.includes(each)) ?? null;
+  const actions = parseActions(result.stdout);
+  const { automatic, on_target: onTarget } = actions.get("on") ?? {};
+  const able = new Set(actions.keys());
+  const isOnRunByTarget = isOn(onTarget);
+  const isFabric = isOn(automatic) || isOnRunByTarget;
+  return { path, metadata, able, nameParameter, isFabric, isOnRunByTarget };
+}
+
+/** The agent's own parameter of this name, if it has one. */
+export function parameterOf(agent: FenceAgent, name: string): ResourceAgentParameter | undefined {
+  return agent.metadata.parameters.find((parameter) => parameter.name === name);
 }
 
 /**

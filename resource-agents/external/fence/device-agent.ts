@@ -9,6 +9,7 @@ import {
   type Obstacle,
   ONLY_SHOWS,
   parseDurationMs,
+  parseOcfBoolean,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
@@ -16,10 +17,11 @@ import {
   warns,
 } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
-import { callDevice } from "./call-device.ts";
-import type { FenceAgent } from "./describe-agent.ts";
+import { whyUnsuited } from "./agent-abilities.ts";
+import { callDevice, POWERED_OFF } from "./call-device.ts";
+import { type FenceAgent, parameterOf } from "./describe-agent.ts";
 import { askForNode, canFence, type DeviceFor, isKnown } from "./fence-node.ts";
-import { isForAnyNode } from "./node-names.ts";
+import { isForAnyNode, listedNodes } from "./node-names.ts";
 
 /**
  * Time for which a good answer of the device is cached: each question starts a program and a
@@ -31,13 +33,18 @@ const FOR_ANY_NODE =
   "is used for either node, and may switch off the wrong one: " +
   "set pcmk_host_list to the node whose power it switches";
 
+/** Actions that succeed without fencing anything. */
+const HARMLESS = /^(?:on|status|monitor|list|list-status|metadata|manpage|validate-all)$/;
+
 const HOST_CHECKS: ReadonlySet<string> = new Set(["static-list", "dynamic-list", "status", "none"]);
 
 /** The resource agent of `stonith:fence_…`. */
 export function deviceAgent(agent: FenceAgent): ResourceAgent {
   const answeredAt = new Map<string, number>();
+  const unsuited = whyUnsuited(agent);
   return {
     metadata: agent.metadata,
+    ...(unsuited === null ? {} : { unsuited }),
     start: (context) => start(context, agent),
     stop: (context) => stateOf(context).remove(),
     monitor: (context) => monitor(context, agent),
@@ -83,44 +90,81 @@ async function validate(
   if (!agent.able.has("validate-all")) return SUCCEEDED;
   const { timeoutMs, run } = context;
   const parameters = { ...context.parameters, pcmk_monitor_action: "validate-all" };
-  const call = { agent, parameters, timeoutMs, action: "monitor", node: null } as const;
+  // The agents demand a plug, which comes from the node. They do not contact the device.
+  const [node = "node"] = listedNodes(parameters);
+  const call = { agent, parameters, timeoutMs, action: "monitor", node } as const;
   const { status, reason } = await callDevice(call, run);
   return status === 0 ? SUCCEEDED : failed(OCF_STATUS.notConfigured, reason);
 }
 
-/** A device that hangs, or refuses the password, has to be noticed before it is needed. */
+/** A device that hangs, refuses the password or lies has to be noticed before it is needed. */
 async function checkReadiness(
   context: ResourceAgentContext,
   agent: FenceAgent,
   answeredAt: Map<string, number>,
 ): Promise<readonly Obstacle[]> {
-  const { parameters, peer: node, run, timeoutMs, resource } = context;
+  const { parameters, peer: node, timeoutMs, resource } = context;
   if (node === undefined) return [];
   const remedy = `lbctl stonith config ${resource}`;
-  if (isForAnyNode(parameters, agent.able)) return [warns(FOR_ANY_NODE, remedy, ONLY_SHOWS)];
+  const isAmbiguous = isForAnyNode(parameters, agent.able) || isOneForSeveral(agent, parameters);
+  const ambiguity = isAmbiguous ? [warns(FOR_ANY_NODE, remedy, ONLY_SHOWS)] : [];
   const key = JSON.stringify([resource, parameters, node]);
   const before = answeredAt.get(key);
-  if (before !== undefined && performance.now() - before < ANSWER_KEPT_MS) return [];
+  if (before !== undefined && performance.now() - before < ANSWER_KEPT_MS) return ambiguity;
   answeredAt.delete(key);
   const about = { agent, parameters, node, timeoutMs };
-  const problem = await findProblem(about, run);
-  if (problem === null) {
+  const power = await askForPower(about, context.run);
+  if (power.kind === "fine") {
     answeredAt.set(key, performance.now());
-    return [];
+    return ambiguity;
   }
-  return [warns(`cannot fence ${node}: ${problem}`, remedy, ONLY_SHOWS)];
+  // Only the answer "on" clears it: once the node is lost, "off" looks like the truth.
+  const lie = (context.foundBefore ?? []).filter(({ code }) => code === "device-says-off");
+  if (power.kind === "unknown") {
+    const problem = warns(`cannot fence ${node}: ${power.reason}`, remedy, ONLY_SHOWS);
+    return [...ambiguity, ...lie, problem];
+  }
+  if (lie.length > 0 || !(await isRunningAnyway(about, context))) return [...ambiguity, ...lie];
+  const advice = agent.isFabric ? "open its port again, or correct the plug" : "check its plug";
+  const problem = `says that ${node} is off, but it runs, so the device is not used; ${advice}`;
+  return [...ambiguity, warns(problem, remedy, { ...ONLY_SHOWS, code: "device-says-off" })];
 }
 
-async function findProblem(
-  about: DeviceFor,
-  run: ResourceAgentContext["run"],
-): Promise<string | null> {
+/**
+ * True for the controller of one host that is listed for several. Agents of such controllers have
+ * `port_as_ip`, and ignore the plug without it. fence_vmware has it too, but uses the plug.
+ */
+function isOneForSeveral(agent: FenceAgent, parameters: DeviceFor["parameters"]): boolean {
+  const ignoresPlug =
+    parameterOf(agent, "port_as_ip") !== undefined &&
+    parseOcfBoolean(parameters["port_as_ip"] ?? "") !== true &&
+    parameters["pcmk_host_argument"] === undefined &&
+    agent.metadata.type !== "fence_vmware";
+  return ignoresPlug && listedNodes(parameters).size > 1;
+}
+
+/** `fine`: the node is on, or the device is not for it, or its agent has no such question. */
+type Power =
+  | { readonly kind: "fine" | "off" }
+  | { readonly kind: "unknown"; readonly reason: string };
+
+async function askForPower(about: DeviceFor, run: ResourceAgentContext["run"]): Promise<Power> {
   const isForNode = await canFence(about, run);
-  if (isForNode === false) return null;
-  if (isForNode !== true) return isForNode;
-  if (!about.agent.able.has("status")) return null;
+  if (typeof isForNode === "string") return { kind: "unknown", reason: isForNode };
+  if (!isForNode && listedNodes(about.parameters).size === 0) {
+    const reason = "the device does not know this name; set pcmk_host_map or pcmk_host_list";
+    return { kind: "unknown", reason };
+  }
+  if (!isForNode || !about.agent.able.has("status")) return { kind: "fine" };
   const answer = await askForNode(about, run);
-  return isKnown(answer) ? null : answer.reason;
+  if (!isKnown(answer)) return { kind: "unknown", reason: answer.reason };
+  return { kind: answer.status === POWERED_OFF ? "off" : "fine" };
+}
+
+/** A node may have died, or started, while the device answered: it has to run between two answers. */
+async function isRunningAnyway(about: DeviceFor, context: ResourceAgentContext): Promise<boolean> {
+  if ((await context.isPeerAlive?.()) !== true) return false;
+  return (await askForNode(about, context.run)).status === POWERED_OFF;
 }
 
 // Mistakes in the parameters that the cluster reads itself: no agent checks them, and a device with
@@ -148,6 +192,9 @@ function whatIsExpected(name: string, value: string, able: FenceAgent["able"]): 
   if (/^pcmk_delay_(base|max)$/.test(name)) return isDuration(value) ? null : "a time such as 5s";
   if (/^(pcmk_[a-z]+_timeout|stonith-timeout)$/.test(name)) {
     return (parseDurationMs(value) ?? 0) > 0 ? null : "a time such as 60s";
+  }
+  if (/^pcmk_(off|reboot)_action$/.test(name) && HARMLESS.test(value)) {
+    return "an action that fences, such as off";
   }
   if (!/^pcmk_[a-z]+_action$/.test(name) || able.size === 0 || able.has(value)) return null;
   return `an action of the agent: ${[...able].join(", ")}`;

@@ -2,10 +2,11 @@
 
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
+import { chooseReboot, leavesOff } from "./agent-abilities.ts";
 import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
 import { type FenceAgent, findFenceAgent } from "./describe-agent.ts";
-import { hostCheckOf, isListed, nameOnDevice, readNodeMap } from "./node-names.ts";
+import { hostCheckOf, listedNodes, nameOnDevice, readNodeMap } from "./node-names.ts";
 
 /** Longest time for the question that lets the other node win: a device may hang. */
 const GIVING_TIME_MAX_MS = 10_000;
@@ -17,6 +18,8 @@ export interface FenceWish {
   readonly parameters: Readonly<Record<string, string>>;
   readonly node: string;
   readonly method: "reboot" | "off" | "on";
+  /** True for the `on` that follows the `off` of all devices of a level. */
+  readonly endsReboot?: boolean;
   /** True: the device's own delay is kept. Fencing that a person asks for is not delayed. */
   readonly isDelayed: boolean;
   /** True: the node may be fencing this one right now, and should win the race. */
@@ -45,6 +48,7 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
   const agent = await findFenceAgent(wish.agentType, run, folder);
   if (typeof agent === "string")
     return { kind: "failed", reason: `agent "${wish.agentType}": ${agent}` };
+  if (wish.endsReboot === true && leavesOff(agent, wish.parameters)) return { kind: "done" };
   const isForNode = await canFence({ ...wish, agent }, run);
   if (isForNode !== true) {
     return isForNode === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForNode };
@@ -57,12 +61,12 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
     callDevice({ ...wish, agent, action }, run).then(({ status, reason }) =>
       status === 0 ? null : reason,
     );
-  if (wish.method !== "reboot" || !isInTwoParts(agent, wish)) {
-    return resultOf(await tell(wish.method));
-  }
+  if (wish.method !== "reboot") return resultOf(await tell(wish.method));
+  const way = chooseReboot(agent, wish.parameters);
+  if (way === "reboot") return resultOf(await tell("reboot"));
   const failure = await tell("off");
   // It is off, which is what counts: there is no need to wait until it is on again.
-  if (failure === null) {
+  if (failure === null && way === "offThenOn") {
     void tell("on").then((reason) => (reason === null ? undefined : ports.onLeftOff(reason)));
   }
   return resultOf(failure);
@@ -77,13 +81,6 @@ async function letTargetWin(about: DeviceFor, run: RunResourceAgentCommand): Pro
   const timeoutMs = Math.min(about.timeoutMs, GIVING_TIME_MAX_MS);
   const action = about.agent.able.has("status") ? "status" : "monitor";
   await callDevice({ ...about, action, timeoutMs }, run);
-}
-
-/** True when a reboot is made of off and on: it is certain as soon as the node is off. */
-function isInTwoParts({ able }: FenceAgent, { parameters }: FenceWish): boolean {
-  const isOneAction =
-    parameters["method"] === "cycle" || parameters["pcmk_reboot_action"] !== undefined;
-  return able.has("off") && able.has("on") && !(isOneAction && able.has("reboot"));
 }
 
 function resultOf(failure: string | null): FenceResult {
@@ -108,7 +105,7 @@ export async function canFence(
     case "none":
       return true;
     case "static-list":
-      return isListed(parameters, node);
+      return listedNodes(parameters).has(node.toLowerCase());
     case "dynamic-list": {
       const answer = await callDevice({ ...about, action: "list", node: null }, run);
       if (answer.status !== 0) return answer.reason;

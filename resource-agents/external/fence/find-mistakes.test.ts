@@ -30,6 +30,8 @@ suite("parameters of fence devices that the cluster reads itself", () => {
     ["pcmk_delay_base", "soon", "a time such as 5s"],
     ["pcmk_delay_base", "ip1:0;ip2:soon", "NODE:DURATION, separated by semicolons"],
     ["pcmk_off_timeout", "-5", "a time such as 60s"],
+    ["pcmk_reboot_action", "on", "an action that fences, such as off"],
+    ["pcmk_off_action", "monitor", "an action that fences, such as off"],
     ["pcmk_off_action", "explode", "an action of the agent: on, off, reboot, monitor"],
   ] as const;
   for (const [name, value, expected] of wrong) {

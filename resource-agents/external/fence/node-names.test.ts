@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { isForAnyNode, nameOnDevice, readNodeMap } from "./node-names.ts";
+import { isForAnyNode, nameOnDevice, plugOf, readNodeMap } from "./node-names.ts";
 
 test("fence devices: names of nodes on a device", () => {
   const map = readNodeMap("ip1:4; ip2=5,6 broken");
@@ -24,5 +24,27 @@ suite("a device that may switch off the wrong host", () => {
   ] as const;
   for (const [what, parameters, able, expected] of rows) {
     test(`${what}: ${expected}`, () => assert.equal(isForAnyNode(parameters, able), expected));
+  }
+});
+
+suite("the plug of ip1", () => {
+  const rows = [
+    [{ pcmk_host_list: "ip1" }, "ip1"],
+    [{ pcmk_host_map: "ip1:4;ip2:5" }, "4"],
+    [{ pcmk_host_list: "ip1", plug: "7" }, "7"],
+    [{ pcmk_host_list: "ip1", port: "7" }, "7"],
+    [{ pcmk_host_list: "ip1", port: "dynamic" }, "ip1"],
+    [{ pcmk_host_check: "none", plug: "7" }, "7"],
+    [{ pcmk_host_map: "ip1:4", plug: "7" }, "4"],
+    [{ pcmk_host_map: "ip1:4", port: "7" }, "7"],
+    [{ pcmk_host_map: "ip1:4;ip2:5", plug: "7" }, "4"],
+    [{ pcmk_host_map: "ip1:4;ip2:5", port: "7" }, "4"],
+    [{ pcmk_host_list: "ip1 ip2", plug: "7" }, "ip1"],
+    [{ plug: "7" }, "ip1"],
+  ] as const;
+  for (const [parameters, plug] of rows) {
+    test(`with ${JSON.stringify(parameters)} is ${plug}`, () => {
+      assert.equal(plugOf(parameters, "ip1", new Set(["list"])), plug);
+    });
   }
 });

@@ -33,6 +33,22 @@ export function hostCheckOf(parameters: Parameters, able: ReadonlySet<string>): 
 }
 
 /**
+ * The outlet or machine to switch for a node. A configured `plug` or `port` is the outlet of one
+ * node, so it does not count for a device that is used for several.
+ */
+export function plugOf(parameters: Parameters, node: string, able: ReadonlySet<string>): string {
+  const { size } = listedNodes(parameters);
+  const isForSeveral = size > 1 || (size === 0 && hostCheckOf(parameters, able) === "dynamic-list");
+  const fixed = (name: string): string | undefined => {
+    const value = parameters[name] ?? "";
+    return isForSeveral || value === "" || value === "dynamic" ? undefined : value;
+  };
+  const mapped = readNodeMap(parameters["pcmk_host_map"] ?? "").get(node.toLowerCase());
+  // Stored devices may have a `plug` of no meaning beside their map, and rely on this order.
+  return fixed("port") ?? mapped ?? fixed("plug") ?? node;
+}
+
+/**
  * True where the configuration does not say which node the device is for, and it has no list. The
  * device of a single host answers whichever node it is asked for, and then switches off its own.
  */
@@ -41,12 +57,9 @@ export function isForAnyNode(parameters: Parameters, able: ReadonlySet<string>):
   return !isChosen && hostCheckOf(parameters, able) === "status";
 }
 
-/** True for a node that one of the two lists of the configuration names. */
-export function isListed(parameters: Parameters, node: string): boolean {
-  const wanted = node.toLowerCase();
-  const listed = (parameters["pcmk_host_list"] ?? "")
-    .split(/[\s,;]+/)
-    .filter((name) => name !== "");
-  const isMapped = readNodeMap(parameters["pcmk_host_map"] ?? "").has(wanted);
-  return isMapped || listed.some((name) => name.toLowerCase() === wanted);
+/** The nodes that the two lists of the configuration name, in lower case. */
+export function listedNodes(parameters: Parameters): ReadonlySet<string> {
+  const listed = (parameters["pcmk_host_list"] ?? "").toLowerCase().split(/[\s,;]+/);
+  const mapped = readNodeMap(parameters["pcmk_host_map"] ?? "").keys();
+  return new Set([...mapped, ...listed.filter((name) => name !== "")]);
 }

@@ -32,7 +32,7 @@ import { isServing } from "../queries/active.ts";
 import { findFencingDue } from "../queries/fencing-due.ts";
 import { hasPeer, isRingOfTwo } from "../queries/ring-members.ts";
 import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/self-fencing.ts";
-import { usableLevels } from "../queries/usable-devices.ts";
+import { isLying, usableLevels } from "../queries/usable-devices.ts";
 import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import type { FencingPart, FencingWaiter } from "../state/fencing-part.ts";
@@ -167,6 +167,13 @@ function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
     const { target, method, device } = order.order;
     const begun = log("warning", "fencingBegun", { target, method, device });
     const next = takeId(taken).taken;
+    if (method !== "on" && isLying(state, device)) {
+      const outcome = {
+        kind: "failed",
+        reason: `not used: it said that ${target} was off while it ran`,
+      } as const;
+      return acceptFenceEnd(next, { callId: order.callId, outcome }, now);
+    }
     if (device !== WATCHDOG.device) return perform(next, begun, { kind: "fence", ...order });
     return inTurn(next, [
       (told) => perform(told, begun),

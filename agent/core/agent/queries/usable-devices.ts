@@ -1,10 +1,11 @@
 import type { Instant } from "../../../../base/index.ts";
-import { type FencingLevel, listLevels, mayFence } from "../../fencing/index.ts";
+import { coversEveryLoss, type FencingLevel, listLevels, mayFence } from "../../fencing/index.ts";
 import {
   type Cib,
   emptyHistory,
   INFINITY_SCORE,
   type NodeName,
+  type ResourceId,
   type SchedulerInput,
   withContents,
 } from "../../model/index.ts";
@@ -39,6 +40,12 @@ export function usableLevels(
       isAllowedHere: (device) => (scores[device]?.[by] ?? 0) > -INFINITY_SCORE,
     },
   );
+}
+
+/** True for a device that said "off" of the running peer: its success would prove nothing. */
+export function isLying({ inspections }: AgentState, device: ResourceId): boolean {
+  const found = inspections.here?.inspection.resources.find(({ resource }) => resource === device);
+  return found?.findings.some(({ code }) => code === "device-says-off") ?? false;
 }
 
 function withoutFailures(input: SchedulerInput): SchedulerInput {
@@ -85,8 +92,9 @@ export function listUnfenceable(state: AgentState, now: Instant): readonly Unfen
     const failing = new Set(
       found.filter(({ findings }) => findings.length > 0).map(({ resource }) => resource),
     );
-    const levels = usableLevels(state, { by, target: node }, now).filter((level) =>
-      level.every(({ parameters }) => mayFence(parameters, node)),
+    const levels = usableLevels(state, { by, target: node }, now).filter(
+      (level) =>
+        coversEveryLoss(level) && level.every(({ parameters }) => mayFence(parameters, node)),
     );
     if (levels.length === 0) return [{ node, why: "noDevice" }];
     const works = levels.some((level) => !level.some(({ device }) => failing.has(device)));
