@@ -52,6 +52,7 @@ suite("what is covered", () => {
         "pause of a host",
         "service link of the active host down",
         "paths cut in one direction",
+        "all paths between the hosts cut",
         "a resource cannot be stopped",
       ],
     );

@@ -96,7 +96,8 @@ function withWatchdogs(one: Coverage, waitMs: number): Coverage {
 
 /** Anything that waits for an impossible fencing waits forever. */
 function withDevices(one: Coverage, unfenceable: readonly NodeName[]): Coverage {
-  if (unfenceable.length === 0 || !one.waitsForDevice) return one;
+  const needsDevice = one.waitsForDevice || one.failure === "all paths between the hosts cut";
+  if (unfenceable.length === 0 || !needsDevice) return one;
   return openWithout(`a fence device that is known to work for ${unfenceable.join(" and ")}`, one);
 }
 
