@@ -33,7 +33,7 @@ const IN_ADDRESS = /\/\/[^/@:\s]*:([^/@\s]+)@/g;
 
 /** Names of the address of a webhook; `value` is that of an alert's recipient. */
 const WEBHOOK_NAME = /^value$|hook(?:[_.-]?url)?$/i;
-/** A URL up to its host, and the rest: for chat services, the path or the query is the credential. */
+/** A URL up to its host, and the rest: for chat services, that is the credential. */
 const AFTER_HOST = /^(https?:\/\/[^/?#\s]*[/?#])(.+)$/is;
 /** A shorter path may be a plain word, and is hidden only together with its address. */
 const PATH_ALONE_MIN_CHARACTERS = 12;

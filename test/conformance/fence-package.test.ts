@@ -40,9 +40,35 @@ async function load(type: string): Promise<ResourceAgent | null> {
   return loaded.kind === "loaded" ? loaded.agent : null;
 }
 
-function contextOf(parameters: Values, more: Partial<ResourceAgentContext> = {}) {
-  const given = { resource: "device", parameters, peer: "ip2", timeoutMs: 60_000, run: isolated };
-  return { ...given, ...more } as ResourceAgentContext;
+const nothing = (): never => assert.fail("a fence device has no addresses");
+
+function contextOf(
+  parameters: Values,
+  more: Partial<ResourceAgentContext> = {},
+): ResourceAgentContext {
+  return {
+    resource: "device",
+    parameters,
+    peer: "ip2",
+    timeoutMs: 60_000,
+    isProbe: false,
+    checkLevel: 0,
+    isSupervised: true,
+    signal: new AbortController().signal,
+    runFolder: tmpdir(),
+    run: isolated,
+    wait: waitMs,
+    log: () => {},
+    addresses: {
+      list: nothing,
+      nics: nothing,
+      hold: nothing,
+      release: nothing,
+      whoHas: nothing,
+      announce: () => {},
+    },
+    ...more,
+  };
 }
 
 function fence(wish: Pick<FenceWish, "agentType" | "parameters"> & Partial<FenceWish>, run: Run) {
@@ -109,7 +135,7 @@ suite("the reboot of a real agent", () => {
     ["fence_kdump", {}, "off", ""],
   ] as const;
   for (const [agentType, given, alone, inLevel] of rows) {
-    test(`${agentType} ${JSON.stringify(given)}: "${alone}"; a level ends with "${inLevel}"`, async () => {
+    test(`${agentType} ${JSON.stringify(given)}: ${alone}`, async () => {
       await load(agentType);
       const wish = { agentType, parameters: { ...given, ...MAP } };
       assert.equal(await actionsOf(wish), alone);

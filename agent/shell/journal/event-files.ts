@@ -169,7 +169,7 @@ export class EventFiles {
   }
 }
 
-/** Hides the secrets of a command: an earlier build may have written it, which knew fewer of them. */
+/** Hides the secrets of a command: earlier builds knew fewer of them. */
 function readEvent(line: string): ClusterEvent | null {
   const event = decodeEvent(line);
   const command = event?.fields["command"];

@@ -161,7 +161,7 @@ async function askForPower(about: DeviceFor, run: ResourceAgentContext["run"]): 
   return { kind: answer.status === POWERED_OFF ? "off" : "fine" };
 }
 
-/** A node may have died, or started, while the device answered: it has to run between two answers. */
+/** A node may die or start while the device answers, so it has to run between two answers. */
 async function isRunningAnyway(about: DeviceFor, context: ResourceAgentContext): Promise<boolean> {
   if ((await context.isPeerAlive?.()) !== true) return false;
   return (await askForNode(about, context.run)).status === POWERED_OFF;
