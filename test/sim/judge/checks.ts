@@ -15,6 +15,7 @@ import {
   renderRing,
 } from "../../../agent/core/model/index.ts";
 import { witnessTimes } from "../../../agent/core/witness/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { AgentProcess } from "../world/agent-process.ts";
 import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
@@ -91,10 +92,8 @@ export class Checks {
 
   constructor(sim: Simulation) {
     this.#sim = sim;
-    this.#watched = [
-      { state: null, cib: null, unshared: 0 },
-      { state: null, cib: null, unshared: 0 },
-    ];
+    const unseen = { state: null, cib: null, unshared: 0 };
+    this.#watched = [{ ...unseen }, { ...unseen }];
   }
 
   /** After every event: whatever changed is looked at. */
@@ -175,13 +174,15 @@ export class Checks {
     }
   }
 
-  /** A stop that failed leaves a doubt until a later one works, or somebody looked. */
+  /** A stop that failed leaves a doubt until a later one works, or a probe finds nothing. */
   noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
-    this.#sim.handovers.noteEnd(host, order, outcome);
-    if (order.operation !== "stop") return;
     const key = `${host.name} ${order.resource}`;
+    const status = outcome.kind === "exited" ? outcome.status : null;
+    if (order.operation !== "monitor") this.#sim.handovers.noteEnd(host, order, outcome);
+    else if (status === OCF_STATUS.notRunning) this.#failedStops.delete(key);
+    if (order.operation !== "stop") return;
     this.#stopsUnderWay.delete(key);
-    if (outcome.kind === "exited" && outcome.status === 0) this.#failedStops.delete(key);
+    if (status === OCF_STATUS.ok) this.#failedStops.delete(key);
     else this.#failedStops.add(key);
   }
 

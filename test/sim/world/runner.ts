@@ -79,7 +79,7 @@ export interface RunnerPorts {
   readonly onAnnounced: (resource: ResourceId) => void;
   /** An operation begins, for the checks. */
   readonly onRun: (order: OperationRequest) => void;
-  /** An operation that is no monitor has ended, for the checks. */
+  /** An operation that does not recur has ended, for the checks. */
   readonly onEnd: (order: OperationRequest, outcome: OperationOutcome) => void;
 }
 
@@ -241,7 +241,7 @@ export class SimulatedRunner implements OperationRunner {
       recurring.last = last;
       this.#rearm(lane, recurring, end.wasRepaired);
     }
-    const isDone = order.operation !== "monitor" && end.wasHeldBack !== true;
+    const isDone = order.intervalMs === 0 && end.wasHeldBack !== true;
     if (isDone) this.#ports.onEnd(order, end.outcome);
     if (news !== null) this.#ports.report({ orderId, ranForMs, ...news });
   }
