@@ -3,12 +3,13 @@
  * (https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/). Keys and values are base64 there, and a
  * transaction either carries out all of its writes or none.
  */
-import { asList, asObject, parseJson } from "../../base/index.ts";
+import { asList, asObject, oneLine, parseJson } from "../../base/index.ts";
 import type {
   NodeName,
   WitnessAnswer,
   WitnessQuestion,
   WitnessRecord,
+  WitnessSpace,
 } from "../core/model/index.ts";
 
 /** Keys of both nodes' records in the store. */
@@ -18,6 +19,7 @@ export interface WitnessKeys {
 }
 
 const SIDES = ["own", "peer"] as const;
+const REFUSAL_MAX_CHARACTERS = 300;
 
 /** The keys of a pair. `pair` distinguishes it from others of the same name in the store. */
 export function witnessKeys(
@@ -51,7 +53,27 @@ export function encodeEtcdQuestion(
   return JSON.stringify({ compare, success: [...puts, ...read], failure: read });
 }
 
-/** Reads the text of an answer to such a question. */
+/**
+ * The body of a write that is never carried out, because no key has a negative version. etcd
+ * refuses it as it would a real one: without permission, or under an alarm.
+ */
+export function encodeEtcdTrialWrite(keys: WitnessKeys): string {
+  const [own, peer] = SIDES.map((side) => toBase64(keys[side]));
+  const compare = [{ key: own, result: "LESS", target: "VERSION", version: "0" }];
+  return JSON.stringify({ compare, success: [own, peer].map((key) => ({ request_put: { key } })) });
+}
+
+/** Reads size and quota from the text of `/metrics`; null: it lacks them, or there is no quota. */
+export function readEtcdSpace(text: string): WitnessSpace | null {
+  const read = (name: string): number =>
+    Number(new RegExp(`^${name} (\\S+)$`, "m").exec(text)?.[1]);
+  const usedBytes = read("etcd_mvcc_db_total_size_in_bytes");
+  const quotaBytes = read("etcd_server_quota_backend_bytes");
+  const isKnown = Number.isSafeInteger(usedBytes) && Number.isSafeInteger(quotaBytes);
+  return isKnown && quotaBytes > 0 ? { usedBytes, quotaBytes } : null;
+}
+
+/** Reads the text of an answer to a question. */
 export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer {
   const answer = asObject(parseJson(text));
   const responses = answer["responses"];
@@ -71,11 +93,11 @@ export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer 
   return { kind: "answered", wasWritten: answer["succeeded"] === true, records: { own, peer } };
 }
 
-/** The error message in a refusal; "" when it has none. */
+/** The error message in a refusal, which is JSON or plain text; "" when it has none. */
 export function readEtcdRefusal(text: string): string {
   const { message, error } = asObject(parseJson(text));
-  const said = typeof message === "string" ? message : error;
-  return typeof said === "string" ? said.slice(0, 200) : "";
+  const said = [message, error].find((each) => typeof each === "string") ?? text;
+  return oneLine(said.trim(), REFUSAL_MAX_CHARACTERS);
 }
 
 /** The token of an answer to `/v3/auth/authenticate`; null: there is none in it. */

@@ -22,8 +22,10 @@ export {
 } from "./api-service.ts";
 export {
   encodeEtcdQuestion,
+  encodeEtcdTrialWrite,
   parseEtcdAnswer,
   readEtcdRefusal,
+  readEtcdSpace,
   readEtcdToken,
   type WitnessKeys,
   witnessKeys,

@@ -29,6 +29,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "stopped-device": "a fence device could not be started, so it is not monitored",
   "failed-fencing": "the last attempt to fence a node failed",
   "witness-silent": "the witness does not answer: if a node is lost now, the service stops",
+  "witness-nearly-full": "the witness's etcd has used 80 % of its quota or more",
   "watchdog-trouble": "the watchdog of a host cannot be used, or not as `cluster.yaml` says",
   "peer-away": "the other node is not a member",
   "agent-unsteady": "the agent of a node keeps exiting: resources avoid that node",

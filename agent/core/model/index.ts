@@ -203,6 +203,7 @@ export type {
   WitnessRecord,
   WitnessRecords,
   WitnessRight,
+  WitnessSpace,
 } from "./heartbeat/witness-record.ts";
 export {
   emptyHistory,

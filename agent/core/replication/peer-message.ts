@@ -122,6 +122,8 @@ export type PeerMessage =
       /** It is no longer fed, and resets the sender. */
       readonly isResetting: boolean;
     }
+  /** Whether the witness answers the sender; an older release says nothing. */
+  | { readonly kind: "witness"; readonly isAnswered: boolean }
   /** The receiver cannot stop what it runs: its watchdog is to reset it. */
   | { readonly kind: "resetHost"; readonly client: string }
   /** The sender stood still; an older release says nothing. */

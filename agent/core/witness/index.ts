@@ -8,6 +8,7 @@ export {
   noteFound,
   noteLetGo,
   notePeerWord,
+  noteSuspected,
   noteTogether,
   overrule,
   peerPassesAt,

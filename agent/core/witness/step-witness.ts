@@ -58,6 +58,7 @@ export function acceptAnswer(
   }
   const { records, wasWritten } = answer;
   const isSame = canonicalJson(records.peer) === canonicalJson(state.records?.peer ?? null);
+  const hasWritten = wasWritten && open.question.write.own !== undefined;
   const heard: Witness = {
     ...state,
     separation: notePassed(state, records),
@@ -66,7 +67,9 @@ export function acceptAnswer(
     answeredAt: now,
     records,
     peerSeenAt: isSame && state.records !== null ? state.peerSeenAt : now,
-    inSightSince: hasForgotten(state, answer) ? now : state.inSightSince,
+    inSightSince: hasForgotten(state, records, hasWritten) ? now : state.inSightSince,
+    backAt: isOutOfSight(state, now) ? now : state.backAt,
+    space: answer.space ?? null,
     surprises: 0,
   };
   if (wasWritten) return noteWritten(heard, open);
@@ -108,11 +111,17 @@ function yieldBefore(state: Witness, { write }: WitnessQuestion): Witness {
 /** The store was away, or has an older record of this node than the last one written. */
 function hasForgotten(
   { trouble, records: known, count, node }: Witness,
-  { records, wasWritten }: WitnessAnswer & { readonly kind: "answered" },
+  records: WitnessRecords,
+  hasWritten: boolean,
 ): boolean {
   if (trouble !== null || known === null) return true;
   const isLatest = records.own?.by === node && records.own.count === count;
-  return !(wasWritten || isLatest || canonicalJson(records.own) === canonicalJson(known.own));
+  return !(hasWritten || isLatest || canonicalJson(records.own) === canonicalJson(known.own));
+}
+
+/** The last answer is so old that the peer may have won, and an older copy been restored since. */
+function isOutOfSight({ keepsRecords, answeredAt, times }: Witness, now: Instant): boolean {
+  return keepsRecords && now - (answeredAt ?? now) > times.holdMs;
 }
 
 /** The peer has written the record of this node since they saw each other last: it has won. */
@@ -141,7 +150,8 @@ function askDueAt(state: Witness, facts: WitnessFacts): Instant | null {
   const { askedAt, separation, times, trouble } = state;
   if (askedAt === null) return null;
   const isNews = trouble === null && state.records?.own?.right !== rightOf(facts);
-  const isCalm = separation === null ? !isNews : separation.won === "sole";
+  const isAlone = separation?.won === "sole" && state.records?.peer?.by !== state.peer;
+  const isCalm = separation === null ? !isNews : isAlone;
   const regularAt = askedAt + (isCalm ? times.calmMs : times.apartMs);
   const mayWin = separation !== null && separation.won === null && facts.isPeerSilent;
   const passesAt = mayWin ? peerPassesAt(state) : null;
@@ -162,17 +172,33 @@ function decideQuestion(
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
   const { own } = records;
-  return { expected: { own }, write: { own: write(rightToRenew(state, facts, now)) } };
+  const next = write(rightToRenew(state, facts, now));
+  return { expected: { own }, write: isStillGood(state, facts, next) ? {} : { own: next } };
+}
+
+/**
+ * True when the record in the store need not be replaced by `next`. The store keeps every write, and
+ * a lease counts only between nodes that do not hear each other.
+ */
+function isStillGood(state: Witness, facts: WitnessFacts, next: WitnessRecord): boolean {
+  const { records, separation, isPeerAnswered, peer } = state;
+  const own = records?.own ?? null;
+  if (own === null || canonicalJson({ ...next, count: own.count }) !== canonicalJson(own)) {
+    return false;
+  }
+  if (separation !== null) return next.right === "sole" && records?.peer?.by !== peer;
+  return isPeerAnswered !== null && !(facts.isPeerSuspected && facts.hasOwn);
 }
 
 function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): WitnessRight {
   const { records, separation, heldUntilAt, peer } = state;
   if (separation === null) return rightOf(facts);
   if (separation.isPassed) return "none";
-  // A peer that shows life at the store again must be able to win when this node fails.
-  if (separation.won === "sole") return records?.peer?.by === peer ? "lease" : "sole";
-  // A missing record may have said that the peer has won.
   const isHeld = heldUntilAt !== null && now < heldUntilAt;
+  // A peer that shows life at the store again must be able to win when this node fails. The right
+  // without a limit is given up only after a renewal, which lasts until the next one is answered.
+  if (separation.won === "sole") return records?.peer?.by === peer && isHeld ? "lease" : "sole";
+  // A missing record may have said that the peer has won.
   return records?.own !== null || isHeld ? rightOf(facts) : "none";
 }
 
@@ -185,6 +211,7 @@ function isAhead({ records, separation, peer }: Witness, { ringSeq }: WitnessFac
 function canTake(state: Witness, facts: WitnessFacts, now: Instant): boolean {
   const { separation } = state;
   if (separation === null || separation.won === "sole" || !facts.isPeerSilent) return false;
+  if (isOutOfSight(state, now)) return false;
   const isFinal = state.keepsRecords && isPeerGone(state, now);
   if (separation.won === "lease" && !isFinal) return false;
   const passesAt = peerPassesAt(state);

@@ -7,6 +7,7 @@ import {
   mayKeep,
   mayTakeOver,
   noteApart,
+  noteSuspected,
   noteTogether,
   overrule,
   stepWitness,
@@ -20,6 +21,7 @@ const SERVES: WitnessFacts = {
   life: "11",
   ringSeq: 4,
   hasOwn: true,
+  isPeerSuspected: false,
   isPeerSilent: false,
   wouldTakeOver: () => true,
 };
@@ -31,6 +33,7 @@ type Name = "a" | "b";
 /** Two nodes and a store that answers at once. */
 class Pair {
   now = 0;
+  writes = 0;
   readonly cut = new Set<Name>();
   readonly nodes = { a: this.#start("a", "b"), b: this.#start("b", "a") };
   readonly facts: Record<Name, WitnessFacts> = { a: SERVES, b: STANDS_BY };
@@ -48,9 +51,10 @@ class Pair {
     this.nodes[name] = how(this.nodes[name], this.now);
   }
 
-  together(): void {
-    this.change("a", noteTogether);
-    this.change("b", noteTogether);
+  /** A node of an older release says nothing of the store, and ignores what the other one says. */
+  together(isPeerAnswered: true | null = true): void {
+    this.change("a", (witness) => ({ ...noteTogether(witness), isPeerAnswered }));
+    this.change("b", (witness) => ({ ...noteTogether(witness), isPeerAnswered }));
     this.run(3000);
   }
 
@@ -63,6 +67,14 @@ class Pair {
 
   forget(): void {
     this.#records = { a: null, b: null };
+  }
+
+  /** Returns the function that puts the copy back. */
+  backUp(): () => void {
+    const copy = { ...this.#records };
+    return () => {
+      this.#records = copy;
+    };
   }
 
   rights(): readonly (string | undefined)[] {
@@ -95,6 +107,7 @@ class Pair {
       return;
     }
     if (wasWritten) {
+      this.writes += Object.keys(write).length;
       this.#records[own] = write.own ?? found.own;
       this.#records[peer] = write.peer ?? found.peer;
     }
@@ -124,6 +137,72 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     pair.cut.add("a").add("b");
     pair.run(60_000);
     assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [true, true]);
+  });
+
+  test("an idle pair writes nothing, and puts lost records back", () => {
+    const pair = whole();
+    pair.writes = 0;
+    pair.run(60_000);
+    assert.equal(pair.writes, 0);
+    pair.forget();
+    pair.run(TIMES.calmMs + 50);
+    assert.deepEqual([pair.rights(), pair.writes], [["lease", "none"], 2]);
+  });
+
+  test("beside an older release, which judges by that, the record keeps changing", () => {
+    const pair = new Pair();
+    pair.together(null);
+    pair.run(60_000);
+    assert.ok(pair.now - pair.nodes.b.peerSeenAt <= TIMES.calmMs);
+  });
+
+  test("an owner that suspects its peer has a lease by the time of the loss", () => {
+    const pair = whole();
+    pair.run(60_100);
+    pair.facts.a = { ...SERVES, isPeerSuspected: true };
+    pair.change("a", noteSuspected);
+    pair.run(500);
+    pair.cut.add("a");
+    pair.part("tokenLost");
+    pair.run(TIMES.holdMs - 510);
+    assert.equal(pair.keeps("a"), true);
+  });
+
+  test("a node that goes on alone writes nothing, and has no gap when its peer is back", () => {
+    const pair = whole();
+    pair.part("tokenLost");
+    pair.cut.add("a");
+    pair.facts.b = { ...WANTS, hasOwn: true };
+    pair.run(10_000);
+    pair.writes = 0;
+    pair.run(60_000);
+    assert.equal(pair.writes, 0);
+    pair.cut.delete("a");
+    pair.change("b", (witness) => ({ ...witness, askedAt: null }));
+    while (pair.rights()[1] === "sole") {
+      // What it would have if the answer to its next question came late.
+      const { state } = stepWitness(pair.nodes.b, pair.facts.b, pair.now);
+      assert.equal(mayKeep(state, pair.now + TIMES.requestMs), true, `at ${pair.now}`);
+      pair.run(10);
+    }
+  });
+
+  test("a copy from the idle time, put back, does not hide that the peer has won", () => {
+    const pair = whole();
+    const putBack = pair.backUp();
+    pair.run(60_000);
+    pair.cut.add("b");
+    pair.part("tokenLost");
+    pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
+    pair.facts.b = WANTS;
+    pair.run(10_000);
+    assert.deepEqual(pair.rights(), ["sole", "none"]);
+    putBack();
+    pair.cut.add("a").delete("b");
+    pair.run(TIMES.holdMs);
+    pair.cut.delete("a");
+    pair.run(60_000);
+    assert.deepEqual([pair.keeps("a"), pair.takes("b")], [true, false]);
   });
 
   test("after a cut the node that serves goes on, and the other one takes nothing", () => {

@@ -11,8 +11,9 @@
  * The winner renews a lease while the peer shows life at the store. Once the peer shows none, the
  * right is written without a time limit, so that it survives a failure of the witness.
  *
- * While the nodes see each other, the records are only kept ready for a split. Every write names
- * the records that it replaces, so the store accepts only one of two conflicting writes.
+ * While the nodes see each other, the records are only kept ready for a split: they are read, and
+ * written when they are wrong. Every write names the records that it replaces, so the store accepts
+ * only one of two conflicting writes.
  */
 import type { Instant } from "../../../base/index.ts";
 import type {
@@ -21,6 +22,7 @@ import type {
   RingReason,
   WitnessQuestion,
   WitnessRecords,
+  WitnessSpace,
 } from "../model/index.ts";
 import type { WitnessTimes } from "./witness-times.ts";
 
@@ -79,6 +81,17 @@ export interface Witness {
   readonly peerSeenAt: Instant;
   /** Time since which the store has answered every time, and has forgotten nothing. */
   readonly inSightSince: Instant;
+  /** Time of the first answer after the last long gap, in which the store may have been restored. */
+  readonly backAt: Instant;
+  /**
+   * Whether the store answers the peer, by its own word in this ring. Null: it has said nothing, as
+   * an older release does, which expects this node's record to change all the time.
+   */
+  readonly isPeerAnswered: boolean | null;
+  /** The same about this node, as the peer was told in this ring. */
+  readonly toldIsAnswered: boolean | null;
+  /** Null: not known. */
+  readonly space: WitnessSpace | null;
   readonly open: OpenQuestion | null;
   readonly nextAskId: number;
   /** Time of the last question; null: there was none, or the next one is due at once. */
@@ -102,6 +115,8 @@ export interface WitnessFacts {
   readonly ringSeq: number;
   /** Something runs here, or is being started, that must not run twice. */
   readonly hasOwn: boolean;
+  /** The peer's tokens are overdue. */
+  readonly isPeerSuspected: boolean;
   /** All other evidence allows a takeover. */
   readonly isPeerSilent: boolean;
   /** True when a takeover would start something here; called only if this node may win. */
@@ -129,6 +144,10 @@ export function initialWitness(
     records: null,
     peerSeenAt: now,
     inSightSince: now,
+    backAt: now,
+    isPeerAnswered: null,
+    toldIsAnswered: null,
+    space: null,
     open: null,
     nextAskId: 1,
     askedAt: null,
@@ -144,7 +163,12 @@ export function initialWitness(
 
 /** The nodes are members of one ring: from here on only what they tell each other counts. */
 export function noteTogether(state: Witness): Witness {
-  return { ...state, separation: null, askedAt: null };
+  return { ...state, separation: null, askedAt: null, isPeerAnswered: null, toldIsAnswered: null };
+}
+
+/** The peer's tokens are overdue: a lease is asked for at once, to have it when the peer is lost. */
+export function noteSuspected(state: Witness): Witness {
+  return state.keepsRecords ? { ...state, askedAt: null } : state;
 }
 
 /** The peer is no longer a member, or has said more since then. */
@@ -255,7 +279,7 @@ export function peerPassesAt(state: Witness): Instant | null {
   if (records.peer === null || records.peer.right === "sole") return null;
   // An existing record may be outdated too; a peer that has won rewrites it within this wait.
   if (records.peer.right === "none") return Math.max(passesAt, inSightSince + times.leaseMs);
-  return Math.max(passesAt, peerSeenAt + times.leaseMs);
+  return Math.max(passesAt, Math.max(peerSeenAt, state.backAt) + times.leaseMs);
 }
 
 /** True when the peer shows no life at the store: it is down, or cut off from that as well. */

@@ -43,7 +43,7 @@ suite("a question to etcd ends in one answer", () => {
           body: Buffer.concat(chunks).toString(),
           token: headers.authorization,
         };
-        said.push(asked);
+        if (path !== "/metrics") said.push(asked);
         const answer = reply(asked);
         if (answer !== null) response.writeHead(answer.status).end(answer.text);
       });

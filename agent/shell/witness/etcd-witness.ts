@@ -1,25 +1,40 @@
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { codeOf } from "../../../base/index.ts";
-import type { WitnessAnswer, WitnessConfig } from "../../core/model/index.ts";
+import type {
+  WitnessAnswer,
+  WitnessConfig,
+  WitnessQuestion,
+  WitnessSpace,
+} from "../../core/model/index.ts";
 import type { WitnessStore } from "../../ports/index.ts";
 import {
   encodeEtcdQuestion,
+  encodeEtcdTrialWrite,
   parseEtcdAnswer,
   readEtcdRefusal,
+  readEtcdSpace,
   readEtcdToken,
   type WitnessKeys,
 } from "../../wire/index.ts";
 
 /** Answers are a few hundred bytes; a server that sends more is not etcd. */
 const ANSWER_BYTES_MAX = 64 * 1024;
+/** The metrics of a busy etcd are some hundred kilobytes. */
+const METRICS_BYTES_MAX = 8 * 1024 * 1024;
+const METRICS_MAX_MS = 10_000;
+/** Time between two checks that the store would take a write, and of its size. */
+const CHECK_EVERY_MS = 30_000;
 const STATUS_OK = 200;
+const STATUS_UNAUTHORIZED = 401;
 const FILE_MAX_BYTES = 64 * 1024;
 
 export interface WitnessPorts {
   readonly config: WitnessConfig;
   readonly keys: WitnessKeys;
   readonly onAnswered: (askId: number, answer: WitnessAnswer) => void;
+  /** Default: 30 s. */
+  readonly checkEveryMs?: number;
 }
 
 /** Contents of the files that `cluster.yaml` names. */
@@ -28,6 +43,13 @@ interface Secrets {
   readonly cert?: string;
   readonly key?: string;
   readonly password?: string;
+}
+
+interface Asked {
+  /** Null: a request for the metrics. */
+  readonly text: string | null;
+  readonly secrets: Secrets;
+  readonly signal: AbortSignal;
 }
 
 interface Answer {
@@ -43,8 +65,7 @@ export function openEtcdWitness(ports: WitnessPorts): WitnessStore {
   const client = new EtcdClient(ports);
   return {
     ask: ({ askId, question, limitMs }) => {
-      const body = encodeEtcdQuestion(question, ports.keys);
-      void client.ask(body, limitMs).then((answer) => ports.onAnswered(askId, answer));
+      void client.ask(question, limitMs).then((answer) => ports.onAnswered(askId, answer));
     },
   };
 }
@@ -56,45 +77,84 @@ class EtcdClient {
   #made = "";
   #token: string | null = null;
   #turn = 0;
+  #triedAt = Number.NEGATIVE_INFINITY;
+  #measuredAt = Number.NEGATIVE_INFINITY;
+  #space: WitnessSpace | null = null;
 
   constructor(ports: WitnessPorts) {
     this.#ports = ports;
   }
 
   /** Ends within the limit, whatever happens. */
-  async ask(body: string, limitMs: number): Promise<WitnessAnswer> {
+  async ask(question: WitnessQuestion, limitMs: number): Promise<WitnessAnswer> {
     const { hosts } = this.#ports.config;
     const host = hosts[this.#turn % hosts.length] ?? "";
     // One limit covers both the login and the question.
     const signal = AbortSignal.timeout(limitMs);
     try {
-      return await this.#askHost(host, body, signal);
+      return await this.#askHost(host, question, signal);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       this.#turn += 1;
+      // A store that refuses writes still answers reads: those must not end the warning.
+      this.#triedAt = Number.NEGATIVE_INFINITY;
       const problem = signal.aborted ? `no answer within ${limitMs} ms` : explain(error);
       return { kind: "failed", problem: `${host}: ${problem}` };
     }
   }
 
-  async #askHost(host: string, body: string, signal: AbortSignal): Promise<WitnessAnswer> {
+  async #askHost(
+    host: string,
+    question: WitnessQuestion,
+    signal: AbortSignal,
+  ): Promise<WitnessAnswer> {
+    const { keys, checkEveryMs = CHECK_EVERY_MS } = this.#ports;
     const secrets = this.#readSecrets();
-    const post = (path: string, text: string): Promise<Answer> =>
-      this.#post(new URL(path, host), { text, secrets, signal });
-    const { user } = this.#ports.config;
-    if (user !== null && this.#token === null) {
-      const said = { name: user, password: secrets.password ?? "" };
-      const { status, text } = await post("/v3/auth/authenticate", JSON.stringify(said));
-      this.#token = status === STATUS_OK ? readEtcdToken(text) : null;
-      if (this.#token === null) {
-        throw new Error(`user "${user}" is refused: ${readEtcdRefusal(text) || status}`);
-      }
+    const now = performance.now();
+    if (question.write.own === undefined && now - this.#triedAt >= checkEveryMs) {
+      await this.#transact(host, { text: encodeEtcdTrialWrite(keys), secrets, signal });
+      this.#triedAt = now;
     }
-    const { status, text } = await post("/v3/kv/txn", body);
-    if (status === STATUS_OK) return parseEtcdAnswer(text, this.#ports.keys);
-    // etcd forgets its tokens when it restarts: the next question gets a new one.
+    const text = encodeEtcdQuestion(question, keys);
+    const answer = parseEtcdAnswer(await this.#transact(host, { text, secrets, signal }), keys);
+    if (now - this.#measuredAt >= checkEveryMs) {
+      this.#measuredAt = now;
+      void this.#measure(host, secrets);
+    }
+    const space = this.#space;
+    return answer.kind === "answered" && space !== null ? { ...answer, space } : answer;
+  }
+
+  /** Resolves to the text of the answer; rejects when etcd refuses. */
+  async #transact(host: string, asked: Asked): Promise<string> {
+    const hadToken = this.#token !== null;
+    await this.#logIn(host, asked);
+    const { status, text } = await this.#send(new URL("/v3/kv/txn", host), asked);
+    if (status === STATUS_OK) return text;
     this.#token = null;
+    // Tokens expire, and etcd forgets them when it restarts. Nothing was written.
+    if (hadToken && status === STATUS_UNAUTHORIZED) return this.#transact(host, asked);
     throw new Error(`refused with status ${status}: ${readEtcdRefusal(text) || "no reason"}`);
+  }
+
+  async #logIn(host: string, asked: Asked): Promise<void> {
+    const { user } = this.#ports.config;
+    if (user === null || this.#token !== null) return;
+    const said = JSON.stringify({ name: user, password: asked.secrets.password ?? "" });
+    const url = new URL("/v3/auth/authenticate", host);
+    const { status, text } = await this.#send(url, { ...asked, text: said });
+    this.#token = status === STATUS_OK ? readEtcdToken(text) : null;
+    if (this.#token === null) {
+      throw new Error(`user "${user}" is refused: ${readEtcdRefusal(text) || status}`);
+    }
+  }
+
+  /** Runs beside the questions, which must not wait for it. */
+  async #measure(host: string, secrets: Secrets): Promise<void> {
+    const asked = { text: null, secrets, signal: AbortSignal.timeout(METRICS_MAX_MS) };
+    // A proxy may not pass the metrics on: then the size is not known.
+    const answer = await this.#send(new URL("/metrics", host), asked).catch(() => null);
+    this.#space = answer === null ? null : readEtcdSpace(answer.text);
   }
 
   /** Read each time: certificates are renewed while the agent runs. */
@@ -115,25 +175,23 @@ class EtcdClient {
     return secrets;
   }
 
-  #post(
-    url: URL,
-    asked: { readonly text: string; readonly secrets: Secrets; readonly signal: AbortSignal },
-  ): Promise<Answer> {
-    const { text, secrets, signal } = asked;
+  #send(url: URL, { text, secrets, signal }: Asked): Promise<Answer> {
+    const method = text === null ? "GET" : "POST";
+    const bytesMax = text === null ? METRICS_BYTES_MAX : ANSWER_BYTES_MAX;
     const { password: _, ...tls } = secrets;
     const headers = {
       "content-type": "application/json",
-      "content-length": Buffer.byteLength(text),
+      "content-length": Buffer.byteLength(text ?? ""),
       ...(this.#token === null ? {} : { authorization: this.#token }),
     };
     return new Promise((resolve, reject) => {
-      const options = { method: "POST", agent: this.#agent, headers, signal, ...tls };
+      const options = { method, agent: this.#agent, headers, signal, ...tls };
       const sent = request(url, options, (response) => {
         const chunks: Buffer[] = [];
         let bytes = 0;
         response.on("data", (chunk: Buffer) => {
           bytes += chunk.length;
-          if (bytes > ANSWER_BYTES_MAX) sent.destroy(new Error("its answer is too long for etcd"));
+          if (bytes > bytesMax) sent.destroy(new Error("its answer is too long for etcd"));
           else chunks.push(chunk);
         });
         response.on("error", reject);
@@ -142,7 +200,7 @@ class EtcdClient {
         });
       });
       sent.on("error", reject);
-      sent.end(text);
+      sent.end(text ?? "");
     });
   }
 }

@@ -44,6 +44,8 @@ export class SimulatedWitness {
   readonly #model: WitnessConfig["model"];
   /** When an answer last came to each host. */
   readonly answeredAtMs: [number, number] = [0, 0];
+  /** Transactions that changed something: etcd keeps each of them. */
+  revision = 0;
   /** When an older copy of the data was put back. */
   #putBackAtMs = Number.NEGATIVE_INFINITY;
   #records: Records = [null, null];
@@ -110,6 +112,7 @@ export class SimulatedWitness {
       return wanted === undefined || canonicalJson(wanted) === canonicalJson(found);
     });
     const next = { own: write.own ?? own, peer: write.peer ?? peer };
+    if (isAsExpected && write.own !== undefined) this.revision += 1;
     if (isAsExpected) this.#records = from === 0 ? [next.own, next.peer] : [next.peer, next.own];
     const [ownNow, peerNow] = this.#seenFrom(from);
     const records = { own: ownNow, peer: peerNow };

@@ -20,6 +20,7 @@ import { acceptHello, noteMadeThere, notePeerDropped, notePeerSynced } from "../
 import { acceptPeerPause } from "../ring/pauses.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { SYNC_COMMIT_ID } from "../state/ring-part.ts";
+import { acceptPeerWitness } from "../takeover/witness-events.ts";
 import { notePeerLosses } from "../updates/changes-updates.ts";
 import { dropEvent, inTurn, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -74,6 +75,8 @@ export function acceptMessage(state: AgentState, message: PeerMessage, now: Inst
       return withoutEffects(notePeerLosses(state, message.lost));
     case "watchdog":
       return withoutEffects(acceptPeerWatchdog(state, message, now));
+    case "witness":
+      return withoutEffects(acceptPeerWitness(state, message.isAnswered));
     case "resetHost":
       return resetThisHost(state, message.client);
     case "stoodStill":

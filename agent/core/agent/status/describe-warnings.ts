@@ -27,7 +27,7 @@ import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
 import { explainService } from "./describe-service.ts";
 import { explainSetAside } from "./describe-set-aside.ts";
-import { explainWitness, explainWitnessHold } from "./describe-witness.ts";
+import { explainWitness, explainWitnessHold, explainWitnessSpace } from "./describe-witness.ts";
 
 /** Finds the troubles that only the agent's own state shows; empty when all is well. */
 export function findTroubles(state: AgentState, now: Instant): readonly Finding[] {
@@ -36,6 +36,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainPeer(state, now),
     ...explainQuorum(state, now),
     ...explainWitness(state, now),
+    ...explainWitnessSpace(state),
     ...explainWatchdogs(state),
     ...explainDegraded(state),
     ...explainUnsteadyPeer(state),

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { initialWitness, witnessTimes } from "../../witness/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { findWitnessTrouble } from "./describe-witness.ts";
+import { explainWitnessSpace, findWitnessTrouble } from "./describe-witness.ts";
 
 const NOW = 100_000;
 
@@ -26,6 +26,24 @@ test("a gateway that answers here keeps no node from taking over", () => {
   const state = stateWith({ isSilent: false, peerSeenAt: 0 });
   const witness = state.witness && { ...state.witness, keepsRecords: false };
   assert.deepEqual(findWitnessTrouble({ ...state, witness }, "ip2", NOW), []);
+});
+
+test("a peer that says whether it is answered is believed, however old its record is", () => {
+  const state = stateWith({ isSilent: false, peerSeenAt: 0 });
+  const counts = [true, false].map((isPeerAnswered) => {
+    const witness = state.witness && { ...state.witness, separation: null, isPeerAnswered };
+    return findWitnessTrouble({ ...state, witness }, "ip2", NOW).length;
+  });
+  assert.deepEqual(counts, [0, 1]);
+});
+
+test("a store is nearly full from 80 % of its quota", () => {
+  const state = stateWith({ isSilent: false, peerSeenAt: NOW });
+  const codes = [799, 800].map((usedBytes) => {
+    const witness = state.witness && { ...state.witness, space: { usedBytes, quotaBytes: 1000 } };
+    return explainWitnessSpace({ ...state, witness }).map(({ code }) => code);
+  });
+  assert.deepEqual(codes, [[], ["witness-nearly-full"]]);
 });
 
 suite("a witness that a node cannot reach", () => {

@@ -14,6 +14,9 @@ import { witnessInForce } from "../queries/fencing-due.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
+/** Share of its quota from which the store is called nearly full. */
+const NEARLY_FULL_PERCENT = 80;
+
 /** The facts that `lbctl quorum device status` shows; null: there is no witness. */
 export function describeWitness(state: AgentState): WitnessStatus | null {
   const { witness, identity, wallAheadMs } = state;
@@ -99,6 +102,20 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
   return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
 }
 
+/** A finding about a store that will soon refuse all writes. */
+export function explainWitnessSpace({ witness }: AgentState): readonly Finding[] {
+  if (witness === null || witness.space === null) return [];
+  const { usedBytes, quotaBytes } = witness.space;
+  const percent = Math.floor((100 * usedBytes) / quotaBytes);
+  if (percent < NEARLY_FULL_PERCENT) return [];
+  const text =
+    `the witness has used ${percent} % of its quota, and refuses all writes when it is full: ` +
+    "compact and defragment that etcd";
+  const lookAt = "etcdctl endpoint status";
+  const summary = "the witness is nearly full";
+  return [findingOf("witness-nearly-full", { summary, text, lookAt })];
+}
+
 /** Readiness findings about a witness that would block a takeover by this node. */
 export function findWitnessTrouble(
   state: AgentState,
@@ -107,11 +124,13 @@ export function findWitnessTrouble(
 ): readonly Finding[] {
   const witness = witnessInForce(state);
   if (witness === null) return [];
-  const { trouble, peerSeenAt, times } = witness;
-  // The peer writes its record at least once in that time.
+  const { trouble, peerSeenAt, times, separation } = witness;
   const isHere = node === state.identity.local.name;
+  // A peer that has not said it writes its record at least once in that time.
+  const said = separation === null ? witness.isPeerAnswered : null;
+  const isPeerAnswered = said ?? now - peerSeenAt < times.leaseMs;
   // A gateway keeps no record of the peer: its answer here tells nothing of the other node.
-  const isPeerSilent = witness.keepsRecords && now - peerSeenAt >= times.leaseMs;
+  const isPeerSilent = witness.keepsRecords && !isPeerAnswered;
   const isSilent = trouble !== null || (!isHere && isPeerSilent);
   if (!isSilent) return [];
   const { local } = state.identity;

@@ -15,7 +15,7 @@ import {
   type Veto,
 } from "../../arbitration/index.ts";
 import type { AgentEffect, PeerVoice, ProbeAnswer } from "../../model/index.ts";
-import { mayTakeOver, notePeerWord } from "../../witness/index.ts";
+import { mayTakeOver, notePeerWord, noteSuspected } from "../../witness/index.ts";
 import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
@@ -33,7 +33,7 @@ import { listOwn } from "./own-at-loss.ts";
 /** Half of the token timeout has passed in silence: the peer's addresses are probed. */
 export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
   const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
-  return { ...state, arbitration };
+  return { ...state, arbitration, witness: state.witness && noteSuspected(state.witness) };
 }
 
 /** The suspicion was wrong. */

@@ -20,11 +20,12 @@ import { addressesElsewhere } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
 import { witnessInForce } from "../queries/fencing-due.ts";
 import { listLeftHere } from "../queries/left-at-loss.ts";
-import { countVotes, hasPeer } from "../queries/ring-members.ts";
+import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
 
 /** Time before the next attempt to let go of everything, in milliseconds. */
 const LET_GO_AGAIN_MS = 2000;
@@ -74,7 +75,25 @@ export function settleWitness(state: AgentState, now: Instant): AgentStep {
     (next) => perform(next, ...(order === null ? [] : [order])),
     (next) => letGo(next, witness, now),
     (next) => boundLeases(next, witness, now),
+    (next) => tellPeer(next, now),
   ]);
+}
+
+/** Records that stay the same do not show who reaches the store, so each node says it. */
+function tellPeer(state: AgentState, now: Instant): AgentStep {
+  const { witness } = state;
+  if (witness?.keepsRecords !== true || !hasPeer(state) || !isMeetingOver(state)) {
+    return withoutEffects(state);
+  }
+  const isAnswered = witness.trouble === null;
+  if (isAnswered === witness.toldIsAnswered) return withoutEffects(state);
+  const told = { ...state, witness: { ...witness, toldIsAnswered: isAnswered } };
+  return send(told, { kind: "witness", isAnswered }, now);
+}
+
+/** The peer says whether the store answers it. */
+export function acceptPeerWitness(state: AgentState, isPeerAnswered: boolean): AgentState {
+  return { ...state, witness: state.witness && { ...state.witness, isPeerAnswered } };
 }
 
 /** Limits the leases, so that the heartbeat process releases the addresses if this agent hangs. */
@@ -115,6 +134,7 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
     ringSeq: state.ring?.ring.seq ?? 0,
     // A resource that is restarted in place also belongs to this node between stop and start.
     hasOwn: listActiveExclusive(state).length > 0 || state.walk !== null,
+    isPeerSuspected: state.arbitration.isProbing,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
   };

@@ -61,7 +61,19 @@ export interface WitnessQuestion {
   };
 }
 
+/** Size of the store's data, and the size at which it refuses every write of every user. */
+export interface WitnessSpace {
+  readonly usedBytes: number;
+  readonly quotaBytes: number;
+}
+
 /** Result of a question. After `failed` it is not known whether anything was written. */
 export type WitnessAnswer =
-  | { readonly kind: "answered"; readonly wasWritten: boolean; readonly records: WitnessRecords }
+  | {
+      readonly kind: "answered";
+      readonly wasWritten: boolean;
+      readonly records: WitnessRecords;
+      /** Absent: not known. */
+      readonly space?: WitnessSpace;
+    }
   | { readonly kind: "failed"; readonly problem: string };

@@ -27,6 +27,7 @@ const STAKES = {
   "stopped-device": "failover",
   "failed-fencing": "failover",
   "witness-silent": "failover",
+  "witness-nearly-full": "failover",
   "watchdog-trouble": "failover",
   "peer-away": "failover",
   "agent-unsteady": "failover",
