@@ -199,9 +199,13 @@ export interface AddressRequest {
   readonly isPreferredSource?: boolean;
 }
 
+/** A tool or the heartbeat process has not answered in time. Asking again may work. */
+export class LateAnswerError extends Error {}
+
 /**
  * The kernel's addresses, through long-lived `ip` children in the daemon, through single `ip`
- * commands when an agent runs as an OCF executable. All promises settle; failures are values.
+ * commands when an agent runs as an OCF executable. All promises settle; failures are values. Only
+ * an answer that is late is neither success nor failure: then they reject with `LateAnswerError`.
  */
 export interface AddressTable {
   /**
@@ -233,6 +237,8 @@ export interface AddressTable {
    * other addresses, so that many that move together do not wait for each other.
    */
   expect?(place: { readonly ip: string; readonly nic: string }): void;
+  /** Number of rings so far: what was decided in an earlier one may be outdated. */
+  countRings?(): number;
   /** Reports the hardware addresses of all other hosts that just answered one probe for it. */
   noteOwners?(place: { readonly ip: string; readonly nic: string }, macs: readonly string[]): void;
   /** Reports that another host answers for an address that this host holds for the resource. */
@@ -268,6 +274,8 @@ export interface ResourceAgentContext {
    * requests that it could finish. Absent: no.
    */
   readonly followsHang?: boolean;
+  /** True when a stop or another change of this resource waits for this action. Absent: no. */
+  readonly isChangeWaiting?: () => boolean;
   /**
    * For a probe: an address that was added here by hand, and that another host has as well, is
    * removed. Absent: no.

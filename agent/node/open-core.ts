@@ -63,10 +63,13 @@ const STATUS_EVERY_MS = 500;
 /** Opens the table of this host's addresses, whose leases the heartbeat process renews. */
 export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddressTable {
   const log = parts.settings.log.write;
-  const notYet = "the heartbeat process, which renews addresses, is not running";
+  const problem = "the heartbeat process, which renews addresses, is not running";
+  const notYet = { problem, isLate: false };
   return openAddressTable({
     holdLease: (request) => parts.heartbeat?.holdLease(request) ?? Promise.resolve(notYet),
     releaseLease: (ip, nic) => parts.heartbeat?.releaseLease(ip, nic) ?? Promise.resolve(notYet),
+    countRings: () => parts.heartbeat?.countRings() ?? 0,
+    routesPath: join(parts.settings.runFolder, "source-routes.json"),
     whoHas: link.whoHas,
     announce: link.announce,
     expect: link.expect,
@@ -91,7 +94,7 @@ export function openCore(
     requests,
     peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
   });
-  const executor = openRunner(parts, given);
+  const executor = openRunner(parts, given, addresses);
   const strays = openStrays(parts, addresses);
   parts.hints = openHostHints(parts, addresses, executor, strays);
   const prober = openProber({
@@ -202,12 +205,17 @@ function openStrays(parts: NodeParts, addresses: OpenAddressTable): StrayAddress
   });
 }
 
-function openRunner(parts: NodeParts, ports: ReturnType<typeof operationPorts>): Executor {
+function openRunner(
+  parts: NodeParts,
+  ports: ReturnType<typeof operationPorts>,
+  addresses: OpenAddressTable,
+): Executor {
   return new Executor({
     ...ports,
     mayRepair: () => parts.driver === null || mayRepairHere(parts.driver.state()),
     report: (report) => {
       parts.operationsEnded += 1;
+      addresses.noteOperation();
       post(parts, { kind: "operationReported", report, wallMs: Date.now() });
     },
     watch: (resource, watches) => {

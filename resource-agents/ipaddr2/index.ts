@@ -33,8 +33,9 @@ import {
   type Patience,
 } from "./other-owners.ts";
 import { findPlace, type Place, readLinkRoutes } from "./place.ts";
-import { checkReadiness, listCompared } from "./readiness.ts";
+import { checkReadiness, checkRoute, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
+import { untilAnswered } from "./until-answered.ts";
 
 /** Time that another owner of the address has to answer before a start. */
 const OWNER_WAIT_MS = 20;
@@ -79,7 +80,13 @@ export const IPADDR2_AGENT: ResourceAgent = {
       return (await heldAddresses(context, result.settings)).length > 0;
     };
     const own = { isHeld: held.length > 0, isHeldAfterMove };
-    return [...findings, ...(await findOtherOwners(context, place.request, own))];
+    // An interface that is down has no routes, and has been named already.
+    const isBlocked = findings.some(({ severity }) => severity === "blocks");
+    const more = await Promise.all([
+      isBlocked ? [] : checkRoute(context, place.request),
+      findOtherOwners(context, place.request, own),
+    ]);
+    return [...findings, ...more.flat()];
   },
   listCompared: async (context) => {
     const result = readIpSettings(context);
@@ -91,7 +98,7 @@ export const IPADDR2_AGENT: ResourceAgent = {
 function action(act: WithSettings<IpSettings>): ResourceAgentAction {
   return withSettings(readIpSettings, async (context, settings) => {
     try {
-      return await act(context, settings);
+      return await untilAnswered(context, (again) => act(again, settings));
     } catch (error) {
       // The address table could not be read: nothing is known, so nothing is claimed.
       if (!(error instanceof Error)) throw error;
@@ -238,6 +245,7 @@ async function remove(
   };
   // Started before the first release, so that both share one query to the kernel.
   const renewed = findRenewed(context, settings, known);
+  renewed.catch(() => {}); // It is awaited below, unless a release has rejected first.
   for (const address of known) await release(address);
   for (const address of await renewed) await release(address);
   const left = await heldAddresses(context, settings);

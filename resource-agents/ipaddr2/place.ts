@@ -2,6 +2,7 @@ import { BlockList, isIPv6 } from "node:net";
 import {
   type AddressRequest,
   type KernelAddress,
+  LateAnswerError,
   parseJsonRecords,
   type ResourceAgentContext,
 } from "../contract.ts";
@@ -25,8 +26,6 @@ export type Place =
     }
   | { readonly kind: "noNic"; readonly reason: string }
   | { readonly kind: "noSubnet"; readonly reason: string };
-
-const ROUTES_TIMEOUT_MS = 2000;
 
 /** A route without a gateway to a subnet that contains the address. */
 interface LinkRoute {
@@ -178,14 +177,15 @@ function explainNoSubnet(
   return `ip "${wanted.ip}": expected to be in a subnet of ${wanted.nic}, ${found}`;
 }
 
-/** Asks the kernel by one `ip` command; none when it cannot be asked. */
+/** Asks the kernel by one `ip` command; none when that fails. Rejects when it does not answer. */
 export async function readLinkRoutes(
   context: ResourceAgentContext,
   ip: string,
 ): Promise<LinkRoute[]> {
   const family = isIPv6(ip) ? "-6" : "-4";
   const args = ["-json", family, "route", "list", "match", ip];
-  const result = await context.run("ip", args, { timeoutMs: ROUTES_TIMEOUT_MS });
+  const result = await context.run("ip", args);
+  if (result.kind === "timedOut") throw new LateAnswerError("ip route list: no answer in time");
   return result.kind === "exited" ? parseLinkRoutes(result.stdout, ip) : [];
 }
 

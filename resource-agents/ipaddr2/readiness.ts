@@ -3,11 +3,12 @@
  * both nodes for it.
  */
 
-import { isIPv6 } from "node:net";
-import type { ComparedItem, Obstacle } from "../contract.ts";
-import { blocks, ONLY_SHOWS, warns } from "../contract.ts";
+import { BlockList, isIPv6 } from "node:net";
+import type { AddressRequest, ComparedItem, Obstacle, ResourceAgentContext } from "../contract.ts";
+import { blocks, ONLY_SHOWS, parseJsonRecords, warns } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readText } from "../host-checks/index.ts";
+import { inRounds } from "./in-rounds.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
@@ -47,6 +48,34 @@ export function checkReadiness(
   const program = isIPv6(ip) ? "ndptool" : "arping";
   if (nic !== "lo" && findProgram(program) === null) findings.push(missing(program));
   return findings;
+}
+
+type Runner = Pick<ResourceAgentContext, "run">;
+
+/** The IPv4 routes without a gateway, of all tables; null: they could not be read. */
+const readDirectRoutes = inRounds(async ([first]: readonly Runner[]) => {
+  const words = ["-json", "-4", "route", "list", "table", "all", "scope", "link"];
+  const result = await first?.run("ip", words);
+  return result?.kind === "exited" && result.status === 0 ? parseJsonRecords(result.stdout) : null;
+});
+
+/** Finds a missing route to the address's network: the host could answer no client there. */
+export async function checkRoute(
+  context: Runner,
+  { ip, nic }: Pick<AddressRequest, "ip" | "nic">,
+): Promise<Obstacle[]> {
+  // The routes of IPv6 stay when their source goes.
+  const routes = isIPv6(ip) || nic === "lo" ? null : await readDirectRoutes(context);
+  if (routes === null) return [];
+  const reached = new BlockList();
+  for (const { dst, dev, type } of routes) {
+    if (dev !== nic || type === "broadcast" || typeof dst !== "string") continue;
+    const [network = "", length = "32"] = (dst === "default" ? "0.0.0.0/0" : dst).split("/");
+    reached.addSubnet(network, Number(length));
+  }
+  if (reached.check(ip)) return [];
+  const problem = `ip "${ip}": no route to its network on ${nic}, so clients would get no answer`;
+  return [blocks(problem, `ip route show dev ${nic}`, ONLY_SHOWS)];
 }
 
 /** The interface that was found, and the sysctls that decide which requests are answered. */

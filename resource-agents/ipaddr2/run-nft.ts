@@ -1,10 +1,16 @@
 /** Changes of the packet filter; those that come together are one command. */
 
-import type { ResourceAgentContext } from "../contract.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import { isDone } from "../contract.ts";
 import { inRounds } from "./in-rounds.ts";
 
-type Runner = Pick<ResourceAgentContext, "run">;
+type Runner = Pick<ResourceAgentContext, "run" | "timeoutMs">;
+
+/**
+ * One call gets this part of the operation's time. A stop makes up to three and waits half of its
+ * time for connections: an nft that hangs must not make it fail.
+ */
+const PARTS_OF_TIMEOUT = 8;
 
 interface Change {
   readonly context: Runner;
@@ -14,20 +20,25 @@ interface Change {
 const runTogether = inRounds(async (changes: readonly Change[]) => {
   const [first] = changes;
   const input = changes.map((change) => change.input).join("");
-  const problem = first === undefined ? null : await run(first.context, input);
-  return { problem, isShared: changes.length > 1 };
+  const result = first === undefined ? null : await run(first.context, input);
+  return { result, isShared: changes.length > 1 };
 });
 
 /** Applies lines of nft atomically. Null on success, else the reason. */
 export async function runNft(context: Runner, lines: readonly string[]): Promise<string | null> {
   const input = `${lines.join("\n")}\n`;
-  const { problem, isShared } = await runTogether({ context, input });
+  const { result, isShared } = await runTogether({ context, input });
+  if (result === null || isDone(result)) return null;
   // The lines of another address may have been the reason.
-  return problem !== null && isShared ? run(context, input) : problem;
+  return explain(isShared && result.kind !== "timedOut" ? await run(context, input) : result);
 }
 
-async function run(context: Runner, input: string): Promise<string | null> {
-  const result = await context.run("nft", ["-f", "-"], { input });
+function run(context: Runner, input: string): Promise<CommandResult> {
+  const timeoutMs = Math.ceil(context.timeoutMs / PARTS_OF_TIMEOUT);
+  return context.run("nft", ["-f", "-"], { input, timeoutMs });
+}
+
+function explain(result: CommandResult): string | null {
   if (isDone(result)) return null;
   if (result.kind === "notSpawned") return result.reason;
   const error = result.stderr.trim().split("\n")[0] ?? "";

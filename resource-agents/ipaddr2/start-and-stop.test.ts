@@ -4,7 +4,12 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AddressTable, KernelAddress, ResourceAgentContext } from "../contract.ts";
+import {
+  type AddressTable,
+  type KernelAddress,
+  LateAnswerError,
+  type ResourceAgentContext,
+} from "../contract.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 
 const ON_ETH0 = { ip: "192.0.2.10", prefixLength: 24, nic: "eth0", remainingMs: 900 };
@@ -275,4 +280,92 @@ suite("IPaddr2: the first look at an address that was added by hand", () => {
       assert.deepEqual(await look(held, told), { status: 0, reason: "", isHeld: true });
     });
   }
+});
+
+suite("IPaddr2: a tool that answers late has not failed", () => {
+  const OWN = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
+
+  /** A host on which the first calls of one method get no answer. */
+  function lateHost(method: "list" | "hold" | "release", lateCount: number, isHeld: boolean) {
+    const host = { isHeld, lateCount, rings: 0 };
+    const answer = (called: string): void => {
+      if (called === method && host.lateCount-- > 0) throw new LateAnswerError("no answer");
+    };
+    const change = (called: string) => async () => {
+      answer(called);
+      host.isHeld = called === "hold";
+      return null;
+    };
+    const addresses: AddressTable = {
+      list: async () => {
+        answer("list");
+        return host.isHeld ? [OWN, ON_ETH0] : [OWN];
+      },
+      nics: async () => [{ name: "eth0", isUp: true }],
+      hold: change("hold"),
+      release: change("release"),
+      whoHas: async () => null,
+      announce: () => {},
+      countRings: () => host.rings,
+    };
+    return { host, context: { ...CONTEXT, timeoutMs: 600_000, addresses } };
+  }
+
+  for (const [action, method, before, after] of [
+    ["stop", "list", true, false],
+    ["stop", "release", true, false],
+    ["start", "list", false, true],
+    ["start", "hold", false, true],
+    ["monitor", "list", true, true],
+  ] as const) {
+    test(`a ${action} succeeds after twenty late answers to ${method}`, async () => {
+      const { host, context } = lateHost(method, 20, before);
+      const { status } = await IPADDR2_AGENT[action](context);
+      assert.deepEqual([status, host.isHeld], [0, after]);
+    });
+  }
+
+  test("a stop that never gets an answer fails when its time is over", async () => {
+    const { context } = lateHost("release", Number.POSITIVE_INFINITY, true);
+    assert.equal((await IPADDR2_AGENT.stop({ ...context, timeoutMs: 220 })).status, 1);
+  });
+
+  test("a start adds nothing after the ring has changed, or while a stop waits", async () => {
+    const first = lateHost("hold", 1, false);
+    const wait = async () => {
+      first.host.rings += 1;
+    };
+    const second = lateHost("hold", 1, false);
+    const results = await Promise.all([
+      IPADDR2_AGENT.start({ ...first.context, wait }),
+      IPADDR2_AGENT.start({ ...second.context, isChangeWaiting: () => true }),
+    ]);
+    assert.deepEqual(
+      [...results.map(({ status }) => status), first.host.isHeld, second.host.isHeld],
+      [1, 1, false, false],
+    );
+  });
+
+  test("a list of routes that is late is no missing interface", async () => {
+    const { context } = lateHost("list", 0, false);
+    const route = JSON.stringify([{ dst: "198.51.100.0/24", dev: "eth0" }]);
+    let calls = 0;
+    const run: ResourceAgentContext["run"] = async () =>
+      ++calls === 1
+        ? { kind: "timedOut", stdout: "", stderr: "" }
+        : { kind: "exited", status: 0, stdout: route, stderr: "" };
+    const parameters = { ip: "198.51.100.7" };
+    assert.equal((await IPADDR2_AGENT.start({ ...context, parameters, run })).status, 0);
+  });
+
+  test("a host without a route to the network of the address is not ready", async () => {
+    const { context } = lateHost("list", 0, false);
+    const isBlocked = async (dev: string): Promise<boolean> => {
+      const stdout = JSON.stringify([{ dst: "192.0.2.0/24", dev }]);
+      const run = async () => ({ kind: "exited", status: 0, stdout, stderr: "" }) as const;
+      const findings = (await IPADDR2_AGENT.checkReadiness?.({ ...context, run })) ?? [];
+      return findings.some(({ severity }) => severity === "blocks");
+    };
+    assert.deepEqual([await isBlocked("eth0"), await isBlocked("eth1")], [false, true]);
+  });
 });

@@ -10,6 +10,7 @@ import { announceAddress } from "./announce-address.ts";
 import { type NeighbourTable, parseNeighbours, whoHas } from "./neighbours.ts";
 import { parseShownNics, type ShownNic } from "./shown-nics.ts";
 
+/** Limit of a command that belongs to no operation. */
 const IP_TIMEOUT_MS = 5000;
 
 /** Options of the table: where failures of announcements are logged, and when to stop waiting. */
@@ -105,12 +106,11 @@ async function outputOf(args: readonly string[], options: IpCommandOptions): Pro
 }
 
 function runIp(args: readonly string[], { signal }: IpCommandOptions) {
-  const timeoutMs = IP_TIMEOUT_MS;
-  return runCommand("ip", args, signal === undefined ? { timeoutMs } : { timeoutMs, signal });
+  return runCommand("ip", args, signal === undefined ? { timeoutMs: IP_TIMEOUT_MS } : { signal });
 }
 
 function describe(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "timedOut") return `no answer within ${IP_TIMEOUT_MS} ms`;
+  if (result.kind === "timedOut") return "no answer in time";
   return result.stderr.trim() || `exit status ${result.status}`;
 }

@@ -29,7 +29,7 @@ export interface Neighbour {
   readonly isReachable: boolean;
 }
 
-/** The kernel's neighbours of both families. No method rejects. */
+/** The kernel's neighbours of both families. A method rejects only when `ip` does not answer. */
 export interface NeighbourTable {
   /** Forgets a neighbour, in whatever state; does nothing if it is not there. */
   forget(ip: string, nic: string): Promise<void>;
@@ -75,7 +75,7 @@ let ownMacs: { readonly readAt: number; readonly macs: ReadonlySet<string> } | n
 /**
  * Asks the link who has the address: the MAC that answers first, in lower case, or null when no
  * answer comes within `waitMs` (also when the address is this host's own or not on that link).
- * Never rejects. A remembered neighbour is forgotten first, so that only an answer given to this
+ * Rejects when the table does: that is no silence. A remembered neighbour is forgotten first, so that only an answer given to this
  * question counts.
  */
 export async function whoHas(

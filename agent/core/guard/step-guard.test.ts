@@ -275,6 +275,8 @@ suite("guard: leases", () => {
       "lost: not renewed for 750 ms; 192.0.2.7 on e0: could not be deleted",
     );
     assert.deepEqual(heldAddresses(world.guard), ["192.0.2.7"], "it may be there");
+    world.run(2000);
+    assert.deepEqual(heldAddresses(world.guard), [], "it is removed once ip answers again");
   });
 
   test("one that was added late may be the peer's by now", () => {

@@ -30,7 +30,14 @@ import {
 } from "./guard.ts";
 import { checkLongLeases, shortenLeases } from "./long-leases.ts";
 import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
-import { askLease, endTask, extendLease, refuseTurn, releasePlace } from "./take-turns.ts";
+import {
+  askLease,
+  endTask,
+  extendLease,
+  refuseTurn,
+  releasePlace,
+  removeLeft,
+} from "./take-turns.ts";
 
 /** A working agent releases everything cleanly within this time after the bound. */
 const BOUND_SLACK_MS = 250;
@@ -138,7 +145,12 @@ function watchAgent(state: Guard, now: Instant): GuardStep {
   if (due === "nothing") return unchanged(looked);
   if (due === "judgement") return { state: looked, effects: [{ kind: "readAll" }] };
   const { ping } = watch;
-  return { state: looked, effects: [{ kind: "report", report: { kind: "ping", ping } }] };
+  const pinged: GuardStep = {
+    state: looked,
+    effects: [{ kind: "report", report: { kind: "ping", ping } }],
+  };
+  // The pings set the pace: once a second.
+  return state.isLeaving ? pinged : andThen(pinged, removeLeft);
 }
 
 function judgeAgent(state: Guard, now: Instant): GuardStep {

@@ -4,7 +4,7 @@
 //
 // Renewals wait for no turn: one that overlaps with a turn is dropped with the lease.
 
-import { type Instant, unchanged } from "../../../base/index.ts";
+import { type Instant, inTurn, unchanged } from "../../../base/index.ts";
 import type { AddressPlace, KernelAnswer, KernelTask } from "../model/index.ts";
 import {
   type Guard,
@@ -12,6 +12,7 @@ import {
   type GuardEvent,
   type GuardStep,
   type Holding,
+  isKept,
   type KernelAnswered,
   type Lease,
   lifetimeMs,
@@ -49,6 +50,20 @@ export function loseLease(
   why: Omit<RemovalCause & { readonly kind: "lost" }, "kind">,
 ): GuardStep {
   return takeTurn(put(state, endLease(holding)), holding.place, removal({ kind: "lost", ...why }));
+}
+
+/** Tries again to remove addresses whose removal `ip` has not confirmed: they count as held. */
+export function removeLeft(state: Guard): GuardStep {
+  const isLeft = ({ lease, left, turns, place }: Holding): boolean =>
+    lease === null && left !== null && turns.length === 0 && !isKept(state, place);
+  return inTurn(
+    state,
+    state.holdings.filter(isLeft).map(
+      ({ place }) =>
+        (next: Guard) =>
+          releasePlace(next, place, { kind: "all", reason: null }),
+    ),
+  );
 }
 
 /** Ends the renewals of an address that is here; it then stays for `forSec`. */
@@ -183,9 +198,10 @@ function endAdding(
 ): GuardStep {
   const { answer, writtenAt } = told;
   const { requestId, request, place } = turn.asked;
-  const refuse = (reason: string) =>
-    tellHeld(requestId, `${request.ip} on ${request.nic}: ${reason}`);
-  if (answer.kind === "refused") return finish(state, holding, refuse(answer.reason));
+  const named = (reason: string) => `${request.ip} on ${request.nic}: ${reason}`;
+  if (answer.kind === "refused") {
+    return finish(state, holding, tellLate(requestId, named(answer.reason)));
+  }
   const tookMs = now - writtenAt;
   const isLate = tookMs > lifetimeMs(state);
   const left = { prefixLength: request.prefixLength };
@@ -198,7 +214,8 @@ function endAdding(
   if (!answer.prefixLengths.includes(request.prefixLength)) {
     // Only a new child process sees an interface that was recreated under its old name.
     if (!turn.isFresh) return goOn(state, holding, { ...turn, isFresh: true });
-    return finish(state, holding, refuse(answer.problem ?? "the kernel does not show it"));
+    const problem = named(answer.problem ?? "the kernel does not show it");
+    return finish(state, holding, tellHeld(requestId, problem));
   }
   const lease = leaseOf(request, writtenAt);
   const held = { ...holding, lease, left: null };
@@ -280,6 +297,10 @@ function tellHeld(requestId: number, problem: string | null): readonly GuardEffe
   return [{ kind: "report", report: { kind: "leaseHeld", requestId, problem } }];
 }
 
+function tellLate(requestId: number, problem: string): readonly GuardEffect[] {
+  return [{ kind: "report", report: { kind: "leaseHeld", requestId, problem, isLate: true } }];
+}
+
 function tellRemoved(
   { ip, nic }: AddressPlace,
   cause: RemovalCause,
@@ -291,7 +312,7 @@ function tellRemoved(
         { kind: "report", report: { kind: "leaseReleased", requestId: cause.requestId, problem } },
       ];
     case "addedInVain":
-      return tellHeld(cause.requestId, cause.problem);
+      return tellLate(cause.requestId, cause.problem);
     case "lost":
     case "all": {
       if (cause.reason === null) return [];

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
+import { setTimeout as pause } from "node:timers/promises";
+import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 
 import type { AddressRequest } from "../../../resource-agents/contract.ts";
 import { type OpenAddressTable, openAddressTable } from "./address-table.ts";
@@ -36,6 +37,7 @@ suite("address table, on a real NIC in a namespace", () => {
   const folder = mkdtempSync(join(tmpdir(), "lbt-table-"));
   const asked: string[] = [];
   let leaseProblem: string | null = null;
+  let isLate = false;
   let table: OpenAddressTable;
 
   const open = (): OpenAddressTable =>
@@ -50,8 +52,9 @@ suite("address table, on a real NIC in a namespace", () => {
       },
       releaseLease: async (address, nic) => {
         asked.push(`release ${address} ${nic}`);
-        return leaseProblem;
+        return leaseProblem === null ? null : { problem: leaseProblem, isLate };
       },
+      routesPath: join(folder, "routes"),
       whoHas: async () => null,
       announce: () => {},
       log: ({ event }) => asked.push(event),
@@ -81,6 +84,7 @@ suite("address table, on a real NIC in a namespace", () => {
   teardown(() => {
     asked.length = 0;
     leaseProblem = null;
+    isLate = false;
   });
 
   const shown = async (text: string) => (await table.list()).filter((each) => each.ip === text);
@@ -151,6 +155,67 @@ suite("address table, on a real NIC in a namespace", () => {
     assert.deepEqual(await shown("10.77.0.5"), [], "removed at least once");
     leaseProblem = null;
     assert.equal(await table.release(V4), null, "the second release asks again");
+  });
+
+  test("an address that is gone is released, although the other ip has not seen it", async () => {
+    assert.equal(await table.hold(V4, { lease: true }), null);
+    [leaseProblem, isLate] = ["could not be deleted", true];
+    assert.equal(await table.release(V4), null);
+    assert.deepEqual([await shown("10.77.0.5"), table.isLeased(V4)], [[], false]);
+  });
+
+  suite("routes whose source is a leased address", () => {
+    const routes = () => ip("-4", "route", "show").trim().split(/ *\n/);
+    const network = "10.77.0.0/24 dev v0 proto kernel scope link src";
+    const gateway = "default via 10.77.0.1 dev v0";
+    const OWN = [`${gateway} metric 7`, `${network} 10.77.0.2`];
+    const CHANGED = [
+      `${gateway} src 10.77.0.5 metric 7`,
+      `${network} 10.77.0.5`,
+      "10.99.0.0/16 via 10.77.0.1 dev v0 src 10.77.0.5",
+    ];
+    const until = async (isTrue: () => boolean): Promise<void> => {
+      while (!isTrue()) await pause(20);
+    };
+    const untilRoutes = (wanted: readonly string[]) =>
+      until(() => routes().join() === wanted.join());
+    const endLease = () => ip("addr", "del", "10.77.0.5/24", "dev", "v0");
+
+    setup(async () => {
+      ip("addr", "add", "10.77.0.2/24", "dev", "v0");
+      assert.equal(await table.hold(V4, { lease: true }), null);
+      for (const route of CHANGED) ip("route", "replace", ...route.split(" "));
+      table.noteOperation();
+      const path = join(folder, "routes");
+      await until(() => existsSync(path) && readFileSync(path, "utf8").includes("10.99."));
+    });
+    teardown(async () => {
+      await table.release(V4);
+      ip("-4", "addr", "flush", "dev", "v0");
+    });
+
+    test("the host gets its own back when the lease ends, and all after a repair", async () => {
+      endLease();
+      assert.deepEqual(routes(), [""]);
+      await table.list();
+      await untilRoutes(OWN);
+      assert.equal(await table.hold(V4, { lease: true }), null);
+      await untilRoutes(CHANGED);
+    });
+
+    test("a stop leaves the host its own, but none that was removed before", async () => {
+      ip("route", "del", "default");
+      assert.equal(await table.release(V4), null);
+      assert.deepEqual(routes(), [`${network} 10.77.0.2`]);
+    });
+
+    test("the next agent puts them back, if this one was killed", async () => {
+      endLease();
+      const next = open();
+      await next.list();
+      await untilRoutes(OWN);
+      next.close();
+    });
   });
 
   test("a lease becomes permanent only after its renewal has ended", async () => {

@@ -1,20 +1,26 @@
 import { messageOf } from "../../../base/index.ts";
-import type {
-  AddressRequest,
-  AddressTable,
-  KernelAddress,
+import {
+  type AddressRequest,
+  type AddressTable,
+  type KernelAddress,
+  LateAnswerError,
 } from "../../../resource-agents/contract.ts";
+import type { LeaseTrouble } from "../heartbeat-process/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
-import { IpBatch } from "./ip-batch.ts";
+import { type BatchAnswer, IpBatch } from "./ip-batch.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
+import { SourceRoutes } from "./source-routes.ts";
 
 export interface AddressTablePorts {
   /** Has the heartbeat process hold and renew the address; null, or why it does not. */
-  readonly holdLease: (request: AddressRequest) => Promise<string | null>;
-  /** Ends the renewal and removes the address; null, or why it may still be renewed. */
-  readonly releaseLease: (ip: string, nic: string) => Promise<string | null>;
+  readonly holdLease: (request: AddressRequest) => Promise<LeaseTrouble | null>;
+  /** Ends the renewal and removes the address; null, or why that is not sure. */
+  readonly releaseLease: (ip: string, nic: string) => Promise<LeaseTrouble | null>;
+  readonly countRings?: () => number;
+  /** File for the routes whose source is a leased address. */
+  readonly routesPath?: string;
   readonly whoHas: AddressTable["whoHas"];
   readonly announce: AddressTable["announce"];
   readonly expect?: (place: Place) => void;
@@ -29,6 +35,8 @@ export interface OpenAddressTable extends AddressTable {
   readonly isLeased: (place: Place) => boolean;
   /** Gives `ip` the order to remove an address, and waits for nothing. */
   readonly removeStray: (address: ShownAddress) => void;
+  /** An operation of any resource has ended: it may have changed routes. */
+  readonly noteOperation: () => void;
   /** Ends the `ip` child. Leases stay with the heartbeat process, addresses with the kernel. */
   readonly close: () => void;
 }
@@ -45,7 +53,10 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
     nics: async () => (await table.show()).nics,
     hold: (request, { lease }) =>
       settled(() => (lease ? table.holdLease(request) : table.holdForGood(request))),
-    release: (address) => settled(() => table.release(address)),
+    release: (address) =>
+      settled(() => table.routes.release(address.ip, () => table.release(address))),
+    noteOperation: () => table.routes.lookSoon(),
+    ...(ports.countRings === undefined ? {} : { countRings: ports.countRings }),
     whoHas: ports.whoHas,
     announce: ports.announce,
     ...(ports.expect === undefined ? {} : { expect: ports.expect }),
@@ -67,34 +78,54 @@ class Table {
   readonly #leased = new Set<string>();
   /** Reads all addresses. Readings are shared, because hundreds of operations may ask at once. */
   readonly show = shareReadings(() => this.#show());
+  readonly routes: SourceRoutes;
 
   constructor(ports: AddressTablePorts, batch: IpBatch) {
     this.#ports = ports;
     this.#batch = batch;
+    this.routes = new SourceRoutes({
+      list: this.show,
+      listLeased: () => [...this.#leased].map((key) => key.slice(key.indexOf(" ") + 1)),
+      path: ports.routesPath ?? null,
+      log: ports.log,
+    });
   }
 
   async #show(): Promise<Shown> {
-    const { shown, problem } = await this.#batch.ask(null);
-    return read(shown, problem);
+    return this.#read(await this.#batch.ask(null));
+  }
+
+  #read({ shown: text, problem }: BatchAnswer): Shown {
+    const shown = parseShown(text);
+    if (shown === null) throw new Error(`ip address show: ${problem || "not understood"}`);
+    this.routes.noteAddresses(shown.addresses);
+    return shown;
   }
 
   async holdLease(request: AddressRequest): Promise<string | null> {
     const badWord = findBadWord(request);
     if (badWord !== null) return badWord;
     this.#leased.add(placeKey(request));
-    const problem = await this.#ports.holdLease(request);
-    if (problem !== null) return problem;
-    return findAll(await this.show(), request).length > 0 ? null : `${nameOf(request)}: not there`;
+    const trouble = await this.#ports.holdLease(request);
+    if (trouble?.isLate === true) throw new LateAnswerError(trouble.problem);
+    if (trouble !== null) return trouble.problem;
+    // The kernel has shown it to the heartbeat process, so its lease has run out during a stall.
+    if (findAll(await this.show(), request).length === 0) {
+      throw new LateAnswerError(`${nameOf(request)}: gone again`);
+    }
+    this.routes.noteHeld(request.ip);
+    return null;
   }
 
   async holdForGood(request: AddressRequest): Promise<string | null> {
     const badWord = findBadWord(request);
     if (badWord !== null) return badWord;
     // A continued renewal would give the permanent address a lifetime again.
-    const leaseProblem = await this.#endLease(request);
-    if (leaseProblem !== null) return leaseProblem;
+    const trouble = await this.#endLease(request);
+    if (trouble?.isLate === true) throw new LateAnswerError(trouble.problem);
+    if (trouble !== null) return trouble.problem;
     const { shown, problem } = await this.#batch.ask(replaceLine(request));
-    const found = findAll(read(shown, problem), request);
+    const found = findAll(this.#read({ shown, problem }), request);
     const isHeld = found.some(
       ({ prefixLength, remainingMs }) =>
         prefixLength === request.prefixLength && remainingMs === null,
@@ -109,7 +140,7 @@ class Table {
   }
 
   async release(address: Place): Promise<string | null> {
-    const leaseProblem = await this.#endLease(address);
+    const trouble = await this.#endLease(address);
     let left = findAll(await this.show(), address);
     let problem = "";
     // The address is removed with every prefix length: "stopped" means that this host no longer
@@ -117,26 +148,23 @@ class Table {
     for (const each of left) {
       const answer = await this.#batch.ask(deleteLine(each));
       problem = answer.problem;
-      left = findAll(read(answer.shown, answer.problem), address);
+      left = findAll(this.#read(answer), address);
     }
     if (left.length > 0) return `${nameOf(address)}: still there${problem && `: ${problem}`}`;
-    return leaseProblem;
+    if (trouble?.isLate === false) return trouble.problem;
+    // The renewal has ended and the address is gone, whichever `ip` has seen that.
+    this.#leased.delete(placeKey(address));
+    return null;
   }
 
   /** The lease counts as active until the heartbeat process confirms its end. */
-  async #endLease(address: Place): Promise<string | null> {
+  async #endLease(address: Place): Promise<LeaseTrouble | null> {
     const key = placeKey(address);
     if (!this.#leased.has(key)) return null;
-    const problem = await this.#ports.releaseLease(address.ip, address.nic);
-    if (problem === null) this.#leased.delete(key);
-    return problem;
+    const trouble = await this.#ports.releaseLease(address.ip, address.nic);
+    if (trouble === null) this.#leased.delete(key);
+    return trouble;
   }
-}
-
-function read(text: string, problem: string): Shown {
-  const shown = parseShown(text);
-  if (shown === null) throw new Error(`ip address show: ${problem || "not understood"}`);
-  return shown;
 }
 
 function findAll(shown: Shown, place: Place): readonly KernelAddress[] {
@@ -153,6 +181,7 @@ async function settled(run: () => Promise<string | null>): Promise<string | null
   try {
     return await run();
   } catch (error) {
+    if (error instanceof LateAnswerError) throw error;
     return messageOf(error);
   }
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { performance } from "node:perf_hooks";
-import type { AddressTable } from "../../../resource-agents/contract.ts";
+import { type AddressTable, LateAnswerError } from "../../../resource-agents/contract.ts";
 import {
   announceAddress,
   type Neighbour,
@@ -17,7 +17,7 @@ import { canonicalIp } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { Place } from "./address-place.ts";
 import { ExpectedAddresses } from "./expected-addresses.ts";
-import { IpBatch } from "./ip-batch.ts";
+import { IpBatch, START_MAX_MS } from "./ip-batch.ts";
 import { RecentSilences } from "./recent-silences.ts";
 import { NIC_NAME } from "./shown-addresses.ts";
 import { type PeerPorts, ThirdMachines } from "./third-machines.ts";
@@ -157,7 +157,9 @@ function batchedNeighbours(batch: IpBatch): AskableNeighbours {
     }
     const input = `${line ?? show}\n`;
     const words = ["-json", "-force", "-batch", "-"];
-    const result = await runCommand("ip", words, { input, timeoutMs: 2000 });
+    const result = await runCommand("ip", words, { input, timeoutMs: START_MAX_MS });
+    // An empty table would say that nobody has the address.
+    if (result.kind === "timedOut") throw new LateAnswerError("ip neigh: no answer in time");
     return result.kind === "exited" ? result.stdout : "";
   };
   const list = async (words: string, since: number): Promise<readonly Neighbour[]> => {

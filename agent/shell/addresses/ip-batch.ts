@@ -1,11 +1,14 @@
 import type { ChildProcess } from "node:child_process";
 
+import { LateAnswerError } from "../../../resource-agents/contract.ts";
 import { makeUrgent } from "../../../resource-agents/index.ts";
 import { type BatchOutputLine, LINES_OF_CHILD_MAX, spawnIpBatch } from "../batch-output.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** Longest time for one answer; after it the child is replaced, and the next one is asked. */
 const ANSWER_MAX_MS = 2000;
+/** The same for the first answer of a child: on a busy host each new one would start as slowly. */
+export const START_MAX_MS = 10_000;
 const REQUESTS_WAITING_MAX = 256;
 const ERROR_LINES_MAX = 8;
 const OUTPUT_MAX_CHARACTERS = 16 * 1024 * 1024;
@@ -42,6 +45,7 @@ export class IpBatch {
   #child: ChildProcess | null = null;
   #waiting: Waiting[] = [];
   #lines = 0;
+  #hasAnswered = false;
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
 
@@ -58,7 +62,7 @@ export class IpBatch {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) return reject(new Error("ip: closed"));
       if (this.#waiting.length >= REQUESTS_WAITING_MAX) {
-        return reject(new Error(`ip: ${REQUESTS_WAITING_MAX} requests are already waiting`));
+        return reject(new LateAnswerError(`ip: ${REQUESTS_WAITING_MAX} requests are waiting`));
       }
       const settle = (answer: BatchAnswer | Error): void =>
         answer instanceof Error ? reject(answer) : resolve(answer);
@@ -78,7 +82,8 @@ export class IpBatch {
     this.#lines += 1 + (request.line?.split("\n").length ?? 0);
     const waiting = { ...request, lastLine: this.#lines, errors: [] };
     this.#waiting.push(waiting);
-    this.#timer ??= setTimeout(() => this.#giveUp(child), ANSWER_MAX_MS);
+    const limitMs = this.#hasAnswered ? ANSWER_MAX_MS : START_MAX_MS;
+    this.#timer ??= setTimeout(() => this.#giveUp(child), limitMs);
     const change = waiting.line === null ? "" : `${waiting.line}\n`;
     child.stdin?.write(`${change}${waiting.show}\n`);
   }
@@ -92,6 +97,7 @@ export class IpBatch {
     makeUrgent(child);
     this.#child = child;
     this.#lines = 0;
+    this.#hasAnswered = false;
     child.stdin?.on("error", () => {}); // The `exit` event reports its end.
     child.on("error", (error) => this.#fail(child, error.message));
     child.on("exit", (status, signal) => this.#fail(child, signal ?? `exit status ${status}`));
@@ -113,6 +119,7 @@ export class IpBatch {
 
   #settle(child: ChildProcess, waiting: Waiting, shown: string): void {
     this.#waiting = this.#waiting.filter((each) => each !== waiting);
+    this.#hasAnswered = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer =
       this.#waiting.length === 0 ? null : setTimeout(() => this.#giveUp(child), ANSWER_MAX_MS);
@@ -126,10 +133,10 @@ export class IpBatch {
   #giveUp(child: ChildProcess): void {
     child.kill("SIGKILL");
     // The child or the whole host may have stalled: a stop must not fail because of that.
-    this.#fail(child, `no answer within ${ANSWER_MAX_MS} ms`, { isFirstToBlame: false });
+    this.#fail(child, "no answer in time", { isLate: true });
   }
 
-  #fail(child: ChildProcess | null, reason: string, { isFirstToBlame = true } = {}): void {
+  #fail(child: ChildProcess | null, reason: string, { isLate = false } = {}): void {
     if (child !== this.#child) return;
     this.#child = null;
     if (this.#timer !== null) clearTimeout(this.#timer);
@@ -142,8 +149,8 @@ export class IpBatch {
     }
     for (const [index, each] of waiting.entries()) {
       // The first request may have ended the child. The others are idempotent, and are repeated.
-      if ((index === 0 && isFirstToBlame) || each.isRepeated || this.#isClosed) {
-        each.settle(new Error(`ip: ${reason}`));
+      if ((index === 0 && !isLate) || each.isRepeated || this.#isClosed) {
+        each.settle(new (isLate ? LateAnswerError : Error)(`ip: ${reason}`));
       } else {
         this.#send({ ...each, isRepeated: true });
       }

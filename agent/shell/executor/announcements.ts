@@ -28,6 +28,7 @@ export class Announcements {
       nics: () => table.nics(),
       hold: (request, options) => table.hold(request, options),
       whoHas: (ip, nic, waitMs) => table.whoHas(ip, nic, waitMs),
+      countRings: () => table.countRings?.() ?? 0,
       expect: (place) => table.expect?.(place),
       noteOwners: (place, macs) => table.noteOwners?.(place, macs),
       release: (address) => {

@@ -183,7 +183,7 @@ export class Executor implements OperationRunner {
     const acts = { action, undo: agent.stop, repair: agent.repair ?? action };
     const call = { order, described: agent.metadata.parameters, cancel: job.cancel.signal };
     const known = { orderId, order, startsByHold: agent.startsByHold === true };
-    const ports = this.#action(order);
+    const ports = { ...this.#action(order), isChangeWaiting: () => lane.isChangeWaiting };
     const addresses = this.#inOrder(orderId, ports.addresses);
     for (let ends: JobFacts["ends"] = {}; ; ) {
       const canRepair = agent.repair !== undefined && !call.cancel.aborted;

@@ -52,6 +52,7 @@ export interface ActionPorts {
   readonly writeAttributes?: ResourceAgentContext["writeAttributes"];
   /** Hardware addresses of the other node; empty until it has reported them. */
   readonly peerMacs?: () => readonly string[];
+  readonly isChangeWaiting?: () => boolean;
 }
 
 /** One call of an agent's action. */
@@ -194,6 +195,7 @@ function buildContext(
     ...(peerMacs.length === 0 ? {} : { peerMacs }),
     ...(ports.toolsFolder === undefined ? {} : { toolsFolder: ports.toolsFolder }),
     ...(ports.writeAttributes === undefined ? {} : { writeAttributes: ports.writeAttributes }),
+    ...(ports.isChangeWaiting === undefined ? {} : { isChangeWaiting: ports.isChangeWaiting }),
     checkLevel: order.checkLevel,
     timeoutMs: clampTimeout(order.timeoutMs),
     isSupervised: true,

@@ -1,2 +1,7 @@
 export { markWatchdog, stopLeftWatchdog } from "./left-watchdog.ts";
-export { type Heartbeat, heartbeatCommand, startHeartbeat } from "./start-heartbeat.ts";
+export {
+  type Heartbeat,
+  heartbeatCommand,
+  type LeaseTrouble,
+  startHeartbeat,
+} from "./start-heartbeat.ts";

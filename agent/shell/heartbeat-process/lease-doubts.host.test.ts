@@ -171,7 +171,7 @@ suite("leases in doubt, real processes", function () {
     isWell = false;
     await waitUntil(() => reports.some(({ kind }) => kind === "leaseLost"));
     assert.ok(!hasAddress(0, "e0", LEASE.ip));
-    assert.match(String(await client.holdLease(LEASE)), /presumed dead/);
+    assert.match((await client.holdLease(LEASE))?.problem ?? "", /presumed dead/);
   });
 
   test("a node that is abandoned by its agent has no address at once", async () => {
@@ -193,7 +193,7 @@ suite("leases in doubt, real processes", function () {
     // Both wait in pipe and socket: the peer's tokens are read first, and make a ring of two.
     const b = startNode(1, CONFIG);
     await waitUntil(() => b.ring !== null);
-    const asked: Promise<string | null>[] = [];
+    const asked: Promise<unknown>[] = [];
     process.kill(client.pid ?? 0, "SIGCONT");
     while (!reports.some(isRing("joined"))) {
       asked.push(client.holdLease(LEASE));

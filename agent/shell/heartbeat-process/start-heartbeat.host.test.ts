@@ -350,7 +350,7 @@ suite("lb-heartbeat, two real processes", function () {
       facts: FACTS,
     };
     heartbeat.send({ kind: "configure", config, localNode: "n1", ...common });
-    assert.match(String(await heartbeat.holdLease(LEASE)), /asked for without a ring/);
+    assert.match((await heartbeat.holdLease(LEASE))?.problem ?? "", /asked for without a ring/);
     await waitUntil(() => reports.some(isRing()));
     assert.equal(await heartbeat.holdLease(LEASE), null);
     await pause(2600); // Longer than the watch over the agent.
@@ -359,7 +359,7 @@ suite("lb-heartbeat, two real processes", function () {
     const [first] = reports.filter(isRing());
     assert.equal(first?.kind === "ringChanged" && first.ring.seq, 42);
     process.kill(heartbeat.pid ?? 0, "SIGKILL");
-    assert.match(String(await heartbeat.holdLease(LEASE)), /has ended/);
+    assert.match((await heartbeat.holdLease(LEASE))?.problem ?? "", /has ended/);
     assert.deepEqual(reports.at(-1), {
       kind: "fatal",
       text: "heartbeat process: ended with SIGKILL",

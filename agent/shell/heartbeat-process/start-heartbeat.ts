@@ -36,6 +36,18 @@ export interface HeartbeatOptions {
   readonly silenceMaxMs?: number;
 }
 
+/** Reason why a request about a lease did not succeed. */
+export interface LeaseTrouble {
+  readonly problem: string;
+  /**
+   * Something stalled. A lease may be granted when it is asked for again. One that was to be
+   * released is no longer renewed, but its removal is not confirmed.
+   */
+  readonly isLate: boolean;
+}
+
+const HAS_ENDED: LeaseTrouble = { problem: "the heartbeat process has ended", isLate: false };
+
 /** The agent's end of its heartbeat process. */
 export interface Heartbeat {
   readonly pid: number | undefined;
@@ -51,9 +63,11 @@ export interface Heartbeat {
    * the ring that was reported last. It is refused if the ring has changed by then, unless the
    * change took nothing from this node.
    */
-  holdLease(request: LeaseRequest): Promise<string | null>;
+  holdLease(request: LeaseRequest): Promise<LeaseTrouble | null>;
   /** Deletes an address; null when it is gone, otherwise why not. */
-  releaseLease(ip: string, nic: string): Promise<string | null>;
+  releaseLease(ip: string, nic: string): Promise<LeaseTrouble | null>;
+  /** Number of rings that were reported so far. */
+  countRings(): number;
   /**
    * Says goodbye and ends the process; resolves when it has ended. With `holdForSec` the addresses
    * stay for so many seconds, and the peer does not take them over meanwhile.
@@ -93,7 +107,7 @@ export function heartbeatCommand(scriptPath: string): readonly string[] {
 interface Client {
   readonly child: ChildProcess;
   readonly options: HeartbeatOptions;
-  readonly requests: Map<number, (problem: string | null) => void>;
+  readonly requests: Map<number, (trouble: LeaseTrouble | null) => void>;
   readonly ended: Promise<void>;
   /** Number of checks since the process's last line. */
   silentLooks: number;
@@ -104,6 +118,7 @@ interface Client {
   errors: string;
   nextRequestId: number;
   rings: LeaseRings;
+  ringCount: number;
   isLeaving: boolean;
   hasEnded: boolean;
   hasFailed: boolean;
@@ -120,6 +135,7 @@ export function startHeartbeat(options: HeartbeatOptions): Heartbeat {
     holdLease: (request) => holdLease(client, request),
     releaseLease: (ip, nic) =>
       askLease(client, (requestId) => send({ kind: "releaseLease", requestId, ip, nic })),
+    countRings: () => client.ringCount,
     leave: (holdForSec) => {
       client.isLeaving = true;
       send(holdForSec === undefined ? { kind: "leave" } : { kind: "leaveHolding", holdForSec });
@@ -155,6 +171,7 @@ function startClient(options: HeartbeatOptions): Client {
     errors: "",
     nextRequestId: 1,
     rings: NO_LEASE_RINGS,
+    ringCount: 0,
     isLeaving: false,
     hasEnded: false,
     hasFailed: false,
@@ -208,11 +225,14 @@ function takeLine(client: Client, line: string): void {
         sendCommand(client, { kind: "alive", ping: report.ping });
       break;
     case "leaseHeld":
+      answerRequest(client, report, report.isLate === true);
+      break;
     case "leaseReleased":
-      answerRequest(client, report.requestId, report.problem);
+      answerRequest(client, report, true);
       break;
     case "ringChanged":
       client.rings = noteLeaseRing(client.rings, report);
+      client.ringCount += 1;
       client.options.onReport(report);
       break;
     default:
@@ -235,38 +255,42 @@ function sendCommand(client: Client, command: HeartbeatCommand): void {
   client.child.stdin?.write(encodeHeartbeatLine(command));
 }
 
-async function holdLease(client: Client, request: LeaseRequest): Promise<string | null> {
+async function holdLease(client: Client, request: LeaseRequest): Promise<LeaseTrouble | null> {
   const ring = client.rings.present;
   const writtenAtMs = hostMonotonicMs();
-  const ask = (known: RingId | null): Promise<string | null> =>
+  const ask = (known: RingId | null): Promise<LeaseTrouble | null> =>
     askLease(client, (requestId) =>
       sendCommand(client, { kind: "holdLease", requestId, request, ring: known, writtenAtMs }),
     );
-  const problem = await ask(ring);
-  const isOvertaken = problem !== null && mayAskAgain(client.rings, ring);
-  return isOvertaken ? ask(client.rings.present) : problem;
+  const trouble = await ask(ring);
+  const isOvertaken = trouble !== null && mayAskAgain(client.rings, ring);
+  return isOvertaken ? ask(client.rings.present) : trouble;
 }
 
-function askLease(client: Client, ask: (requestId: number) => void): Promise<string | null> {
+function askLease(client: Client, ask: (requestId: number) => void): Promise<LeaseTrouble | null> {
   return new Promise((resolve) => {
-    if (client.hasEnded) return resolve("the heartbeat process has ended");
+    if (client.hasEnded) return resolve(HAS_ENDED);
     const requestId = client.nextRequestId++;
     client.requests.set(requestId, resolve);
     ask(requestId);
   });
 }
 
-function answerRequest(client: Client, requestId: number, problem: string | null): void {
+function answerRequest(
+  client: Client,
+  { requestId, problem }: { readonly requestId: number; readonly problem: string | null },
+  isLate: boolean,
+): void {
   const resolve = client.requests.get(requestId);
   client.requests.delete(requestId);
-  resolve?.(problem);
+  resolve?.(problem === null ? null : { problem, isLate });
 }
 
 function end(client: Client, text: string): void {
   if (client.hasEnded) return;
   client.hasEnded = true;
   if (client.watch !== null) clearTimeout(client.watch);
-  for (const resolve of client.requests.values()) resolve("the heartbeat process has ended");
+  for (const resolve of client.requests.values()) resolve(HAS_ENDED);
   client.requests.clear();
   if (!client.isLeaving && !client.hasFailed) client.options.onReport({ kind: "fatal", text });
 }

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
@@ -184,6 +184,19 @@ suite("addresses of the kernel, in a network namespace", function () {
     }
     while ((await long.run([])).kind !== "answered");
     long.close();
+  });
+
+  test("a child that starts slowly is given its time, and none of the lines until then", async () => {
+    const [gate, starts] = [join(folder, "gate"), join(folder, "starts")];
+    const late = `echo >>${starts}; until [ -e ${gate} ]; do sleep 0.05; done; exec "$@"`;
+    const slow = new IpBatch(["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE]);
+    const add = () => slow.run(["addr add 198.51.100.1/24 dev d0"]);
+    const kinds = [(await add()).kind, (await add()).kind];
+    const started = existsSync(starts) ? readFileSync(starts, "utf8").length : 0;
+    writeFileSync(gate, "");
+    while ((await slow.run([])).kind !== "answered");
+    slow.close();
+    assert.deepEqual([kinds, started <= 1, shown()], [["refused", "refused"], true, ""]);
   });
 
   test("complaints that overtake answers belong to their own lines all the same", async () => {

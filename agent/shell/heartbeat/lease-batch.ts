@@ -55,6 +55,8 @@ interface WrittenBlock {
 const WRITTEN_MAX = 128;
 /** Longest wait for an answer, counted from the write or from the previous answer. */
 const ANSWER_TIMEOUT_MS = 200;
+/** Time that a new child has to start: on a busy host the next one would be no quicker. */
+const START_MAX_MS = 10_000;
 const RESTART_AFTER_MS = 100;
 /** Longest line of output: all addresses of an interface are one line. */
 const OUTPUT_CHARACTERS_MAX = 1_048_576;
@@ -67,7 +69,8 @@ const LAST_ANSWER = '"link_type":"loopback"';
 
 /**
  * One long-lived `ip -json -force -batch -`, so that nothing is forked when an address has to move.
- * It is started again at once when it dies, and killed when it does not answer.
+ * It is started again at once when it dies, and killed when it does not answer. A new child gets its
+ * first line only after it has answered a question, so that a slow start carries out nothing late.
  */
 export class IpBatch {
   readonly #command: readonly string[];
@@ -75,6 +78,9 @@ export class IpBatch {
   #child: ChildProcess | null = null;
   #written: WrittenBlock[] = [];
   #timer: NodeJS.Timeout | null = null;
+  /** Runs until the child has answered its first question. */
+  #starting: NodeJS.Timeout | null = null;
+  #answers = 0;
   #waiting: Run[] = [];
   /** Number of lines that the child was given. */
   #lines = 0;
@@ -112,21 +118,46 @@ export class IpBatch {
   #next(): void {
     if (this.#written.length > 0 || this.#waiting.length === 0) return;
     if (this.#child === null && !this.#isClosed) this.#start();
+    const [first] = this.#waiting;
+    if (first?.isFresh === true) {
+      this.#waiting[0] = { ...first, isFresh: false };
+      if (this.#starting === null && !this.#isClosed) this.#replace();
+    }
+    if (this.#starting !== null && !this.#isClosed) {
+      if (this.#timer === null) this.#await(() => this.#refuseWaiting());
+      return;
+    }
     const runs: Run[] = [];
     while (runs.length < WRITTEN_MAX) {
       const run = this.#waiting[0];
       // A fresh run replaces the child, so it cannot share a write with earlier runs.
-      if (run === undefined || (run.isFresh && runs.length > 0)) break;
+      if (run === undefined || run.isFresh) break;
       this.#waiting.shift();
       const refusal = run.refuse();
       if (refusal === null) runs.push(run);
       else run.resolve({ kind: "refused", reason: refusal });
     }
-    if (runs[0]?.isFresh === true) this.#replace();
     const lines: string[] = [];
     while (runs.length > 0)
       lines.push(...this.#addBlock(runs.splice(0, countSharingQuestions(runs))));
     if (lines.length > 0) this.#write(`${lines.join("\n")}\n`);
+    else this.#next();
+  }
+
+  #refuseWaiting(): void {
+    const waiting = this.#waiting.splice(0);
+    for (const { resolve } of waiting) resolve({ kind: "refused", reason: "ip is still starting" });
+    this.#finish();
+  }
+
+  /** Calls `onLate` unless an answer comes in time. */
+  #await(onLate: () => void): void {
+    const timer = setTimeout(() => {
+      // This process itself may have stood still: the answer may be waiting in the pipe.
+      const answers = this.#answers;
+      setImmediate(() => this.#timer === timer && this.#answers === answers && onLate());
+    }, this.#answerTimeoutMs);
+    this.#timer = timer;
   }
 
   /** Notes runs that are written as one, and gives their lines. */
@@ -150,7 +181,7 @@ export class IpBatch {
       this.#fail("ip is not running");
       return;
     }
-    this.#timer = setTimeout(() => this.#fail("ip did not answer in time"), this.#answerTimeoutMs);
+    this.#await(() => this.#fail("ip did not answer in time"));
     this.#child.stdin?.write(text);
   }
 
@@ -172,13 +203,26 @@ export class IpBatch {
       else for (const saying of sayings) this.#note(saying);
     });
     this.#child = child;
-    this.#lines = 0;
+    this.#lines = 1;
+    const startMaxMs = Math.max(START_MAX_MS, this.#answerTimeoutMs);
+    this.#starting = setTimeout(() => this.#fail("ip did not start"), startMaxMs).unref();
     child.stdin?.on("error", () => isCurrent() && this.#fail("ip closed its input"));
+    child.stdin?.write(`${LAST_QUESTION}\n`);
     child.on("error", (error) => isCurrent() && this.#fail(`ip: ${error.message}`));
     child.on("exit", (status) => isCurrent() && this.#fail(`ip ended with status ${status}`));
   }
 
+  #endStarting(): void {
+    if (this.#starting !== null) clearTimeout(this.#starting);
+    this.#starting = null;
+  }
+
   #note(saying: BatchOutputLine): void {
+    if (this.#starting !== null) {
+      this.#endStarting();
+      this.#finish();
+      return;
+    }
     if (saying.kind === "failed") {
       const runs = this.#written.flatMap((block) => block.runs);
       const run = runs.find(({ lastLine }) => saying.line <= lastLine);
@@ -194,12 +238,14 @@ export class IpBatch {
       return;
     }
     this.#written.shift();
+    this.#answers += 1;
     this.#timer?.refresh();
     for (const { problem, resolve } of block.runs) resolve({ kind: "answered", shown, problem });
     if (this.#written.length === 0) this.#finish();
   }
 
   #fail(reason: string): void {
+    this.#endStarting();
     const child = this.#child;
     this.#child = null;
     child?.kill("SIGKILL");

@@ -38,7 +38,7 @@ suite("hints, on real NICs and processes", () => {
     ip("link", "set", "v1", "up");
     process.env["PATH"] = `${folder}:${path}`;
     table = openAddressTable({
-      holdLease: async () => "not here",
+      holdLease: async () => ({ problem: "not here", isLate: false }),
       releaseLease: async () => null,
       whoHas: async () => null,
       announce: () => {},

@@ -200,7 +200,14 @@ export type HeartbeatReport =
   | { readonly kind: "linksOpened" }
   /** A sealed message of the peer, in base64, that came to the token port. */
   | { readonly kind: "relayed"; readonly sealed: string }
-  | { readonly kind: "leaseHeld"; readonly requestId: number; readonly problem: string | null }
+  | {
+      readonly kind: "leaseHeld";
+      readonly requestId: number;
+      readonly problem: string | null;
+      /** The problem is one of this moment, such as a stall: the kernel has not refused anything. */
+      readonly isLate?: true;
+    }
+  /** The renewal has ended; with a problem the address may still be there. */
   | { readonly kind: "leaseReleased"; readonly requestId: number; readonly problem: string | null }
   /** A lease ended although the agent wanted it: a pause, or the kernel refused. */
   | {
