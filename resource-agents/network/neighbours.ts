@@ -75,8 +75,8 @@ let ownMacs: { readonly readAt: number; readonly macs: ReadonlySet<string> } | n
 /**
  * Asks the link who has the address: the MAC that answers first, in lower case, or null when no
  * answer comes within `waitMs` (also when the address is this host's own or not on that link).
- * Rejects when the table does: that is no silence. A remembered neighbour is forgotten first, so that only an answer given to this
- * question counts.
+ * Rejects when the table does: that is no silence. A remembered neighbour is forgotten first, so
+ * that only an answer given to this question counts.
  */
 export async function whoHas(
   asked: WhoHasQuestion,

@@ -3,7 +3,7 @@ import { test } from "mocha";
 import { ask, FIRST_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 
-test("an idle pair writes nothing to its witness, and each node knows that the other reaches it", () => {
+test("an idle pair writes nothing to its witness, and each node says that it is answered", () => {
   const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null };
   const sim = new Simulation({ ...settings, quorum: TWO_NODE, witness: "etcd" });
   const store = sim.witness ?? assert.fail("no witness");

@@ -177,8 +177,8 @@ function decideQuestion(
 }
 
 /**
- * True when the record in the store need not be replaced by `next`. The store keeps every write, and
- * a lease counts only between nodes that do not hear each other.
+ * True when the record in the store need not be replaced by `next`. The store keeps every write,
+ * and a lease counts only between nodes that do not hear each other.
  */
 function isStillGood(state: Witness, facts: WitnessFacts, next: WitnessRecord): boolean {
   const { records, separation, isPeerAnswered, peer } = state;

@@ -81,7 +81,7 @@ export interface Witness {
   readonly peerSeenAt: Instant;
   /** Time since which the store has answered every time, and has forgotten nothing. */
   readonly inSightSince: Instant;
-  /** Time of the first answer after the last long gap, in which the store may have been restored. */
+  /** End of the last long gap between answers, in which the store may have been restored. */
   readonly backAt: Instant;
   /**
    * Whether the store answers the peer, by its own word in this ring. Null: it has said nothing, as
@@ -166,7 +166,7 @@ export function noteTogether(state: Witness): Witness {
   return { ...state, separation: null, askedAt: null, isPeerAnswered: null, toldIsAnswered: null };
 }
 
-/** The peer's tokens are overdue: a lease is asked for at once, to have it when the peer is lost. */
+/** The peer's tokens are overdue: a lease is asked for at once, ahead of the loss. */
 export function noteSuspected(state: Witness): Witness {
   return state.keepsRecords ? { ...state, askedAt: null } : state;
 }

@@ -186,7 +186,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     long.close();
   });
 
-  test("a child that starts slowly is given its time, and none of the lines until then", async () => {
+  test("a child that starts slowly is given its time, and no lines until then", async () => {
     const [gate, starts] = [join(folder, "gate"), join(folder, "starts")];
     const late = `echo >>${starts}; until [ -e ${gate} ]; do sleep 0.05; done; exec "$@"`;
     const slow = new IpBatch(["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE]);

@@ -69,8 +69,8 @@ const LAST_ANSWER = '"link_type":"loopback"';
 
 /**
  * One long-lived `ip -json -force -batch -`, so that nothing is forked when an address has to move.
- * It is started again at once when it dies, and killed when it does not answer. A new child gets its
- * first line only after it has answered a question, so that a slow start carries out nothing late.
+ * It is started again at once when it dies, and killed when it does not answer. A new child gets
+ * lines only after it has answered a question, so that a slow start carries out nothing late.
  */
 export class IpBatch {
   readonly #command: readonly string[];

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -32,7 +32,8 @@ interface Member {
 async function freeUrl(scheme: string): Promise<string> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
+  const address = server.address();
+  const port = typeof address === "object" ? address?.port : assert.fail("no port");
   await new Promise((resolve) => server.close(resolve));
   return `${scheme}://127.0.0.1:${port}`;
 }
@@ -177,7 +178,7 @@ suite("the witness on a real etcd", () => {
     assert.match(problemOf(await ask()), /status 400: CommonName of client/);
   });
 
-  test("of three members the leader dies, and the record is there and can be replaced", async () => {
+  test("of three members the leader dies, and the record can be replaced", async () => {
     await start(3);
     for (const { host } of members) await until(open({ hosts: [host] }), isAnswered);
     const roles = await until(

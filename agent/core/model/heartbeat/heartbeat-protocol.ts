@@ -204,7 +204,7 @@ export type HeartbeatReport =
       readonly kind: "leaseHeld";
       readonly requestId: number;
       readonly problem: string | null;
-      /** The problem is one of this moment, such as a stall: the kernel has not refused anything. */
+      /** The problem is one of this moment, such as a stall: the kernel has refused nothing. */
       readonly isLate?: true;
     }
   /** The renewal has ended; with a problem the address may still be there. */
