@@ -1,35 +1,39 @@
 /** The tree of commands. */
+
 import { Command, CommanderError } from "commander";
 import { RELEASE } from "../agent/core/model/index.ts";
 import { secretValues, visibleLine, withoutSecrets } from "../base/index.ts";
-import { addAlertCommands } from "./commands/alerts/alert-commands.ts";
-import { addCibCommands } from "./commands/asking/cib-commands.ts";
-import { addDoctorCommand } from "./commands/asking/doctor-commands.ts";
-import { addDriftCommand } from "./commands/asking/drift-commands.ts";
-import { addExplainCommand } from "./commands/asking/explain-commands.ts";
-import { planningSession } from "./commands/asking/planning-session.ts";
-import { addSimulateCommand } from "./commands/asking/simulate-commands.ts";
-import { addVerifyCommand } from "./commands/asking/verify-commands.ts";
-import { addClusterCommands } from "./commands/cluster/cluster-commands.ts";
-import { addReportCommand } from "./commands/cluster/report-commands.ts";
-import { addCommand, isFormatIdle, printHelp, unknownCommand } from "./commands/command-kit.ts";
-import { refuseForFile } from "./commands/configuration/file-agent.ts";
-import { addDrillCommands } from "./commands/drill/drill-commands.ts";
-import { addStonithCommands } from "./commands/fencing/stonith-commands.ts";
-import { addTimelineCommand } from "./commands/history/timeline-commands.ts";
-import { refuseElsewhere } from "./commands/known-elsewhere.ts";
-import { addMetricsCommand } from "./commands/metrics/metrics-commands.ts";
-import { addMonCommand } from "./commands/mon/mon-commands.ts";
-import { addNodeCommands } from "./commands/node-commands.ts";
-import { addPropertyCommands } from "./commands/property-commands.ts";
-import { addConstraintCommands } from "./commands/resources/constraint-commands.ts";
-import { addResourceCommands } from "./commands/resources/resource-commands.ts";
-import { addTagCommands } from "./commands/resources/tag-commands.ts";
+import { ALERT_COMMAND } from "./commands/alerts/alert-commands.ts";
+import { CIB_COMMAND } from "./commands/asking/cib-commands.ts";
+import { DOCTOR_COMMAND } from "./commands/asking/doctor-commands.ts";
+import { DRIFT_COMMAND } from "./commands/asking/drift-commands.ts";
+import { EXPLAIN_COMMAND } from "./commands/asking/explain-commands.ts";
+import { planningCall } from "./commands/asking/planning-session.ts";
+import { SIMULATE_COMMAND } from "./commands/asking/simulate-commands.ts";
+import { VERIFY_COMMAND } from "./commands/asking/verify-commands.ts";
+import { Call, type Options } from "./commands/call.ts";
+import { CLUSTER_COMMAND } from "./commands/cluster/cluster-commands.ts";
+import { REPORT_COMMAND } from "./commands/cluster/report-commands.ts";
 import {
-  addConfigCommand,
-  addQuorumCommands,
-  addStatusCommands,
-} from "./commands/status-commands.ts";
+  addCommand,
+  type CommandSpec,
+  isFormatIdle,
+  printHelp,
+  unknownCommand,
+} from "./commands/command-kit.ts";
+import { refuseForFile } from "./commands/configuration/file-agent.ts";
+import { DRILL_COMMAND } from "./commands/drill/drill-commands.ts";
+import { STONITH_COMMAND } from "./commands/fencing/stonith-commands.ts";
+import { TIMELINE_COMMAND } from "./commands/history/timeline-commands.ts";
+import { refuseElsewhere } from "./commands/known-elsewhere.ts";
+import { METRICS_COMMAND } from "./commands/metrics/metrics-commands.ts";
+import { MON_COMMAND } from "./commands/mon/mon-commands.ts";
+import { NODE_COMMAND } from "./commands/node-commands.ts";
+import { PROPERTY_COMMAND } from "./commands/property-commands.ts";
+import { CONSTRAINT_COMMAND } from "./commands/resources/constraint-commands.ts";
+import { RESOURCE_COMMAND } from "./commands/resources/resource-commands.ts";
+import { TAG_COMMAND } from "./commands/resources/tag-commands.ts";
+import { CONFIG_COMMAND, QUORUM_COMMAND, STATUS_COMMAND } from "./commands/status-commands.ts";
 import { CtlError, EXIT, systemCode, systemFailure } from "./ctl-error.ts";
 import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
 import { arrangeWords } from "./parse/arrange-words.ts";
@@ -37,34 +41,44 @@ import { modernWords } from "./parse/old-words.ts";
 import { takeFile } from "./parse/take-file.ts";
 import type { Session } from "./session.ts";
 
-/** Functions that add the commands below each first word, in the order of the help. */
-const FAMILIES: ReadonlyMap<string | undefined, (program: Command, session: Session) => void> =
-  new Map([
-    ["cluster", addClusterCommands],
-    ["resource", addResourceCommands],
-    ["constraint", addConstraintCommands],
-    ["node", addNodeCommands],
-    ["property", addPropertyCommands],
-    ["tag", addTagCommands],
-    ["stonith", addStonithCommands],
-    ["alert", addAlertCommands],
-    ["quorum", addQuorumCommands],
-    ["status", addStatusCommands],
-    ["config", addConfigCommand],
-    ["cib", addCibCommands],
-    ["mon", addMonCommand],
-    ["metrics", addMetricsCommand],
-    ["simulate", addSimulateCommand],
-    ["explain", addExplainCommand],
-    ["timeline", addTimelineCommand],
-    ["verify", addVerifyCommand],
-    ["drift", addDriftCommand],
-    ["doctor", addDoctorCommand],
-    ["drill", addDrillCommands],
-    ["report", addReportCommand],
-    ["version", addVersionCommand],
-    ["help", addHelpCommand],
-  ]);
+/** The commands of the first word, in the order of the help. */
+const COMMANDS: readonly CommandSpec[] = [
+  CLUSTER_COMMAND,
+  RESOURCE_COMMAND,
+  CONSTRAINT_COMMAND,
+  NODE_COMMAND,
+  PROPERTY_COMMAND,
+  TAG_COMMAND,
+  STONITH_COMMAND,
+  ALERT_COMMAND,
+  QUORUM_COMMAND,
+  STATUS_COMMAND,
+  CONFIG_COMMAND,
+  CIB_COMMAND,
+  MON_COMMAND,
+  METRICS_COMMAND,
+  SIMULATE_COMMAND,
+  EXPLAIN_COMMAND,
+  TIMELINE_COMMAND,
+  VERIFY_COMMAND,
+  DRIFT_COMMAND,
+  DOCTOR_COMMAND,
+  DRILL_COMMAND,
+  REPORT_COMMAND,
+  {
+    name: "version",
+    summary: "show the releases of lbctl and of the agent on this host",
+    run: async ({ terminal, withAgent }) => {
+      terminal.out(`lbctl ${RELEASE}`);
+      terminal.out(`lb-agent ${await withAgent((agent) => agent.getRelease())}`);
+    },
+  },
+  {
+    name: "help [COMMAND]",
+    summary: "show the help of lbctl or of a command",
+    run: (call, words) => printHelp(buildProgram(call, words[0]), words),
+  },
+];
 
 /** Runs one command line, without the program's name, and returns the exit code. */
 export async function runProgram(args: readonly string[], given: Session): Promise<number> {
@@ -104,15 +118,13 @@ function withoutGivenSecrets(session: Session, args: readonly string[]): Session
  */
 export function buildProgram(given: Session, first?: string): Command {
   const { terminal } = given;
-  const { session, begin } = planningSession(given);
   const program = new Command("lbctl");
   program.hook("preAction", (_program, command) => {
-    const options = command.optsWithGlobals();
-    if (isFormatIdle(command, options)) {
+    const call = new Call(given, command.optsWithGlobals());
+    if (isFormatIdle(command, call)) {
       terminal.err("Warning: --output-format json: only applies to a plan; add --plan");
     }
-    if (given.file !== undefined) refuseForFile(given.file, wordsOf(command), options);
-    begin(options);
+    if (given.file !== undefined) refuseForFile(given.file, wordsOf(command), call);
   });
   program
     .description("Controls a two-node lb-cluster. Its commands follow pcs.")
@@ -130,7 +142,7 @@ export function buildProgram(given: Session, first?: string): Command {
       terminal.out(program.helpInformation().trimEnd());
       throw new CtlError(EXIT.refused);
     });
-  const one = FAMILIES.get(first);
+  const one = COMMANDS.find(({ name }) => name.split(" ")[0] === first);
   // With a command, a global `-V` would print the version instead of running it: `verify -V`.
   if (one === undefined) {
     program.version(RELEASE, "-V, --version");
@@ -138,29 +150,9 @@ export function buildProgram(given: Session, first?: string): Command {
     program.option("--host <name>", "run the command on the named host, using your own ssh");
     program.option("-f <file>", "apply the command to this CIB file instead of the cluster");
   }
-  for (const add of one === undefined ? FAMILIES.values() : [one]) add(program, session);
+  const open = (options: Options) => planningCall(given, options);
+  for (const spec of one === undefined ? COMMANDS : [one]) addCommand(program, spec, open);
   return program;
-}
-
-function addVersionCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "version",
-    summary: "show the releases of lbctl and of the agent on this host",
-    run: async () => {
-      session.terminal.out(`lbctl ${RELEASE}`);
-      await session.withAgent(async (agent) => {
-        session.terminal.out(`lb-agent ${await agent.getRelease()}`);
-      });
-    },
-  });
-}
-
-function addHelpCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "help [COMMAND]",
-    summary: "show the help of lbctl or of a command",
-    run: (words) => printHelp(buildProgram(session, words[0]), words),
-  });
 }
 
 /** Prints the error that ended a command and returns its exit code. Rethrows unexpected errors. */

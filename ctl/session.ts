@@ -27,7 +27,7 @@ export interface Terminal {
 /** One run of `lbctl`. */
 export interface Session {
   /** CIB file that commands change in place of the cluster; left out: they change the cluster. */
-  readonly file?: string;
+  readonly file?: string | undefined;
   readonly paths: Paths;
   readonly terminal: Terminal;
   /** Connects to the agent of this host for as long as `use` runs. Throws `CtlError`. */

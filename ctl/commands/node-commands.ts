@@ -1,5 +1,5 @@
 /** `lbctl node …`: taking a node out of service, and its attributes. */
-import type { Command } from "commander";
+
 import type {
   Change,
   ClusterStatus,
@@ -11,26 +11,17 @@ import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
 import { parseValues } from "../parse/parse-values.ts";
 import { renderNodeAttributes } from "../render/configuration/render-config.ts";
-import type { Session } from "../session.ts";
 import { expectNodes } from "../unknown-name.ts";
+import { type Call, isRoot } from "./call.ts";
 import {
-  addCommand,
-  addFamily,
-  applyAndReport,
-  doAndWait,
+  type CommandSpec,
   FORMAT,
   IGNORED_FORCE,
-  isGiven,
-  isRoot,
   ONE_NAME,
-  type Options,
   pickNamed,
-  printNotes,
-  runAndReport,
-  show,
   WAIT,
 } from "./command-kit.ts";
-import { addCapacityCommand } from "./resources/utilization-commands.ts";
+import { CAPACITY_COMMAND } from "./resources/utilization-commands.ts";
 
 const SWITCHES = [
   ["standby", "run no resources on a node", { standby: "on" }],
@@ -39,57 +30,52 @@ const SWITCHES = [
   ["unmaintenance", "let the cluster manage a node again", { maintenance: "" }],
 ] as const;
 
-export function addNodeCommands(program: Command, session: Session): void {
-  const node = addFamily(program, {
-    name: "node",
-    summary: "take nodes out of service and back, and set their attributes",
-  });
-  for (const [verb, summary, values] of SWITCHES) {
-    addCommand(node, {
-      name: `${verb} [NODE...]`,
-      summary: `${summary}; by default this node`,
-      options: [["--all", "both nodes"], WAIT],
-      run: (words, options) => switchNodes(session, words, values, options),
-    });
-  }
-  addCommand(node, {
-    name: "attribute [NODE] [NAME[=[VALUE]]...]",
-    summary: "show or set attributes; an empty value removes one, a name alone shows its value",
-    options: [
-      FORMAT,
-      WAIT,
-      ["--transient", "set until the node's agent restarts, without changing the configuration"],
-      ONE_NAME,
-      IGNORED_FORCE,
-    ],
-    run: (words, options) => attribute(session, words, options),
-  });
-  addCapacityCommand(node, session);
-}
+export const NODE_COMMAND: CommandSpec = {
+  name: "node",
+  summary: "take nodes out of service and back, and set their attributes",
+  commands: [
+    ...SWITCHES.map(
+      ([verb, summary, values]): CommandSpec => ({
+        name: `${verb} [NODE...]`,
+        summary: `${summary}; by default this node`,
+        options: [["--all", "both nodes"], WAIT],
+        run: (call, words) => switchNodes(call, words, values),
+      }),
+    ),
+    {
+      name: "attribute [NODE] [NAME[=[VALUE]]...]",
+      summary: "show or set attributes; an empty value removes one, a name alone shows its value",
+      options: [
+        FORMAT,
+        WAIT,
+        ["--transient", "set until the node's agent restarts, without changing the configuration"],
+        ONE_NAME,
+        IGNORED_FORCE,
+      ],
+      run: attribute,
+    },
+    CAPACITY_COMMAND,
+  ],
+};
 
-function switchNodes(
-  session: Session,
-  words: readonly string[],
-  values: NameValues,
-  options: Options,
-): Promise<void> {
-  const isForAll = isGiven(options, "all");
+function switchNodes(call: Call, words: readonly string[], values: NameValues): Promise<void> {
+  const isForAll = call.has("all");
   if (isForAll && words.length > 0) throw refused("name nodes or use --all, not both");
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     // Given names are left for the agent to check, which saves a request before the move.
     const names = words.length > 0 ? words : await unnamedNodes(agent, isForAll);
     const changes = names.map((node): Change => ({ kind: "setNodeAttributes", node, values }));
     const act = async (): Promise<void> => {
       const applied = await agent.apply(changes);
-      printNotes(session, applied.notes);
+      call.printNotes(applied.notes);
       const input = applied.input ?? (await agent.apply([], { isDryRun: true })).input;
       for (const node of input === null ? [] : findOverridden(input, names, values)) {
         const cleared = Object.fromEntries(Object.keys(values).map((name) => [name, ""]));
         const command = { kind: "setTransientAttributes", node, values: cleared } as const;
-        printNotes(session, await agent.runCommand(command));
+        call.printNotes(await agent.runCommand(command));
       }
     };
-    await doAndWait(session, agent, options, act);
+    await call.doAndWait(agent, act);
   });
 }
 
@@ -119,34 +105,29 @@ async function unnamedNodes(agent: AgentClient, isForAll: boolean): Promise<read
   return isForAll ? nodes.map(({ name }) => name) : [localNode];
 }
 
-function attribute(session: Session, words: readonly string[], options: Options): Promise<void> {
+function attribute(call: Call, words: readonly string[]): Promise<void> {
   const [node, ...pairs] = words;
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     const status = await agent.getStatus();
     if (node !== undefined) expectNodes(status.nodes, node);
     const [name = "=", ...others] = pairs;
     if (node !== undefined && others.length === 0 && !name.includes("=")) {
-      session.terminal.data(attributeValue(status, node, name));
+      call.terminal.data(attributeValue(status, node, name));
       return;
     }
     if (node !== undefined && pairs.length > 0) {
       const values = parseValues(pairs);
-      if (isGiven(options, "transient")) {
+      if (call.has("transient")) {
         const command = { kind: "setTransientAttributes", node, values } as const;
-        return runAndReport(session, agent, command, options);
+        return call.runCommand(agent, command);
       }
-      const changes = [{ kind: "setNodeAttributes", node, values }] as const;
-      await applyAndReport(session, agent, { changes, options });
-      return;
+      return call.apply(agent, [{ kind: "setNodeAttributes", node, values }]);
     }
     const cib = await agent.getCib();
     const nodes = cib.nodes
       .filter(({ name }) => node === undefined || name === node)
-      .map((each) => ({ ...each, attributes: pickNamed(options, each.attributes) }));
-    show(session, options, {
-      facts: nodes,
-      render: (facts) => renderNodeAttributes({ ...cib, nodes: facts }).join("\n"),
-    });
+      .map((each) => ({ ...each, attributes: pickNamed(call, each.attributes) }));
+    call.show(nodes, (facts) => renderNodeAttributes({ ...cib, nodes: facts }).join("\n"));
   });
 }
 

@@ -1,143 +1,114 @@
 /** `lbctl property …`: settings of the whole cluster. */
-import type { Command } from "commander";
+
 import { PROPERTIES } from "../../agent/core/configuration/index.ts";
-import type { Change, NameValues } from "../../agent/core/model/index.ts";
+import type { NameValues } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { badUsage, refuseAll, refused } from "../ctl-error.ts";
 import { parseValues, someWords } from "../parse/parse-values.ts";
 import { renderProperties } from "../render/configuration/render-config.ts";
-import type { Session } from "../session.ts";
 import { unknownProperty } from "../unknown-name.ts";
 import { askKeepers, warnOfNoDevice } from "./ask-keepers.ts";
-import {
-  addCommand,
-  addFamily,
-  applyAndReport,
+import type { Call } from "./call.ts";
+import { type CommandSpec, FORMAT, IGNORED_FORCE, WAIT } from "./command-kit.ts";
+
+const OPTIONS = [
+  ["--all", "also show unset properties, with their defaults"],
+  ["--defaults", "show the defaults"],
   FORMAT,
-  IGNORED_FORCE,
-  isGiven,
-  type Options,
-  show,
-  WAIT,
-} from "./command-kit.ts";
+] as const;
 
-export function addPropertyCommands(program: Command, session: Session): void {
-  const all = ["--all", "also show unset properties, with their defaults"] as const;
-  const shown = ["--defaults", "show the defaults"] as const;
-  const options = [all, shown, FORMAT];
-  const run = (words: readonly string[], given: Options) => showProperties(session, words, given);
-  const property = addFamily(program, {
-    name: "property",
-    summary: "show and change cluster-wide settings",
-    options,
-    run,
-  });
-  addCommand(property, {
-    name: "config [NAME...]",
-    summary: "show properties",
-    options,
-    aliases: ["list", "show"],
-    run,
-  });
-  addCommand(property, {
-    name: "defaults [NAME...]",
-    summary: "show the defaults",
-    options: [FORMAT],
-    run: (words, given) => showProperties(session, words, { ...given, defaults: true }),
-  });
-  addCommand(property, {
-    name: "describe [NAME...]",
-    summary: "describe the known properties, with their values and defaults",
-    options: [FORMAT],
-    run: (words, given) => describeProperties(session, words, given),
-  });
-  addCommand(property, {
-    name: "set NAME=[VALUE]...",
-    summary: "set properties; an empty value removes one",
-    options: [IGNORED_FORCE, WAIT],
-    run: (words, given) => {
-      const values = parseValues(someWords(words, "property set NAME=[VALUE]..."));
-      return session.withAgent((agent) => setProperties(session, agent, values, given));
+export const PROPERTY_COMMAND: CommandSpec = {
+  name: "property",
+  summary: "show and change cluster-wide settings",
+  options: OPTIONS,
+  run: showProperties,
+  commands: [
+    {
+      name: "config [NAME...]",
+      summary: "show properties",
+      options: OPTIONS,
+      aliases: ["list", "show"],
+      run: showProperties,
     },
-  });
-  addCommand(property, {
-    name: "unset NAME...",
-    summary: "remove properties",
-    options: [["--force", "ignore properties that are not set"], WAIT],
-    run: (words, given) => unsetProperties(session, words, given),
-  });
-}
+    {
+      name: "defaults [NAME...]",
+      summary: "show the defaults",
+      options: [FORMAT],
+      run: (call, words) => showProperties(call.with({ defaults: true }), words),
+    },
+    {
+      name: "describe [NAME...]",
+      summary: "describe the known properties, with their values and defaults",
+      options: [FORMAT],
+      run: describeProperties,
+    },
+    {
+      name: "set NAME=[VALUE]...",
+      summary: "set properties; an empty value removes one",
+      options: [IGNORED_FORCE, WAIT],
+      run: (call, words) => {
+        const values = parseValues(someWords(words, "property set NAME=[VALUE]..."));
+        return call.withAgent((agent) => setProperties(call, agent, values));
+      },
+    },
+    {
+      name: "unset NAME...",
+      summary: "remove properties",
+      options: [["--force", "ignore properties that are not set"], WAIT],
+      run: unsetProperties,
+    },
+  ],
+};
 
-function describeProperties(session: Session, names: readonly string[], options: Options): void {
-  expectProperties(
-    names,
-    PROPERTIES.map(({ name }) => name),
-  );
+function describeProperties(call: Call, names: readonly string[]): void {
+  const known = PROPERTIES.map(({ name }) => name);
+  expectProperties(names, known);
   const chosen = PROPERTIES.filter(({ name }) => names.length === 0 || names.includes(name));
-  show(session, options, {
-    facts: chosen,
-    render: (facts) =>
-      facts
-        .flatMap(({ name, default: value, description }) => [
-          name,
-          `  Description: ${description}`,
-          `  Default: ${value}`,
-        ])
-        .join("\n"),
-  });
+  call.show(chosen, (facts) =>
+    facts
+      .flatMap(({ name, default: value, description }) => [
+        name,
+        `  Description: ${description}`,
+        `  Default: ${value}`,
+      ])
+      .join("\n"),
+  );
 }
 
-function unsetProperties(
-  session: Session,
-  names: readonly string[],
-  options: Options,
-): Promise<void> {
+function unsetProperties(call: Call, names: readonly string[]): Promise<void> {
   if (names.length === 0) throw badUsage("property unset NAME...");
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     const { properties } = await agent.getCib();
     const missing = names.filter((name) => !Object.hasOwn(properties, name));
-    if (missing.length > 0 && !isGiven(options, "force")) {
+    if (missing.length > 0 && !call.has("force")) {
       throw refused(...missing.map((name) => `cannot remove property '${name}', it is not set`));
     }
     const values = Object.fromEntries(names.map((name) => [name, ""]));
-    await setProperties(session, agent, values, options);
+    await setProperties(call, agent, values);
   });
 }
 
-async function setProperties(
-  session: Session,
-  agent: AgentClient,
-  values: NameValues,
-  options: Options,
-): Promise<void> {
-  const changes: readonly Change[] = [{ kind: "setProperties", values }];
-  await applyAndReport(session, agent, { changes, options });
-  if (values["stonith-enabled"] !== undefined) warnOfNoDevice(session, await askKeepers(agent));
+async function setProperties(call: Call, agent: AgentClient, values: NameValues): Promise<void> {
+  await call.apply(agent, [{ kind: "setProperties", values }]);
+  if (values["stonith-enabled"] !== undefined) warnOfNoDevice(call, await askKeepers(agent));
 }
 
-function showProperties(
-  session: Session,
-  names: readonly string[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
+function showProperties(call: Call, names: readonly string[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
     const defaults = Object.fromEntries(PROPERTIES.map((each) => [each.name, each.default]));
-    const all: NameValues = isGiven(options, "all")
+    const all: NameValues = call.has("all")
       ? { ...defaults, ...cib.properties }
-      : isGiven(options, "defaults")
+      : call.has("defaults")
         ? defaults
         : cib.properties;
     const facts = { ...defaults, ...all };
     expectProperties(names, Object.keys(facts));
     const chosen = Object.fromEntries(names.map((name) => [name, facts[name] ?? ""]));
-    show(session, options, {
-      facts: names.length === 0 ? all : chosen,
-      render: (values) => {
-        if (names.length === 0) return renderProperties(values, status).join("\n");
-        const lines = names.map((name) => ` ${name}: ${values[name] ?? ""}`);
-        return ["Cluster Properties:", ...lines].join("\n");
-      },
+    call.show(names.length === 0 ? all : chosen, (values) => {
+      if (names.length === 0) return renderProperties(values, status).join("\n");
+      const lines = names.map((name) => ` ${name}: ${values[name] ?? ""}`);
+      return ["Cluster Properties:", ...lines].join("\n");
     });
   });
 }

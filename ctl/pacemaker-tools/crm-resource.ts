@@ -181,7 +181,7 @@ async function showParameter(session: Session, given: Given): Promise<undefined>
   const name = given.text("get-parameter") ?? "";
   const cib = await session.withAgent((agent) => agent.getCib());
   const { hideParameterSecrets } = await import("../parameter-secrets.ts");
-  const { isRoot } = await import("../commands/command-kit.ts");
+  const { isRoot } = await import("../commands/call.ts");
   const shown = isRoot() ? cib : await hideParameterSecrets(cib);
   const found = findResource(shown, id);
   if (found === null) throw notFound(`Resource '${id}' not found`);

@@ -1,5 +1,5 @@
 /** `lbctl cib …`: the configuration as a whole, from and to CIB files of Pacemaker. */
-import type { Command } from "commander";
+
 import {
   checkCib,
   checkSize,
@@ -18,19 +18,8 @@ import { oneWord, parseChoice } from "../../parse/parse-values.ts";
 import { renderImportCounts, renderImportLines } from "../../render/configuration/render-import.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
-import {
-  addCommand,
-  addFamily,
-  applyAndReport,
-  FORCE,
-  isGiven,
-  isJson,
-  isRoot,
-  isShowingSecrets,
-  type Options,
-  optionText,
-  WAIT,
-} from "../command-kit.ts";
+import { type Call, isRoot } from "../call.ts";
+import { type CommandSpec, FORCE, WAIT } from "../command-kit.ts";
 import { nameOf, parseCibText, readCibFile, readTextFile, refusedIn } from "./read-text-file.ts";
 
 /** A configuration may hold passwords. */
@@ -45,69 +34,70 @@ const UNUSABLE: ReadonlySet<string> = new Set([
   "hidden-value",
 ]);
 
-export function addCibCommands(program: Command, session: Session): void {
-  const cib = addFamily(program, {
-    name: "cib",
-    summary: "import and export Pacemaker CIB files",
-  });
-  addCommand(cib, {
-    name: "import FILE",
-    summary: "replace the configuration with the one in a CIB file",
-    options: [
-      ["--dry-run", "show what would happen to each item, and change nothing; needs no agent"],
-      ["--map <pairs...>", "OLD=NEW: rename node OLD in the file to NEW"],
-      ["--against <file>", "only if the cluster still has the configuration of this CIB file"],
-      FORCE,
-      WAIT,
-    ],
-    run: (words, options) => importCib(session, words, options),
-  });
-  addCommand(cib, {
-    name: "export",
-    summary: "write the configuration for another tool",
-    options: [
-      ["--format <format>", "xml (a CIB file), pcs (a script of pcs commands), json (default xml)"],
-      ["--from <file>", "read the configuration from this CIB or JSON file instead of the cluster"],
-      ["--to <file>", "write it into this file, which only its owner can read"],
-      ["--show-secrets", "accepted; passwords are always exported for root, and only for root"],
-    ],
-    run: (_words, options) => exportCib(session, options),
-  });
-}
+export const CIB_COMMAND: CommandSpec = {
+  name: "cib",
+  summary: "import and export Pacemaker CIB files",
+  commands: [
+    {
+      name: "import FILE",
+      summary: "replace the configuration with the one in a CIB file",
+      options: [
+        ["--dry-run", "show what would happen to each item, and change nothing; needs no agent"],
+        ["--map <pairs...>", "OLD=NEW: rename node OLD in the file to NEW"],
+        ["--against <file>", "only if the cluster still has the configuration of this CIB file"],
+        FORCE,
+        WAIT,
+      ],
+      run: importCib,
+    },
+    {
+      name: "export",
+      summary: "write the configuration for another tool",
+      options: [
+        [
+          "--format <format>",
+          "xml (a CIB file), pcs (a script of pcs commands), json (default xml)",
+        ],
+        [
+          "--from <file>",
+          "read the configuration from this CIB or JSON file instead of the cluster",
+        ],
+        ["--to <file>", "write it into this file, which only its owner can read"],
+        ["--show-secrets", "accepted; passwords are always exported for root, and only for root"],
+      ],
+      run: exportCib,
+    },
+  ],
+};
 
-async function importCib(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+async function importCib(call: Call, words: readonly string[]): Promise<void> {
   const file = oneWord(words, "cib import FILE [--dry-run] [--map OLD=NEW]...");
   const read = await readCibFile(file);
   const { planImport } = await import("../../cib-xml/index.ts");
-  const map = parseNodeMap(options["map"]);
-  if (isGiven(options, "dryRun")) {
-    const plan = planImport(read, { nodes: await readOwnNodes(session), map });
-    if (isJson(options)) {
+  const map = parseNodeMap(call.options["map"]);
+  if (call.has("dryRun")) {
+    const plan = planImport(read, { nodes: await readOwnNodes(call), map });
+    if (call.isJson()) {
       const { lines, problems } = plan;
-      session.terminal.data(renderJson({ lines, problems }));
+      call.terminal.data(renderJson({ lines, problems }));
       if (problems.length > 0) throw refusedBy(problems);
       return;
     }
-    report(session, options, plan);
-    session.terminal.out("Dry run: nothing was changed");
+    report(call, plan);
+    call.terminal.out("Dry run: nothing was changed");
     return;
   }
-  await session.withAgent(async (agent) => {
+  await call.withAgent(async (agent) => {
     const { nodes } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
-    const against = optionText(options, "against");
+    const against = call.text("against");
     if (against !== undefined) {
       const { cib } = planImport(await readCibFile(against), { nodes: names, map });
       await refuseIfChanged(agent, against, cib);
     }
     const plan = planImport(read, { nodes: names, map });
-    report(session, options, plan);
-    const changes = [{ kind: "replaceConfiguration", cib: plan.cib }] as const;
-    await applyAndReport(session, agent, { changes, options });
+    report(call, plan);
+    await call.apply(agent, [{ kind: "replaceConfiguration", cib: plan.cib }]);
   });
 }
 
@@ -131,24 +121,24 @@ async function readOwnNodes({ paths }: Session): Promise<readonly NodeName[] | n
  * Prints a line for each item, then the totals; throws if something must be fixed. With JSON output
  * the lines go to standard error.
  */
-function report({ terminal }: Session, options: Options, { lines, problems }: ImportPlan): void {
-  const print = isJson(options) ? terminal.err : terminal.out;
+function report(call: Call, { lines, problems }: ImportPlan): void {
+  const print = call.isJson() ? call.terminal.err : call.terminal.out;
   for (const line of renderImportLines(lines)) print(line);
   print(renderImportCounts(lines));
   if (problems.length > 0) throw refusedBy(problems);
 }
 
-async function exportCib(session: Session, options: Options): Promise<void> {
-  const format = parseChoice("format", optionText(options, "format") ?? "xml", FORMATS);
-  isShowingSecrets(options); // Refuses the option for users other than root.
-  const from = optionText(options, "from");
+async function exportCib(call: Call): Promise<void> {
+  const format = parseChoice("format", call.text("format") ?? "xml", FORMATS);
+  call.isShowingSecrets(); // Refuses the option for users other than root.
+  const from = call.text("from");
   const cib =
     from === undefined
-      ? await exported(session, await session.withAgent((agent) => agent.getCib()))
-      : await readConfiguration(session, from);
+      ? await exported(call, await call.getCib())
+      : await readConfiguration(call, from);
   const text = (await render(cib, format)).trimEnd();
-  const to = optionText(options, "to");
-  if (to === undefined) session.terminal.data(text);
+  const to = call.text("to");
+  if (to === undefined) call.terminal.data(text);
   else replaceFile(to, `${text}\n`, SECRET_MODE);
 }
 

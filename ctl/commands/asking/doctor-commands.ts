@@ -1,6 +1,5 @@
 /** `lbctl doctor`: examines both hosts, even before there is a cluster. */
 
-import type { Command } from "commander";
 import { CLUSTER_LIMITS } from "../../../agent/wire/index.ts";
 import { addressFamily, isMulticast } from "../../../base/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
@@ -11,45 +10,36 @@ import type { Beside } from "../../doctor/render-doctor.ts";
 import { parseWhole } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import type { Session } from "../../session.ts";
-import {
-  addCommand,
-  FORMAT,
-  isGiven,
-  isRoot,
-  type Options,
-  optionText,
-  show,
-} from "../command-kit.ts";
+import { type Call, isRoot } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 
 const PATIENCE_DEFAULT_S = 120;
 const PATIENCE_MAX_S = 3600;
 
-export function addDoctorCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "doctor",
-    summary:
-      "check both hosts and their links for latent problems, even before a cluster exists; " +
-      `exits with ${EXIT.amiss} if it finds any`,
-    options: [
-      [
-        "--peer <addresses>",
-        "the other host's addresses, one per link, comma-separated; run this on both hosts, " +
-          "in either order",
-      ],
-      ["--port <number>", `the first UDP port of the cluster (${CLUSTER_LIMITS.port})`],
-      [
-        "--address <addresses>",
-        "planned virtual addresses, comma-separated; checks that they are unused",
-      ],
-      ["--timeout <seconds>", `how long to wait for the other host (${PATIENCE_DEFAULT_S})`],
-      ["--here", "examine only this host"],
-      ["--fix", "offer the harmless fixes on this host, one by one (root only)"],
-      ["--yes", "with --fix: do not ask"],
-      FORMAT,
+export const DOCTOR_COMMAND: CommandSpec = {
+  name: "doctor",
+  summary:
+    "check both hosts and their links for latent problems, even before a cluster exists; " +
+    `exits with ${EXIT.amiss} if it finds any`,
+  options: [
+    [
+      "--peer <addresses>",
+      "the other host's addresses, one per link, comma-separated; run this on both hosts, " +
+        "in either order",
     ],
-    run: (_words, options) => examine(session, options),
-  });
-}
+    ["--port <number>", `the first UDP port of the cluster (${CLUSTER_LIMITS.port})`],
+    [
+      "--address <addresses>",
+      "planned virtual addresses, comma-separated; checks that they are unused",
+    ],
+    ["--timeout <seconds>", `how long to wait for the other host (${PATIENCE_DEFAULT_S})`],
+    ["--here", "examine only this host"],
+    ["--fix", "offer the harmless fixes on this host, one by one (root only)"],
+    ["--yes", "with --fix: do not ask"],
+    FORMAT,
+  ],
+  run: examine,
+};
 
 interface Request {
   readonly peers: readonly string[];
@@ -60,9 +50,9 @@ interface Request {
   readonly isAlone: boolean;
 }
 
-async function examine(session: Session, options: Options): Promise<void> {
-  const request = parseRequest(session, options);
-  const isAgentHere = !["ENOENT", "ECONNREFUSED"].includes(await probeSocket(session.paths.socket));
+async function examine(call: Call): Promise<void> {
+  const request = parseRequest(call);
+  const isAgentHere = !["ENOENT", "ECONNREFUSED"].includes(await probeSocket(call.paths.socket));
   if (isAgentHere && request.peers.length > 0) {
     throw refused(
       "--peer: lb-agent is running here and measures the links itself; leave --peer out",
@@ -70,7 +60,7 @@ async function examine(session: Session, options: Options): Promise<void> {
   }
   const { examineHost, fixFindings } = await import("../../doctor/examine-host.ts");
   const { linksTo, readCluster } = await import("../../doctor/find-ways.ts");
-  const cluster = await readCluster(session.paths);
+  const cluster = await readCluster(call.paths);
   const typed = request.peers.length === 0 ? [] : await linksTo(request.peers);
   const port = request.port ?? cluster?.config.port ?? CLUSTER_LIMITS.port;
   const held = request.addresses.filter((each) => cluster?.virtualAddresses.includes(each));
@@ -82,32 +72,32 @@ async function examine(session: Session, options: Options): Promise<void> {
   const { digest, statusUrls = [] } = cluster ?? {};
   const plan = { port, addresses: request.addresses, linkAddresses, statusUrls, digest };
   let own = await examineHost(plan);
-  const beside = await examinePair(session, { own, request, port, typed, cluster, isAgentHere });
-  if (isGiven(options, "fix")) {
-    const isAgreed = isGiven(options, "yes");
-    if (await fixFindings(own.findings, session.terminal, isAgreed)) own = await examineHost(plan);
+  const beside = await examinePair(call, { own, request, port, typed, cluster, isAgentHere });
+  if (call.has("fix")) {
+    const isAgreed = call.has("yes");
+    if (await fixFindings(own.findings, call.terminal, isAgreed)) own = await examineHost(plan);
   }
   const { addUp, renderExamination } = await import("../../doctor/render-doctor.ts");
   const facts = addUp(own.report, beside);
-  show(session, options, { facts, render: (all) => pageOf(renderExamination(all)) });
+  call.show(facts, (all) => pageOf(renderExamination(all)));
   if (!facts.isHealthy) throw new CtlError(EXIT.amiss);
 }
 
-function parseRequest({ terminal }: Session, options: Options): Request {
-  const [peers, addresses] = [wordsOfOption(options, "peer"), wordsOfOption(options, "address")];
-  const isAlone = isGiven(options, "here");
+function parseRequest(call: Call): Request {
+  const [peers, addresses] = [wordsOfOption(call, "peer"), wordsOfOption(call, "address")];
+  const isAlone = call.has("here");
   if (isAlone && peers.length > 0)
     throw refused("--here: examines only this host, so it cannot be used with --peer");
   const strange = addresses.filter((each) => addressFamily(each) === null || isMulticast(each));
   refuseAll(strange.map((each) => `--address '${each}': expected an IP address`));
-  const [isFixing, isAgreed] = [isGiven(options, "fix"), isGiven(options, "yes")];
+  const [isFixing, isAgreed] = [call.has("fix"), call.has("yes")];
   if (isAgreed && !isFixing) throw refused("--yes: only applies to --fix");
   if (isFixing && !isRoot()) throw unreachable("--fix: changes this host; run as root");
-  if (isFixing && !isAgreed && terminal.ask === undefined) {
+  if (isFixing && !isAgreed && call.terminal.ask === undefined) {
     throw refused("--fix: asks first, and there is no terminal to confirm on; use --yes");
   }
-  const timeout = optionText(options, "timeout") ?? String(PATIENCE_DEFAULT_S);
-  const port = optionText(options, "port");
+  const timeout = call.text("timeout") ?? String(PATIENCE_DEFAULT_S);
+  const port = call.text("port");
   return {
     peers,
     addresses,
@@ -117,8 +107,8 @@ function parseRequest({ terminal }: Session, options: Options): Request {
   };
 }
 
-function wordsOfOption(options: Options, name: string): readonly string[] {
-  return optionText(options, name)?.split(",") ?? [];
+function wordsOfOption(call: Call, name: string): readonly string[] {
+  return call.text(name)?.split(",") ?? [];
 }
 
 interface Known {

@@ -1,13 +1,13 @@
 /** `lbctl drift`: unintended differences between the nodes. */
-import type { Command } from "commander";
+
 import type { ClusterStatus, ShownFile } from "../../../agent/core/model/index.ts";
 import { visibleLine, withoutAssignedSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { type Comparisons, renderDriftReport } from "../../render/status/render-readiness.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { addCommand, FORMAT, isGiven, isJson, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { inspectNodes } from "../resources/check-commands.ts";
 
 /** Files that are asked for at once. */
@@ -16,32 +16,26 @@ const FILES_AT_ONCE = 8;
 const FILES_MAX = 40;
 const LINES_MAX = 200;
 
-export function addDriftCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "drift",
-    summary:
-      "show unintended differences between the hosts; " +
-      `exits with ${EXIT.amiss} if it finds any`,
-    options: [
-      ["--names-only", "do not print differences within files"],
-      ["--now", "make both nodes check again first"],
-      FORMAT,
-    ],
-    run: (_words, options) => showDrift(session, options),
-  });
-}
+export const DRIFT_COMMAND: CommandSpec = {
+  name: "drift",
+  summary:
+    "show unintended differences between the hosts; " + `exits with ${EXIT.amiss} if it finds any`,
+  options: [
+    ["--names-only", "do not print differences within files"],
+    ["--now", "make both nodes check again first"],
+    FORMAT,
+  ],
+  run: showDrift,
+};
 
-function showDrift(session: Session, options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const isNow = isGiven(options, "now");
-    const isInspected = !isNow || (await inspectNodes(agent, session.terminal));
+function showDrift(call: Call): Promise<void> {
+  return call.withAgent(async (agent) => {
+    const isNow = call.has("now");
+    const isInspected = !isNow || (await inspectNodes(agent, call.terminal));
     const status = await agent.getStatus();
-    const isShort = isJson(options) || isGiven(options, "namesOnly");
+    const isShort = call.isJson() || call.has("namesOnly");
     const comparisons = isShort ? new Map() : await compareFiles(agent, status);
-    show(session, options, {
-      facts: status.drift,
-      render: () => renderDriftReport(inLines(status), comparisons),
-    });
+    call.show(status.drift, () => renderDriftReport(inLines(status), comparisons));
     const { comparedAtWallMs, differenceCount } = status.drift;
     if (comparedAtWallMs === 0 || !isInspected) throw new CtlError(EXIT.failed);
     if (differenceCount > 0) throw new CtlError(EXIT.amiss);
@@ -63,8 +57,8 @@ async function compareFiles(agent: AgentClient, status: ClusterStatus): Promise<
       orError(agent.readFiles(right, wanted)),
     ]);
     for (const name of wanted) {
-      const sides = { left: sideOf(here, left, name), right: sideOf(there, right, name) };
-      comparisons.set(visibleLine(name), await compareTexts(sides));
+      const lines = await compareTexts(sideOf(here, left, name), sideOf(there, right, name));
+      comparisons.set(visibleLine(name), lines);
     }
   }
   return comparisons;
@@ -84,10 +78,7 @@ function sideOf(files: readonly ShownFile[] | CtlError, node: string, name: stri
   return { title, text: file?.text ?? "", problem: file?.problem ?? "is missing" };
 }
 
-async function compareTexts({
-  left,
-  right,
-}: Record<"left" | "right", Side>): Promise<readonly string[]> {
+async function compareTexts(left: Side, right: Side): Promise<readonly string[]> {
   const problems = [left, right].filter(({ problem }) => problem !== "");
   if (problems.length > 0) return problems.map(({ title, problem }) => `${title}: ${problem}`);
   if (left.text === right.text) return ["no longer different; to check again: lbctl drift --now"];

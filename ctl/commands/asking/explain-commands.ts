@@ -1,44 +1,38 @@
 /** `lbctl explain`: the reasons for a resource's placement, and the ways to change it. */
-import type { Command } from "commander";
+
 import { refused } from "../../ctl-error.ts";
 import { oneWord } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { expectNodes, unknownResource } from "../../unknown-name.ts";
 import type { Explanation } from "../../what-if/index.ts";
-import { addCommand, FORMAT, isGiven, type Options, optionText, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { explainPast } from "../history/timeline-commands.ts";
 import { type Facts, readFacts } from "./read-facts.ts";
 
-export function addExplainCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "explain RESOURCE",
-    summary: "explain why a resource is where it is, why not elsewhere, and what would change that",
-    options: [
-      ["--last-failover", "explain the last outage instead: its cause and its duration"],
-      ["--at <time>", "explain the last outage before this time: 1h, 10:41 or '2026-12-23 10:41'"],
-      ["--node <node>", "explain only this node"],
-      ["--file <file>", "use this CIB file instead of the live cluster"],
-      FORMAT,
-    ],
-    run: (words, options) => explain(session, words, options),
-  });
-}
+export const EXPLAIN_COMMAND: CommandSpec = {
+  name: "explain RESOURCE",
+  summary: "explain why a resource is where it is, why not elsewhere, and what would change that",
+  options: [
+    ["--last-failover", "explain the last outage instead: its cause and its duration"],
+    ["--at <time>", "explain the last outage before this time: 1h, 10:41 or '2026-12-23 10:41'"],
+    ["--node <node>", "explain only this node"],
+    ["--file <file>", "use this CIB file instead of the live cluster"],
+    FORMAT,
+  ],
+  run: explain,
+};
 
-async function explain(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
-  if (isGiven(options, "lastFailover") || isGiven(options, "at")) {
+async function explain(call: Call, words: readonly string[]): Promise<void> {
+  if (call.has("lastFailover") || call.has("at")) {
     if (words.length > 0) throw refused(`'${words[0]}': --last-failover and --at take no resource`);
-    return explainPast(session, options);
+    return explainPast(call);
   }
   const id = oneWord(words, "explain RESOURCE [--node NODE] [--file FILE]");
-  const facts = await readFacts(session, optionText(options, "file"));
-  const node = optionText(options, "node");
+  const facts = await readFacts(call, call.text("file"));
+  const node = call.text("node");
   if (node !== undefined) expectNodes(facts.input.nodes, node);
   const { explainCluster, explainFacts } = await import("../../what-if/index.ts");
   const found = explainFacts(facts.input, id, facts.status?.readiness);
@@ -46,17 +40,15 @@ async function explain(
   const explanation = node === undefined ? found.explanation : onlyNode(found.explanation, node);
   const cluster = explainCluster(facts.input, facts.status);
   const { renderExplanation } = await import("../../render/transition/render-explanation.ts");
-  show(session, options, {
-    facts: { ...explanation, cluster, recheckAtWallMs: found.recheckAtWallMs },
-    render: () =>
-      pageOf(
-        renderExplanation({
-          explanation: inLines(explanation),
-          cluster: inLines(cluster),
-          recheckAt: renderRecheck(found.recheckAtWallMs, facts),
-        }),
-      ),
-  });
+  call.show({ ...explanation, cluster, recheckAtWallMs: found.recheckAtWallMs }, () =>
+    pageOf(
+      renderExplanation({
+        explanation: inLines(explanation),
+        cluster: inLines(cluster),
+        recheckAt: renderRecheck(found.recheckAtWallMs, facts),
+      }),
+    ),
+  );
 }
 
 function onlyNode(explanation: Explanation, node: string): Explanation {

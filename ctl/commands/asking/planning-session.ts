@@ -19,61 +19,39 @@ import { type Audience, forecastingAgent } from "../../forecast/index.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import type { Effect } from "../../what-if/index.ts";
-import {
-  isGiven,
-  isJson,
-  isPlanned,
-  type Options,
-  optionText,
-  printNotes,
-} from "../command-kit.ts";
+import { Call, type Options } from "../call.ts";
 import { confirmingAgent } from "../configuration/confirming-agent.ts";
 import { fileAgent } from "../configuration/file-agent.ts";
 import { readLiveInput } from "./read-facts.ts";
 
-/** A session, and `begin`, which gives it the options of the command that is about to run. */
-interface PlanningSession {
-  readonly session: Session;
-  begin(options: Options): void;
-}
-
-/** The session for all commands of one run: with `--plan` the first change ends the command. */
-export function planningSession(session: Session): PlanningSession {
-  let options: Options = {};
-  return {
-    session: {
-      ...session,
-      withAgent: (use) =>
-        session.withAgent((connected) => {
-          const { file, terminal } = session;
-          if (file !== undefined) return use(fileAgent(connected, file, terminal));
-          const within = optionText(options, "confirmWithin");
-          const agent = within === undefined ? connected : confirmingAgent(connected, within);
-          if (isPlanned(options)) return use(planningAgent(session, agent, options));
-          // A request that the agent refuses gets no forecast and no question.
-          if (agent.isForReaders === true) return use(agent);
-          return use(forecastingAgent(agent, audienceOf(session, options)));
-        }),
-    },
-    begin: (given) => {
-      options = given;
-    },
+/** The call of one command with these options: with `--plan` the first change ends it. */
+export function planningCall(session: Session, options: Options): Call {
+  const call = new Call(session, options);
+  const wrap = (connected: AgentClient): AgentClient => {
+    if (call.file !== undefined) return fileAgent(connected, call.file, call.terminal);
+    const within = call.text("confirmWithin");
+    const agent = within === undefined ? connected : confirmingAgent(connected, within);
+    if (call.isPlanned()) return planningAgent(call, agent);
+    // A request that the agent refuses gets no forecast and no question.
+    return agent.isForReaders === true ? agent : forecastingAgent(agent, audienceOf(call));
   };
+  const withAgent: Session["withAgent"] = (use) => session.withAgent((agent) => use(wrap(agent)));
+  return new Call({ ...session, withAgent }, options);
 }
 
 /** The terminal for forecasts, and whether the user has agreed beforehand (`--yes`). */
-export function audienceOf({ terminal }: Session, options: Options): Audience {
-  return { terminal, isAgreed: isGiven(options, "yes") };
+export function audienceOf(call: Call): Audience {
+  return { terminal: call.terminal, isAgreed: call.has("yes") };
 }
 
-function planningAgent(session: Session, agent: AgentClient, options: Options): AgentClient {
+function planningAgent(call: Call, agent: AgentClient): AgentClient {
   return {
     ...agent,
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       const present = await readLiveInput(agent);
       const { notes, input } = await agent.apply(changes, { ...how, isDryRun: true });
-      return showPlan(session, options, { present, changed: input ?? present, notes });
+      return showPlan(call, { present, changed: input ?? present, notes });
     },
     runCommand: async (command) => {
       const [present, status, { supposeCommand, tellCommand }] = await Promise.all([
@@ -84,7 +62,7 @@ function planningAgent(session: Session, agent: AgentClient, options: Options): 
       checkCommand(present, command, status);
       const changed = supposeCommand(present, command, status.localNode);
       const tell: PlanInQuestion["tell"] = (effects) => tellCommand(effects, command, present);
-      return showPlan(session, options, { present, changed, notes: [], tell });
+      return showPlan(call, { present, changed, notes: [], tell });
     },
   };
 }
@@ -122,26 +100,22 @@ interface PlanInQuestion {
 }
 
 async function showPlan(
-  session: Session,
-  options: Options,
+  call: Call,
   { present, changed, notes, tell = (effects) => effects }: PlanInQuestion,
 ): Promise<never> {
   const { planEffects } = await import("../../what-if/index.ts");
   const planned = planEffects(present, changed);
   const effects = { ...planned, effects: tell(planned.effects) };
-  if (isJson(options)) {
-    session.terminal.data(renderJson(hideSecrets({ notes, ...effects })));
+  if (call.isJson()) {
+    call.terminal.data(renderJson(hideSecrets({ notes, ...effects })));
   } else {
     const { renderPlan } = await import("../../render/transition/render-transition-plan.ts");
-    session.terminal.out(renderPlan(effects));
+    call.terminal.out(renderPlan(effects));
     // Only warnings and removals: notes about additions belong to a change that was really made.
     const shown = notes.filter(
       (note) => isReleasedWord("warning-note", note) || isReleasedWord("removal-note", note),
     );
-    printNotes(
-      session,
-      shown.map((note) => note.replace(/^Removing /, "Would remove ")),
-    );
+    call.printNotes(shown.map((note) => note.replace(/^Removing /, "Would remove ")));
   }
   throw new CtlError(EXIT.done);
 }

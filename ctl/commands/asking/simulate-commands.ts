@@ -1,68 +1,58 @@
 /** `lbctl simulate`: the outcome of a hypothetical event. */
-import type { Command } from "commander";
+
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
 import { parseBoolean, visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { optionalWord, parseChoice } from "../../parse/parse-values.ts";
-import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import { expectNodes } from "../../unknown-name.ts";
 import type { Fault, NodeSupposition } from "../../what-if/index.ts";
-import { addCommand, isGiven, type Options, optionText, optionTexts } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import type { CommandSpec } from "../command-kit.ts";
 import { type Facts, readFacts } from "./read-facts.ts";
 
 const USAGE = "simulate [FILE] [--node-down NODE] [--fail RSC_OP_INTERVAL@NODE=RC] [--steps] ...";
 const FORMATS = ["text", "json", "dot"] as const;
 
-export function addSimulateCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "simulate [FILE]",
-    summary: "show what would happen in this cluster or in a CIB file; changes nothing",
-    options: [
-      ["--node-down <node...>", "assume that a node has left cleanly; may be repeated"],
-      ["--node-lost <node...>", "assume that a node has disappeared"],
-      ["--node-up <node...>", "assume that a node has joined"],
-      ["--standby <node...>", "assume that a node is in standby"],
-      ["--quorum <yes|no>", "assume that the cluster has, or does not have, quorum"],
-      ["--fail <fault...>", "RSC_OP_INTERVAL@NODE=RC: assume that an operation returns RC"],
-      ["--at <time>", "assume a different time: ISO 8601, seconds since 1970, or +1h from now"],
-      ["--steps", "plan again from the resulting state until nothing is left to do"],
-      ["--scores", "show the scores behind the placement"],
-      ["--output-format <format>", "text, json or dot (for graphviz)"],
-      ["-V, --verbose", "accepted for crm_simulate compatibility"],
-    ],
-    run: (words, options) => simulate(session, words, options),
-  });
-}
+export const SIMULATE_COMMAND: CommandSpec = {
+  name: "simulate [FILE]",
+  summary: "show what would happen in this cluster or in a CIB file; changes nothing",
+  options: [
+    ["--node-down <node...>", "assume that a node has left cleanly; may be repeated"],
+    ["--node-lost <node...>", "assume that a node has disappeared"],
+    ["--node-up <node...>", "assume that a node has joined"],
+    ["--standby <node...>", "assume that a node is in standby"],
+    ["--quorum <yes|no>", "assume that the cluster has, or does not have, quorum"],
+    ["--fail <fault...>", "RSC_OP_INTERVAL@NODE=RC: assume that an operation returns RC"],
+    ["--at <time>", "assume a different time: ISO 8601, seconds since 1970, or +1h from now"],
+    ["--steps", "plan again from the resulting state until nothing is left to do"],
+    ["--scores", "show the scores behind the placement"],
+    ["--output-format <format>", "text, json or dot (for graphviz)"],
+    ["-V, --verbose", "accepted for crm_simulate compatibility"],
+  ],
+  run: simulate,
+};
 
-async function simulate(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
-  const format = parseChoice(
-    "output format",
-    optionText(options, "outputFormat") ?? "text",
-    FORMATS,
-  );
-  const facts = await readFacts(session, optionalWord(words, USAGE));
-  const suppositions = readSuppositions(options);
+async function simulate(call: Call, words: readonly string[]): Promise<void> {
+  const format = parseChoice("output format", call.text("outputFormat") ?? "text", FORMATS);
+  const facts = await readFacts(call, optionalWord(words, USAGE));
+  const suppositions = readSuppositions(call);
   for (const { node } of suppositions) expectNodes(facts.input.nodes, node);
   const whatIf = await import("../../what-if/index.ts");
-  const faults = readFaults(options, facts, whatIf.parseFault);
-  const atMs = await readTime(options, facts);
+  const faults = readFaults(call, facts, whatIf.parseFault);
+  const atMs = await readTime(call, facts);
   const timed = atMs === null ? facts.input : whatIf.moveTimeTo(facts.input, atMs);
   const supposed = whatIf.supposeNodes(timed, suppositions);
-  const isQuorate = readQuorum(options) ?? (await supposeQuorum(facts, supposed));
-  const isRepeated = isGiven(options, "steps");
+  const isQuorate = readQuorum(call) ?? (await supposeQuorum(facts, supposed));
+  const isRepeated = call.has("steps");
   const simulation = whatIf.runSteps(isQuorate === null ? supposed : { ...supposed, isQuorate }, {
     faults,
     stepsMax: isRepeated ? whatIf.STEPS_MAX : 1,
   });
-  const { terminal } = session;
-  const withScores = isGiven(options, "scores");
+  const { terminal } = call;
+  const withScores = call.has("scores");
   const render = await import("../../render/transition/render-transition.ts");
   if (format === "dot") terminal.data(render.renderGraph(simulation));
   if (format === "text") {
@@ -93,24 +83,22 @@ async function supposeQuorum({ document }: Facts, { nodes }: Facts["input"]): Pr
   return areAllUp(nodes) ? true : null;
 }
 
-function readQuorum(options: Options): boolean | null {
-  const text = optionText(options, "quorum");
+function readQuorum(call: Call): boolean | null {
+  const text = call.text("quorum");
   if (text === undefined) return null;
   const isQuorate = parseBoolean(text);
   if (isQuorate === null) throw refused(`--quorum ${text}: must be yes or no`);
   return isQuorate;
 }
 
-function readSuppositions(options: Options): readonly NodeSupposition[] {
+function readSuppositions(call: Call): readonly NodeSupposition[] {
   const kinds = [
     ["nodeUp", "up"],
     ["nodeDown", "down"],
     ["nodeLost", "lost"],
     ["standby", "standby"],
   ] as const;
-  const all = kinds.flatMap(([option, kind]) =>
-    optionTexts(options, option).map((node) => ({ kind, node })),
-  );
+  const all = kinds.flatMap(([option, kind]) => call.texts(option).map((node) => ({ kind, node })));
   for (const { kind, node } of all) {
     const other = all.find((each) => each.node === node && each.kind !== kind);
     // Standby can be combined with any other state.
@@ -121,11 +109,11 @@ function readSuppositions(options: Options): readonly NodeSupposition[] {
 }
 
 function readFaults(
-  options: Options,
+  call: Call,
   facts: Facts,
   parse: (text: string) => Fault | null,
 ): readonly Fault[] {
-  return optionTexts(options, "fail").map((text) => {
+  return call.texts("fail").map((text) => {
     const fault = parse(text);
     if (fault === null) {
       throw refused(
@@ -180,8 +168,8 @@ function isKnown({ input: { cib, histories } }: Facts, id: string): boolean {
   return ids.some((each) => names.includes(each) || withoutNumber(each) === id);
 }
 
-async function readTime(options: Options, { input }: Facts): Promise<number | null> {
-  const text = optionText(options, "at");
+async function readTime(call: Call, { input }: Facts): Promise<number | null> {
+  const text = call.text("at");
   if (text === undefined) return null;
   const { asTime, readTimeText } = await import("../../cib-xml/index.ts");
   const durationMs = text.startsWith("+") ? parseDuration(text.slice(1)) : null;

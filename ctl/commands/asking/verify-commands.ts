@@ -1,5 +1,5 @@
 /** `lbctl verify`: errors and risks in a configuration. */
-import type { Command } from "commander";
+
 import { type ClusterStatus, renderFinding } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
@@ -7,34 +7,30 @@ import { optionalWord } from "../../parse/parse-values.ts";
 import { counted } from "../../render/listing.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { findingsOf } from "../../render/status/status-sections.ts";
-import type { Session } from "../../session.ts";
 import { type PlacedFinding, warningOf } from "../../what-if/verify/finding.ts";
-import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { CLUSTER_LIMITS } from "./count-contents.ts";
 import { type Facts, readFacts } from "./read-facts.ts";
 
-/** Adds `verify`. */
-export function addVerifyCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "verify [FILE]",
-    summary: "find errors and risks in the configuration, or in a CIB file",
-    options: [
-      ["-V, --verbose", "accepted for crm_verify compatibility; the output is always complete"],
-      FORMAT,
-    ],
-    run: (words, options) => verify(session, words, options),
-  });
-}
+export const VERIFY_COMMAND: CommandSpec = {
+  name: "verify [FILE]",
+  summary: "find errors and risks in the configuration, or in a CIB file",
+  options: [
+    ["-V, --verbose", "accepted for crm_verify compatibility; the output is always complete"],
+    FORMAT,
+  ],
+  run: verify,
+};
 
-async function verify(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const facts = await readFacts(session, optionalWord(words, "verify [FILE]"), CLUSTER_LIMITS);
+async function verify(call: Call, words: readonly string[]): Promise<void> {
+  const facts = await readFacts(call, optionalWord(words, "verify [FILE]"), CLUSTER_LIMITS);
   const findings = await findAll(facts);
   const errors = findings.filter(({ severity }) => severity === "blocks").length;
   const warnings = findings.length - errors;
-  show(session, options, {
-    facts: { file: facts.file, errors, warnings, findings: findings.map(printedFinding) },
-    render: () => pageOf(renderFindings(findings, { errors, warnings })),
-  });
+  call.show({ file: facts.file, errors, warnings, findings: findings.map(printedFinding) }, () =>
+    pageOf(renderFindings(findings, errors, warnings)),
+  );
   // Scripts check the exit code. It is 2 for errors, as if the change itself had been refused.
   if (errors > 0) throw new CtlError(EXIT.refused);
   if (warnings > 0) throw new CtlError(EXIT.failed);
@@ -77,7 +73,8 @@ export function printedFinding({ severity, code, path, found, expected }: Placed
 
 function renderFindings(
   findings: readonly PlacedFinding[],
-  { errors, warnings }: { readonly errors: number; readonly warnings: number },
+  errors: number,
+  warnings: number,
 ): string {
   if (findings.length === 0) return "Nothing is wrong with the configuration";
   const lines = findings.map((finding) => {

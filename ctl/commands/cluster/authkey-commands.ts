@@ -5,9 +5,9 @@
  *
  *   old  --add-->  old, accepts new  --use-->  new, accepts old  --drop-->  new
  */
+
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
-import type { Command } from "commander";
 import { type Authkeys, encodeAuthkeys } from "../../../agent/wire/index.ts";
 import { refused } from "../../ctl-error.ts";
 import { readAgentPid } from "../../host/agent-process.ts";
@@ -19,34 +19,34 @@ import {
   requireAuthkeys,
 } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, addFamily } from "../command-kit.ts";
+import type { CommandSpec } from "../command-kit.ts";
 import { readToken, refuseUnlessRoot } from "./found-cluster.ts";
 
 const FINGERPRINT_DIGITS = 8;
 const RESTART = '"systemctl restart lb-agent"';
 
-export function addAuthkeyCommands(cluster: Command, session: Session): void {
-  const authkey = addFamily(cluster, {
-    name: "authkey",
-    summary: "show or replace the secret that both nodes share",
-    run: () => show(session),
-  });
-  addCommand(authkey, {
-    name: "add [-]",
-    summary: "accept a second secret: a new one or, with -, the one in the other host's token",
-    run: (words) => add(session, words),
-  });
-  addCommand(authkey, {
-    name: "use",
-    summary: "seal packets with the new secret, and still accept the old one",
-    run: () => useOther(session),
-  });
-  addCommand(authkey, {
-    name: "drop",
-    summary: "accept only the secret that this host seals packets with",
-    run: () => dropOther(session),
-  });
-}
+export const AUTHKEY_COMMAND: CommandSpec = {
+  name: "authkey",
+  summary: "show or replace the secret that both nodes share",
+  run: show,
+  commands: [
+    {
+      name: "add [-]",
+      summary: "accept a second secret: a new one or, with -, the one in the other host's token",
+      run: add,
+    },
+    {
+      name: "use",
+      summary: "seal packets with the new secret, and still accept the old one",
+      run: useOther,
+    },
+    {
+      name: "drop",
+      summary: "accept only the secret that this host seals packets with",
+      run: dropOther,
+    },
+  ],
+};
 
 function show(session: Session): void {
   const { authkeyHex, otherAuthkeyHex } = readKeys(session);

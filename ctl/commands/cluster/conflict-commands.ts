@@ -1,22 +1,12 @@
 /** `lbctl config conflicts …`: changes made on one side of a split and displaced by the other. */
-import type { Command } from "commander";
+
 import type { ClusterStatus, UnsharedChange } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, failed, orError } from "../../ctl-error.ts";
 import type { Session } from "../../session.ts";
 import { readCopies, removeCopy, type SetAsideCopy } from "../../set-aside-copies.ts";
-import {
-  addCommand,
-  addFamily,
-  doAndWait,
-  FORMAT,
-  isGiven,
-  isPlanned,
-  type Options,
-  printNotes,
-  show,
-  WAIT,
-} from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
 import { compareConfigurations } from "../configuration/compare-configurations.ts";
 
 const NONE = "No conflicts on this host";
@@ -27,47 +17,44 @@ const WAYS =
   '"lbctl config conflicts apply" reapplies the changes, "discard" drops them, "show" shows ' +
   "how the configurations differ";
 
-export function addConflictCommands(config: Command, session: Session): void {
-  const conflicts = addFamily(config, {
-    name: "conflicts",
-    summary: "show changes made on one side of a split that are not in force",
-    options: [FORMAT],
-    run: (_words, options) => list(session, options),
-  });
-  addCommand(conflicts, {
-    name: "show [FILE...]",
-    summary: "show how copies that were set aside differ from the configuration in force",
-    run: (words) => showDifferences(session, words),
-  });
-  addCommand(conflicts, {
-    name: "apply [FILE...]",
-    summary: "make the missing changes now, then remove the copies",
-    options: [WAIT],
-    run: (words, options) => apply(session, words, options),
-  });
-  addCommand(conflicts, {
-    name: "discard [FILE...]",
-    summary: "remove the copies, and lose the missing changes",
-    options: [["--force", "do not ask, even though changes will be lost"]],
-    run: (words, options) => discard(session, words, options),
-  });
-}
+export const CONFLICT_COMMAND: CommandSpec = {
+  name: "conflicts",
+  summary: "show changes made on one side of a split that are not in force",
+  options: [FORMAT],
+  run: list,
+  commands: [
+    {
+      name: "show [FILE...]",
+      summary: "show how copies that were set aside differ from the configuration in force",
+      run: showDifferences,
+    },
+    {
+      name: "apply [FILE...]",
+      summary: "make the missing changes now, then remove the copies",
+      options: [WAIT],
+      run: apply,
+    },
+    {
+      name: "discard [FILE...]",
+      summary: "remove the copies, and lose the missing changes",
+      options: [["--force", "do not ask, even though changes will be lost"]],
+      run: discard,
+    },
+  ],
+};
 
-function list(session: Session, options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
+function list(call: Call): Promise<void> {
+  return call.withAgent(async (agent) => {
     const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
-    const copies = readCopies(session.paths.lib, cib, []);
+    const copies = readCopies(call.paths.lib, cib, []);
     const facts = copies.map(({ name, missing }) => ({
       file: name,
       missing: missing.map(({ command, by, at }) => ({ command, by, at })),
     }));
     const elsewhere = countElsewhere(status);
-    show(session, options, {
-      facts,
-      render: (shown) => {
-        const here = shown.length === 0 ? [NONE] : [...shown.flatMap(renderConflict), WAYS];
-        return [...here, ...elsewhere].join("\n");
-      },
+    call.show(facts, (shown) => {
+      const here = shown.length === 0 ? [NONE] : [...shown.flatMap(renderConflict), WAYS];
+      return [...here, ...elsewhere].join("\n");
     });
   });
 }
@@ -75,11 +62,7 @@ function list(session: Session, options: Options): Promise<void> {
 /** A change without its content: the command line, who ran it, and when. */
 type NamedChange = Pick<UnsharedChange, "command" | "by" | "at">;
 
-function renderConflict(conflict: {
-  file: string;
-  missing: readonly NamedChange[];
-}): readonly string[] {
-  const { file, missing } = conflict;
+function renderConflict({ file, missing }: { file: string; missing: NamedChange[] }): string[] {
   if (missing.length === 0) return [`${file}: no change is missing`];
   return [`${file}: not in force:`, ...missing.map((one) => `  ${nameChange(one)}`)];
 }
@@ -119,10 +102,10 @@ function showDifferences(session: Session, words: readonly string[]): Promise<vo
   });
 }
 
-function apply(session: Session, words: readonly string[], options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const copies = readCopies(session.paths.lib, await agent.getCib(), words);
-    if (isPlanned(options)) {
+function apply(call: Call, words: readonly string[]): Promise<void> {
+  return call.withAgent(async (agent) => {
+    const copies = readCopies(call.paths.lib, await agent.getCib(), words);
+    if (call.isPlanned()) {
       // One plan for all changes, because a plan ends the command. The copies stay.
       await agent.apply(copies.flatMap(({ missing }) => missing.flatMap(({ changes }) => changes)));
       return;
@@ -130,28 +113,28 @@ function apply(session: Session, words: readonly string[], options: Options): Pr
     const act = async (): Promise<void> => {
       const problems: string[] = [];
       for (const copy of copies) {
-        const failures = await reapply(session, agent, copy);
+        const failures = await reapply(call, agent, copy);
         problems.push(...failures);
         // A copy is kept while some of its changes could not be made again.
         if (failures.length > 0) problems.push(`${copy.name}: kept`);
-        else if (await mayBeReverted(agent, options)) session.terminal.out(`${copy.name}: ${KEPT}`);
-        else removeCopy(session.paths.lib, copy);
+        else if (await mayBeReverted(agent, call)) call.terminal.out(`${copy.name}: ${KEPT}`);
+        else removeCopy(call.paths.lib, copy);
       }
       if (problems.length > 0) throw failed(...problems);
     };
-    await doAndWait(session, agent, options, act);
+    await call.doAndWait(agent, act);
   });
 }
 
 /** True while the cluster may revert the changes: the copy would then be their only record. */
-async function mayBeReverted(agent: AgentClient, options: Options): Promise<boolean> {
-  if (isGiven(options, "confirmWithin")) return true;
+async function mayBeReverted(agent: AgentClient, call: Call): Promise<boolean> {
+  if (call.has("confirmWithin")) return true;
   const { findings } = await agent.getStatus();
   return findings.some(({ code }) => code === "unconfirmed-change");
 }
 
 async function reapply(
-  session: Session,
+  call: Call,
   agent: AgentClient,
   { missing }: SetAsideCopy,
 ): Promise<readonly string[]> {
@@ -166,28 +149,26 @@ async function reapply(
       failures.push(...applied.lines.map((line) => `${nameChange(change)}: ${line}`));
       continue;
     }
-    session.terminal.out(`Reapplied: ${nameChange(change)}`);
-    printNotes(session, applied.notes);
+    call.terminal.out(`Reapplied: ${nameChange(change)}`);
+    call.printNotes(applied.notes);
   }
   return failures;
 }
 
-function discard(session: Session, words: readonly string[], options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const copies = readCopies(session.paths.lib, await agent.getCib(), words);
-    const lost = copies.flatMap(({ missing }) => missing);
-    const { terminal, paths } = session;
-    if (lost.length > 0) {
-      terminal.err(["Permanently lost:", ...lost.map((one) => `  ${nameChange(one)}`)].join("\n"));
-      const isAsked = terminal.ask !== undefined && !isGiven(options, "force");
-      if (isAsked && !(await terminal.ask?.("Continue? [y/N] "))) {
-        throw failed("not done: nothing was removed");
-      }
+async function discard(call: Call, words: readonly string[]): Promise<void> {
+  const copies = readCopies(call.paths.lib, await call.getCib(), words);
+  const lost = copies.flatMap(({ missing }) => missing);
+  const { terminal, paths } = call;
+  if (lost.length > 0) {
+    terminal.err(["Permanently lost:", ...lost.map((one) => `  ${nameChange(one)}`)].join("\n"));
+    const isAsked = terminal.ask !== undefined && !call.has("force");
+    if (isAsked && !(await terminal.ask?.("Continue? [y/N] "))) {
+      throw failed("not done: nothing was removed");
     }
-    for (const copy of copies) {
-      removeCopy(paths.lib, copy);
-      terminal.out(`Removed ${copy.name}`);
-    }
-    if (copies.length === 0) terminal.out(NONE);
-  });
+  }
+  for (const copy of copies) {
+    removeCopy(paths.lib, copy);
+    terminal.out(`Removed ${copy.name}`);
+  }
+  if (copies.length === 0) terminal.out(NONE);
 }

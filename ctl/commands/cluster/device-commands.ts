@@ -1,13 +1,14 @@
 /** `lbctl quorum device …`: the witness, which decides between nodes that are cut off. */
+
 import { accessSync, constants } from "node:fs";
-import type { Command } from "commander";
 import type { WitnessConfig } from "../../../agent/core/model/index.ts";
 import { checkDevice, DEVICE_FIELDS } from "../../../agent/wire/index.ts";
 import { badUsage, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { renderDevice, renderDeviceConfig } from "../../render/status/render-quorum.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { writeClusterFile } from "./edit-cluster-file.ts";
 
 const USAGE =
@@ -15,46 +16,46 @@ const USAGE =
   "[certfile=PATH keyfile=PATH] [user=NAME passwordfile=PATH], or model gateway host=ADDRESS...";
 const NONE = "no quorum device is defined in this cluster";
 
-export function addDeviceCommands(quorum: Command, session: Session): void {
-  const showStatus = (_words: readonly string[], options: Options) =>
-    session.withAgent(async (agent) => {
-      const { device } = (await agent.getStatus()).quorum;
-      if (device === null) throw refused(await whyNone(session));
-      show(session, options, { facts: device, render: renderDevice });
-    });
-  const device = addFamily(quorum, {
-    name: "device",
-    summary: "manage the witness, which decides between nodes that are cut off from each other",
-    options: [FORMAT],
-    run: showStatus,
-  });
-  addCommand(device, {
-    name: "add model MODEL OPTION=VALUE...",
-    summary: "add a witness to this host's cluster.yaml; MODEL is etcd or gateway",
-    run: (words) => add(session, words),
-  });
-  addCommand(device, {
-    name: "remove",
-    summary: "remove the witness from this host's cluster.yaml",
-    aliases: ["delete"],
-    run: () => remove(session),
-  });
-  addCommand(device, {
-    name: "status",
-    summary: "show whether the witness answers, and how long a takeover takes with it",
-    options: [FORMAT],
-    run: showStatus,
-  });
-  addCommand(device, {
-    name: "config",
-    summary: "show the witness settings in this host's cluster.yaml",
-    options: [FORMAT],
-    run: async (_words, options) => {
-      const { witness } = await readClusterConfig(session.paths.etc);
-      if (witness === undefined) throw refused(NONE);
-      show(session, options, { facts: witness, render: renderDeviceConfig });
+export const DEVICE_COMMAND: CommandSpec = {
+  name: "device",
+  summary: "manage the witness, which decides between nodes that are cut off from each other",
+  options: [FORMAT],
+  run: showStatus,
+  commands: [
+    {
+      name: "add model MODEL OPTION=VALUE...",
+      summary: "add a witness to this host's cluster.yaml; MODEL is etcd or gateway",
+      run: add,
     },
-  });
+    {
+      name: "remove",
+      summary: "remove the witness from this host's cluster.yaml",
+      aliases: ["delete"],
+      run: remove,
+    },
+    {
+      name: "status",
+      summary: "show whether the witness answers, and how long a takeover takes with it",
+      options: [FORMAT],
+      run: showStatus,
+    },
+    {
+      name: "config",
+      summary: "show the witness settings in this host's cluster.yaml",
+      options: [FORMAT],
+      run: async (call) => {
+        const { witness } = await readClusterConfig(call.paths.etc);
+        if (witness === undefined) throw refused(NONE);
+        call.show(witness, renderDeviceConfig);
+      },
+    },
+  ],
+};
+
+async function showStatus(call: Call): Promise<void> {
+  const { device } = (await call.getStatus()).quorum;
+  if (device === null) throw refused(await whyNone(call));
+  call.show(device, renderDevice);
 }
 
 /** Explains why the agent has no witness. It reads a new one from cluster.yaml only on restart. */

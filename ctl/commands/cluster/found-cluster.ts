@@ -1,4 +1,5 @@
 /** `cluster setup`: creates the two cluster files on the first host. */
+
 import { describeCoverage } from "../../../agent/core/arbitration/index.ts";
 import {
   type Cib,
@@ -21,33 +22,29 @@ import { makeClusterConfig, parseSetup, type SetupOptions } from "../../parse/pa
 import { parseYesNo } from "../../parse/parse-values.ts";
 import { renderCoverage, renderTiming } from "../../render/status/render-coverage.ts";
 import type { Session } from "../../session.ts";
-import { isGiven, type Options, optionText } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";
 import { readSecretLine } from "./read-secret-line.ts";
 
 /** `cluster setup`: nothing is written unless everything is valid. */
-export async function setup(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
-  const { paths, terminal } = session;
+export async function setup(call: Call, words: readonly string[]): Promise<void> {
+  const { paths, terminal } = call;
   const parsed = parseSetup(words);
-  const settings = { ...readSettings(options), ...parsed.options };
+  const settings = { ...readSettings(call), ...parsed.options };
   const nodes = await resolveNodes(parsed.nodes);
   const config = makeClusterConfig({ clusterName: parsed.clusterName, nodes }, settings);
   const local = requireLocalNode(config);
-  if (hasCluster(paths.etc) && !isGiven(options, "force")) {
+  if (hasCluster(paths.etc) && !call.has("force")) {
     const { config: file } = clusterFilePaths(paths.etc);
     throw refused(
       `${file} exists: this host is already in a cluster; --force makes a new one, which the ` +
         "other host has to join again",
     );
   }
-  await refuseWhileRunning(session);
+  await refuseWhileRunning(call);
   writeTexts(paths.etc, { config: encodeClusterFile(config), authkey: makeAuthkey() });
   const peer = config.nodes.find(({ name }) => name !== local.name)?.name ?? "";
-  const done = { isStarted: isGiven(options, "start"), isEnabled: isGiven(options, "enable") };
+  const done = { isStarted: call.has("start"), isEnabled: call.has("enable") };
   const about = { local: local.name, peer, folder: paths.etc, ...done };
   terminal.out(renderNextSteps(config, about));
   for (const line of describeKept(findInForce(paths.lib)?.cib)) terminal.out(line);
@@ -63,13 +60,13 @@ function describeKept(cib: Cib | undefined): readonly string[] {
   ];
 }
 
-function readSettings(options: Options): SetupOptions {
-  const wait = options["waitForAll"];
+function readSettings(call: Call): SetupOptions {
+  const wait = call.options["waitForAll"];
   const waitsForAll =
     wait === true || (typeof wait === "string" && parseYesNo("wait-for-all", wait));
   const names = ["transport", "profile", "token", "port", "quorumTimeout"] as const;
   const given = names.flatMap((name) => {
-    const text = optionText(options, name);
+    const text = call.text(name);
     return text === undefined ? [] : [[name, text] as const];
   });
   return { waitsForAll, ...Object.fromEntries(given) };

@@ -22,12 +22,12 @@ import { renderImportCounts, renderImportLines } from "../../render/configuratio
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
-import { applyAndReport, isGiven, isJson, type Options, optionText } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 import { renderNextSteps, writeTexts } from "./found-cluster.ts";
 
 const USAGE =
   "usage: lbctl cluster import FILE... [--dry-run] [--force] [--to FOLDER] " +
-  "[--map OLD=NEW]... [--addr NODE=ADDRESS[,ADDRESS]]...";
+  "[--map OLD=NEW]... [--defaultsCommand NODE=ADDRESS[,ADDRESS]]...";
 
 /** Most files in one import: there are no more kinds of files than that. */
 const FILES_MAX = 8;
@@ -50,35 +50,30 @@ interface NodeOptions {
  * `cluster import FILE...`. Without a running agent it writes the two files of the cluster; with
  * one it replaces the configuration. Nothing is done unless everything is valid.
  */
-export async function importCluster(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+export async function importCluster(call: Call, words: readonly string[]): Promise<void> {
   if (words.length === 0 || words.length > FILES_MAX) throw refused(USAGE);
   const about = {
-    map: parseNodeMap(options["map"]),
-    addresses: parseNodeAddresses(options["addr"]),
+    map: parseNodeMap(call.options["map"]),
+    addresses: parseNodeAddresses(call.options["addr"]),
   };
-  const folder = optionText(options, "to");
+  const folder = call.text("to");
   if (folder !== undefined) refuseUnlessFolder(folder);
   const { readOldFiles } = await import("../../cluster-import/index.ts");
   const given = words.map((file) => ({ file: nameOf(file), text: readTextFile(file) }));
   const read = readOldFiles(given, Date.now());
   if (read.kind === "refused") throw refusedBy(read.problems);
-  const isRunning = folder === undefined && (await probeSocket(session.paths.socket)) === "answers";
-  const isDryRun = isGiven(options, "dryRun");
-  if (isRunning && !isDryRun)
-    return importResources(session, { files: read.files, about, options });
-  refusePlanning(options);
+  const isRunning = folder === undefined && (await probeSocket(call.paths.socket)) === "answers";
+  const isDryRun = call.has("dryRun");
+  if (isRunning && !isDryRun) return importResources(call, read.files, about);
+  refusePlanning(call);
   const plan = await planPair(read.files, about);
-  if (isDryRun) return showDryRun(session, plan, { options, isRunning });
-  await writePair(session, plan, { options, words, map: about.map });
+  if (isDryRun) return showDryRun(call, plan, isRunning);
+  await writePair(call, plan, words, about.map);
 }
 
 /** Refuses the options that need a running cluster. */
-function refusePlanning(options: Options): void {
-  const [name] = ["plan", "wait"].filter((each) => isGiven(options, each));
+function refusePlanning(call: Call): void {
+  const [name] = ["plan", "wait"].filter((each) => call.has(each));
   if (name === undefined) return;
   throw refused(`--${name}: lb-agent is not running here; --dry-run says what would be written`);
 }
@@ -158,22 +153,18 @@ function report(
   if (problems.length > 0) throw refusedBy(problems);
 }
 
-async function showDryRun(
-  session: Session,
-  plan: Plan,
-  { options, isRunning }: { readonly options: Options; readonly isRunning: boolean },
-): Promise<void> {
-  const { paths, terminal } = session;
+async function showDryRun(call: Call, plan: Plan, isRunning: boolean): Promise<void> {
+  const { paths, terminal } = call;
   const text = plan.config === null ? null : encodeClusterFile(plan.config);
-  if (isJson(options)) {
+  if (call.isJson()) {
     const { parts, problems, cib } = plan;
     const facts = { parts, clusterFile: text, cib, problems };
     terminal.data(renderJson(await hideParameterSecrets(facts)));
     if (problems.length > 0) throw refusedBy(problems);
     return;
   }
-  report(session, plan);
-  const { config: path } = clusterFilePaths(optionText(options, "to") ?? paths.etc);
+  report(call, plan);
+  const { config: path } = clusterFilePaths(call.text("to") ?? paths.etc);
   const settings = (text ?? "").split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
   terminal.out(`Would be ${isRunning ? "the content of a new" : "written to"} ${path}:`);
   terminal.out(settings.map((line) => `  ${line}`).join("\n"));
@@ -184,22 +175,19 @@ async function showDryRun(
 
 /** Writes the two files of the cluster, here or into a folder for the hosts that will have them. */
 async function writePair(
-  session: Session,
+  call: Call,
   plan: Plan,
-  {
-    options,
-    words,
-    map,
-  }: Pick<NodeOptions, "map"> & { options: Options; words: readonly string[] },
+  words: readonly string[],
+  map: NodeOptions["map"],
 ): Promise<void> {
-  const { paths, terminal } = session;
-  const given = optionText(options, "to");
+  const { paths, terminal } = call;
+  const given = call.text("to");
   const folder = given ?? paths.etc;
-  report(session, plan);
+  report(call, plan);
   const { config } = plan;
   if (config === null) throw refused("the files do not name the nodes");
   const local = given === undefined ? requireLocalNode(config) : config.nodes[0];
-  if (hasCluster(folder) && !isGiven(options, "force")) {
+  if (hasCluster(folder) && !call.has("force")) {
     const { config: file } = clusterFilePaths(folder);
     const hint = '"lbctl cluster start" and the same command import only the resources';
     throw refused(`${file} exists; ${given === undefined ? `${hint}; ` : ""}--force replaces it`);
@@ -230,41 +218,34 @@ function renderLastStep({ cib }: Plan, again: string): string {
 }
 
 /** With a running agent: the configuration is replaced, cluster.yaml stays as it is. */
-async function importResources(
-  session: Session,
-  work: { readonly files: OldFiles; readonly about: NodeOptions; readonly options: Options },
-): Promise<void> {
+async function importResources(call: Call, files: OldFiles, about: NodeOptions): Promise<void> {
   const { planResources } = await import("../../cluster-import/index.ts");
-  const { files, about, options } = work;
-  await session.withAgent(async (agent) => {
+  await call.withAgent(async (agent) => {
     const { nodes } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
     const plan = planResources(files, { nodes: names, map: about.map });
     if (plan.cib === null) {
       const { problems } = plan;
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);
-      if (parts.length + problems.length > 0) report(session, { parts, problems });
+      if (parts.length + problems.length > 0) report(call, { parts, problems });
       throw refused(
         "lb-agent is running here, so only resources are imported, and there are none in " +
           'these files; "pcs cluster cib FILE" on the old cluster exports Pacemaker\'s resources',
       );
     }
-    const part = {
-      file: "cluster.yaml",
-      what: "stays as it is",
-      lines: await differences(session, work),
-    };
+    const lines = await differences(call, files, about);
+    const part = { file: "cluster.yaml", what: "stays as it is", lines };
     const parts = [...partOf(plan), part].filter(({ lines }) => lines.length > 0);
-    report(session, { parts, problems: plan.problems });
-    const changes = [{ kind: "replaceConfiguration", cib: plan.cib }] as const;
-    await applyAndReport(session, agent, { changes, options });
+    report(call, { parts, problems: plan.problems });
+    await call.apply(agent, [{ kind: "replaceConfiguration", cib: plan.cib }]);
   });
 }
 
 /** A line for each setting that has another value in the files than in the running cluster. */
 async function differences(
   { paths }: Session,
-  { files, about }: { readonly files: OldFiles; readonly about: NodeOptions },
+  files: OldFiles,
+  about: NodeOptions,
 ): Promise<FilePart["lines"]> {
   if (!hasCluster(paths.etc) || files.cluster.nodes.length === 0) return [];
   const { config } = await planPair(files, about);

@@ -1,4 +1,5 @@
 /** `cluster join`: writes the cluster files on the second host, and backs up its old state. */
+
 import { join as pathOf } from "node:path";
 import { type ClusterTexts, encodeJoinToken, parseAuthkeys } from "../../../agent/wire/index.ts";
 import { refused } from "../../ctl-error.ts";
@@ -13,7 +14,7 @@ import {
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
-import { isGiven, type Options } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 import { saveBackup } from "../configuration/backup.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";
 import { readToken, refuseUnlessRoot, refuseWhileRunning, writeTexts } from "./found-cluster.ts";
@@ -29,23 +30,19 @@ export async function printToken({ paths, terminal }: Session): Promise<void> {
 }
 
 /** `cluster join -`. The token is never taken from the command line, where others could see it. */
-export async function join(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
-  const { paths, terminal } = session;
+export async function join(call: Call, words: readonly string[]): Promise<void> {
+  const { paths, terminal } = call;
   if (words.length > 1 || (words[0] !== undefined && words[0] !== "-")) {
     throw refused(
       "a token on the command line is visible to every user on this host: give it on standard " +
         'input, "lbctl cluster join -"',
     );
   }
-  const texts = await readToken(session);
+  const texts = await readToken(call);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const present = findClusterTexts(paths.etc);
-  if (hasCluster(paths.etc) && !isGiven(options, "force")) {
+  if (hasCluster(paths.etc) && !call.has("force")) {
     if (present?.config !== texts.config || present.authkey !== texts.authkey) {
       const { config: file } = clusterFilePaths(paths.etc);
       const found = hasCommonKey(present, texts)
@@ -56,14 +53,14 @@ export async function join(
     terminal.out(`This host is already node ${local.name} of cluster '${config.clusterName}'`);
     return;
   }
-  await refuseWhileRunning(session);
+  await refuseWhileRunning(call);
   refuseUnlessRoot(paths.etc);
-  if (!hasCommonKey(present, texts)) leaveState(session, present ?? texts);
+  if (!hasCommonKey(present, texts)) leaveState(call, present ?? texts);
   writeTexts(paths.etc, texts);
   terminal.out(`This host has joined cluster '${config.clusterName}' as node ${local.name}`);
   const left = [
-    ...(isGiven(options, "start") ? [] : ['"lbctl cluster start"']),
-    ...(isGiven(options, "enable") ? [] : ['"lbctl cluster enable" (starts it at each boot)']),
+    ...(call.has("start") ? [] : ['"lbctl cluster start"']),
+    ...(call.has("enable") ? [] : ['"lbctl cluster enable" (starts it at each boot)']),
   ];
   if (left.length > 0) terminal.out(`Next: ${left.join(" and ")}`);
 }

@@ -1,4 +1,5 @@
 /** Commands of `cluster` for named nodes: done here, by ssh on the other one, or on both. */
+
 import { readFileSync } from "node:fs";
 import type { ClusterNode } from "../../../agent/core/model/index.ts";
 import { findLocalNode } from "../../../agent/wire/index.ts";
@@ -13,7 +14,7 @@ import {
 import { runHost } from "../../host/run-host.ts";
 import type { Session } from "../../session.ts";
 import { expectNodes } from "../../unknown-name.ts";
-import { isGiven, type Options } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 
 /** Exit status of ssh itself; others are those of the command that it ran. */
 const SSH_FAILED = 255;
@@ -26,24 +27,20 @@ export function readConfigText({ paths }: Session): string {
 
 /** Runs a command on the named nodes. No name means this one; both names mean `--all`. */
 export async function onNodes(
-  session: Session,
+  call: Call,
   names: readonly string[],
-  work: {
-    readonly verb: string;
-    readonly options: Options;
-    readonly here: (options: Options) => Promise<void>;
-  },
+  verb: string,
+  here: (call: Call) => Promise<void>,
 ): Promise<void> {
-  const { verb, options, here } = work;
-  if (names.length === 0) return here(options);
-  const { local, peer } = await readNodes(session);
+  if (names.length === 0) return here(call);
+  const { local, peer } = await readNodes(call);
   for (const name of names) expectNodes([local, peer], name);
   const isForPeer = names.includes(peer.name);
-  if (names.includes(local.name)) return here(isForPeer ? { ...options, all: true } : options);
-  if (isGiven(options, "plan") || isGiven(options, "wait")) {
+  if (names.includes(local.name)) return here(isForPeer ? call.with({ all: true }) : call);
+  if (call.has("plan") || call.has("wait")) {
     throw refused(`use 'lbctl --host ${peer.name} cluster ${verb}', which takes all options`);
   }
-  await onPeer(session, verb);
+  await onPeer(call, verb);
 }
 
 /** Runs the command on the other node, using this user's ssh. */

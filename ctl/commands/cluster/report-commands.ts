@@ -1,4 +1,5 @@
 /** `lbctl report`: the state of both nodes in one archive, for investigating a problem. */
+
 import {
   accessSync,
   chmodSync,
@@ -10,14 +11,14 @@ import {
 } from "node:fs";
 import { hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import type { Command } from "commander";
 import { CtlError, failed, orError, refused, unreachable } from "../../ctl-error.ts";
 import { notWritten, readClusterConfig, requireLocalNode } from "../../host/cluster-texts.ts";
 import { runHost } from "../../host/run-host.ts";
 import { oneWord } from "../../parse/parse-values.ts";
 import type { Period } from "../../report/collect-host.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, isGiven, isRoot, type Options, optionText } from "../command-kit.ts";
+import { type Call, isRoot } from "../call.ts";
+import type { CommandSpec } from "../command-kit.ts";
 import { hasRealDay, parseMoment } from "../history/parse-moment.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -32,49 +33,45 @@ interface ReportRequest {
   readonly isHere: boolean;
 }
 
-export function addReportCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "report",
-    summary:
-      "pack logs, state and configuration of both nodes into one file, without passwords " +
-      "(root only)",
-    options: [
-      ["--to <file>", "the file to write, a tar.gz; by default a timestamped file in this folder"],
-      ["--since <time>", "leave out older logs and recordings: 1h, 10:41 or '2026-12-23 10:41'"],
-      ["--until <time>", "leave out newer ones"],
-      ["--here", "cover only this host, without asking its agent, which may hang"],
-    ],
-    run: (_words, options) => {
-      const { since, until } = options;
-      return writeReport(session, {
-        path: optionText(options, "to") ?? `${FOLDER}-${nameOfNow()}.tar.gz`,
-        period: {
-          sinceMs: since === undefined ? 0 : parseTime("--since", String(since)),
-          untilMs: until === undefined ? 0 : parseTime("--until", String(until)),
-        },
-        isHere: isGiven(options, "here"),
-      });
-    },
-  });
-}
+export const REPORT_COMMAND: CommandSpec = {
+  name: "report",
+  summary:
+    "pack logs, state and configuration of both nodes into one file, without passwords " +
+    "(root only)",
+  options: [
+    ["--to <file>", "the file to write, a tar.gz; by default a timestamped file in this folder"],
+    ["--since <time>", "leave out older logs and recordings: 1h, 10:41 or '2026-12-23 10:41'"],
+    ["--until <time>", "leave out newer ones"],
+    ["--here", "cover only this host, without asking its agent, which may hang"],
+  ],
+  run: (call) => {
+    const { since, until } = call.options;
+    return writeReport(call, {
+      path: call.text("to") ?? `${FOLDER}-${nameOfNow()}.tar.gz`,
+      period: {
+        sinceMs: since === undefined ? 0 : parseTime("--since", String(since)),
+        untilMs: until === undefined ? 0 : parseTime("--until", String(until)),
+      },
+      isHere: call.has("here"),
+    });
+  },
+};
 
-/** Adds `cluster report`, with the syntax of pcs. */
-export function addClusterReport(cluster: Command, session: Session): void {
-  addCommand(cluster, {
-    name: "report DEST",
-    summary: "the same as 'lbctl report --to DEST.tar.gz', for the last 24 hours",
-    options: [
-      ["--from <time>", "start time: 'YYYY-M-D H:M:S'"],
-      ["--to <time>", "end time"],
-    ],
-    run: (words, options) => writeReport(session, parsePcsRequest(words, options)),
-  });
-}
+/** `cluster report`, with the syntax of pcs. */
+export const CLUSTER_REPORT_COMMAND: CommandSpec = {
+  name: "report DEST",
+  summary: "the same as 'lbctl report --to DEST.tar.gz', for the last 24 hours",
+  options: [
+    ["--from <time>", "start time: 'YYYY-M-D H:M:S'"],
+    ["--to <time>", "end time"],
+  ],
+  run: (call, words) => writeReport(call, parsePcsRequest(words, call)),
+};
 
-function parsePcsRequest(words: readonly string[], options: Options): ReportRequest {
+function parsePcsRequest(words: readonly string[], call: Call): ReportRequest {
   const destination = oneWord(words, "cluster report [--from TIME [--to TIME]] DEST");
-  const from = optionText(options, "from");
-  const to = optionText(options, "to");
+  const from = call.text("from");
+  const to = call.text("to");
   if (from === undefined && to !== undefined) throw refused("--to: needs --from too");
   return {
     path: destination.endsWith(".tar.gz") ? destination : `${destination}.tar.gz`,

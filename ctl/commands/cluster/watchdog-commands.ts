@@ -1,13 +1,14 @@
 /** `lbctl stonith watchdog …`: the watchdog, which resets a host that cannot stop its resources. */
+
 import { existsSync } from "node:fs";
-import type { Command } from "commander";
 import type { WatchdogConfig } from "../../../agent/core/model/index.ts";
 import { checkWatchdog } from "../../../agent/wire/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { renderWatchdogs } from "../../render/status/render-fencing.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, addFamily, FORMAT, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { writeClusterFile } from "./edit-cluster-file.ts";
 
 const DEVICE_DEFAULT = "/dev/watchdog";
@@ -16,35 +17,35 @@ const PIPE = "/run/lb-watchdog/feed";
 const OPTIONS = { device: "device", timeout: "timeout_s" } as const;
 const NONE = "hosts do not reset themselves in this cluster";
 
-export function addWatchdogCommands(stonith: Command, session: Session): void {
-  const showStatus = (_words: readonly string[], options: Options) =>
-    session.withAgent(async (agent) => {
-      const { watchdogs = null } = await agent.getStatus();
-      if (watchdogs === null) throw refused(NONE);
-      show(session, options, { facts: watchdogs, render: renderWatchdogs });
-    });
-  const watchdog = addFamily(stonith, {
-    name: "watchdog",
-    summary: "manage the watchdogs, which reset a host that cannot stop its resources",
-    options: [FORMAT],
-    run: showStatus,
-  });
-  addCommand(watchdog, {
-    name: "enable [device=PATH] [timeout=SECONDS]",
-    summary: "add a watchdog to this host's cluster.yaml; /dev/watchdog by default",
-    run: (words) => enable(session, words),
-  });
-  addCommand(watchdog, {
-    name: "disable",
-    summary: "remove the watchdog from this host's cluster.yaml",
-    run: () => disable(session),
-  });
-  addCommand(watchdog, {
-    name: "status",
-    summary: "show whether both watchdogs work, and when a lost node is taken over",
-    options: [FORMAT],
-    run: showStatus,
-  });
+export const WATCHDOG_COMMAND: CommandSpec = {
+  name: "watchdog",
+  summary: "manage the watchdogs, which reset a host that cannot stop its resources",
+  options: [FORMAT],
+  run: showStatus,
+  commands: [
+    {
+      name: "enable [device=PATH] [timeout=SECONDS]",
+      summary: "add a watchdog to this host's cluster.yaml; /dev/watchdog by default",
+      run: enable,
+    },
+    {
+      name: "disable",
+      summary: "remove the watchdog from this host's cluster.yaml",
+      run: disable,
+    },
+    {
+      name: "status",
+      summary: "show whether both watchdogs work, and when a lost node is taken over",
+      options: [FORMAT],
+      run: showStatus,
+    },
+  ],
+};
+
+async function showStatus(call: Call): Promise<void> {
+  const { watchdogs = null } = await call.getStatus();
+  if (watchdogs === null) throw refused(NONE);
+  call.show(watchdogs, renderWatchdogs);
 }
 
 async function enable(session: Session, words: readonly string[]): Promise<void> {

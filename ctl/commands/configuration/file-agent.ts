@@ -2,6 +2,7 @@
  * `-f FILE`: commands that change a CIB file in place of the cluster. The agent of this host checks
  * and completes each change, as it would in the cluster.
  */
+
 import { statSync } from "node:fs";
 import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
@@ -10,7 +11,7 @@ import { refused, refusedBy } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import type { Terminal } from "../../session.ts";
 import { readCibFile, refusedIn } from "../asking/read-text-file.ts";
-import { isGiven, type Options } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 
 /** Families of commands that are about the configuration. */
 const FAMILIES = /^(?:resource|constraint|property|tag|stonith|alert|node|config)\b/;
@@ -25,7 +26,7 @@ const SHOWS_STATUS = /^(?:resource|stonith)(?: status)?$/;
 const ABOUT_CLUSTER = ["wait", "plan", "simulate", "confirmWithin"];
 
 /** Throws for a command or an option that cannot work on a file. */
-export function refuseForFile(file: string, command: string, options: Options): void {
+export function refuseForFile(file: string, command: string, call: Call): void {
   const isStatus = SHOWS_STATUS.test(command);
   if (isStatus || !FAMILIES.test(command) || ABOUT_HOSTS.test(command)) {
     const [family] = command.split(" ");
@@ -33,7 +34,7 @@ export function refuseForFile(file: string, command: string, options: Options): 
     const what = `'lbctl ${command}' works on the running cluster, not on a file`;
     throw refused(`-f ${file}: ${what}${instead}`);
   }
-  if (ABOUT_CLUSTER.some((name) => isGiven(options, name))) {
+  if (ABOUT_CLUSTER.some((name) => call.has(name))) {
     throw refused(
       `-f ${file}: nothing stops or moves, so --wait, --plan and --confirm-within do not apply`,
     );

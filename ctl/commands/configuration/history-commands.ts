@@ -1,5 +1,5 @@
 /** `lbctl config history`, `diff`, `restore` and `confirm`: undoing a change. */
-import type { Command } from "commander";
+
 import { RELEASE } from "../../../agent/core/model/index.ts";
 import { badUsage, refused } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
@@ -7,80 +7,64 @@ import { expectWords, optionalWord } from "../../parse/parse-values.ts";
 import { type ClusterFacts, renderConfig } from "../../render/configuration/render-config.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
 import type { Session } from "../../session.ts";
-import {
-  addCommand,
-  change,
-  FORMAT,
-  isGiven,
-  type Options,
-  printNotes,
-  show,
-  showParameters,
-  WAIT,
-} from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
 import { restoreBackup, writeBackup } from "./backup.ts";
 import { compareConfigurations } from "./compare-configurations.ts";
 import { findKept, type KeptConfiguration, readKept } from "./kept-configurations.ts";
 
-/** Adds these commands, and `backup`, to `config`. */
-export function addHistoryCommands(config: Command, session: Session): void {
-  addCommand(config, {
+/** These commands of `config`, and `backup`. */
+export const HISTORY_COMMANDS: readonly CommandSpec[] = [
+  {
     name: "history [NUMBER]",
     summary: "list the last configurations with the commands that made them, or show one",
     options: [FORMAT],
-    run: (words, options) => showHistory(session, words, options),
-  });
-  addCommand(config, {
+    run: showHistory,
+  },
+  {
     name: "diff [NUMBER] [NUMBER]",
     summary: "compare two configurations; by default show the last change",
-    run: (words) => showDifference(session, words),
-  });
-  addCommand(config, {
+    run: showDifference,
+  },
+  {
     name: "restore NUMBER|FILE",
     summary: "restore an earlier configuration, or a backup on a stopped host",
     options: [["--local", "accepted: a backup is always restored on this host only"], WAIT],
-    run: (words, options) => restore(session, words, options),
-  });
-  addCommand(config, {
+    run: restore,
+  },
+  {
     name: "backup [FILE]",
     summary: "write the files and the configuration of the cluster into one file",
     options: [["--force", "overwrite an existing file"]],
-    run: (words, options) => {
+    run: (call, words) => {
       const file = optionalWord(words, "config backup [FILE] [--force]");
-      writeBackup(session, file, isGiven(options, "force"));
+      writeBackup(call, file, call.has("force"));
     },
-  });
-  addCommand(config, {
+  },
+  {
     name: "confirm",
     summary: "keep the changes that were made with --confirm-within",
-    run: () =>
-      session.withAgent(async (agent) => {
-        printNotes(session, (await agent.apply([{ kind: "confirmChanges" }])).notes);
-      }),
-  });
-}
+    run: async (call) => {
+      const { notes } = await call.withAgent((agent) => agent.apply([{ kind: "confirmChanges" }]));
+      call.printNotes(notes);
+    },
+  },
+];
 
-async function showHistory(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+async function showHistory(call: Call, words: readonly string[]): Promise<void> {
   const word = optionalWord(words, "config history [NUMBER]");
-  const kept = readKept(session.paths.lib);
+  const kept = readKept(call.paths.lib);
   if (word !== undefined) {
     const { cib } = findKept(kept, word);
-    const facts = await readFacts(session);
-    await showParameters(session, options, {
-      facts: cib,
-      render: (shown) => renderConfig(shown, facts),
-    });
+    const facts = await readFacts(call);
+    await call.showParameters(cib, (shown) => renderConfig(shown, facts));
     return;
   }
-  show(session, options, {
-    facts: kept.map(({ number, cib: { lastChange }, command }) => {
+  call.show(
+    kept.map(({ number, cib: { lastChange }, command }) => {
       return { number, atWallMs: lastChange.atWallMs, by: lastChange.by, command };
     }),
-    render: (shown) => {
+    (shown) => {
       const width = String(kept[0].number).length;
       return shown.map(({ number, atWallMs, by, command }) => {
         const who = by.replace(/ via .*$/, "") || "somebody";
@@ -90,7 +74,7 @@ async function showHistory(
         };
       });
     },
-  });
+  );
 }
 
 async function showDifference(session: Session, words: readonly string[]): Promise<void> {
@@ -112,23 +96,19 @@ async function readFacts({ paths }: Session): Promise<ClusterFacts> {
   return { clusterName, release: RELEASE };
 }
 
-async function restore(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+async function restore(call: Call, words: readonly string[]): Promise<void> {
   const word = optionalWord(words, "config restore NUMBER|FILE") ?? "-";
-  if (words.length === 0 && session.terminal.ask !== undefined) {
+  if (words.length === 0 && call.terminal.ask !== undefined) {
     throw badUsage("config restore NUMBER|FILE; a backup cannot be read from a terminal");
   }
   if (word === "live") throw refused("live: is already the configuration in force");
   if (!/^\d+$/.test(word)) {
-    if (["wait", "plan", "confirmWithin"].some((name) => isGiven(options, name))) {
+    if (["wait", "plan", "confirmWithin"].some((name) => call.has(name))) {
       const without = "without --wait, --plan and --confirm-within";
       throw refused(`${word}: a backup is restored on a stopped host, ${without}`);
     }
-    return restoreBackup(session, word);
+    return restoreBackup(call, word);
   }
-  const { cib } = findKept(readKept(session.paths.lib), word);
-  await change(session, [{ kind: "replaceConfiguration", cib }], options);
+  const { cib } = findKept(readKept(call.paths.lib), word);
+  await call.change([{ kind: "replaceConfiguration", cib }]);
 }

@@ -1,5 +1,5 @@
 /** `lbctl stonith create` and the other commands that make, change and show fence devices. */
-import type { Command } from "commander";
+
 import {
   type Cib,
   type ClusterStatus,
@@ -10,20 +10,15 @@ import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
 import { parseCreate, parseDisable, parseIds, parseUpdate } from "../../parse/parse-resource.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { unknownResource } from "../../unknown-name.ts";
+import type { Call } from "../call.ts";
 import {
-  addCommand,
-  change,
+  type CommandSpec,
   FORCE,
   FORMAT,
   IGNORED_FORCE,
-  isGiven,
-  type Options,
   SHOW_SECRETS,
-  show,
-  showParameters,
   WAIT,
 } from "../command-kit.ts";
 import { deleteResources } from "../resources/delete-resources.ts";
@@ -32,9 +27,9 @@ import { enableResources } from "../resources/manage-resources.ts";
 const PREFIX = "stonith:";
 const NONE = "NO stonith devices configured";
 
-/** Adds these commands to `stonith`. */
-export function addFenceDeviceCommands(stonith: Command, session: Session): void {
-  addCommand(stonith, {
+/** Commands of `stonith`. */
+export const FENCE_DEVICE_COMMANDS: readonly CommandSpec[] = [
+  {
     name: "create ID AGENT [NAME=VALUE...] [op ACTION NAME=VALUE...] [meta NAME=VALUE...]",
     summary: "create a fence device",
     options: [
@@ -43,52 +38,52 @@ export function addFenceDeviceCommands(stonith: Command, session: Session): void
       FORCE,
       WAIT,
     ],
-    run: (words, options) => create(session, words, options),
-  });
-  addCommand(stonith, {
+    run: create,
+  },
+  {
     name: "update ID [NAME=VALUE...] [op ...] [meta ...]",
     summary: "change parameters; an empty value removes one",
     options: [FORCE, WAIT],
-    run: (words, options) => change(session, [parseUpdate(words)], options),
-  });
-  addCommand(stonith, {
+    run: (call, words) => call.change([parseUpdate(words)]),
+  },
+  {
     name: "delete ID...",
     summary: "remove fence devices, with their levels",
     options: [IGNORED_FORCE, WAIT],
     aliases: ["remove"],
-    run: async (words, options) => {
-      await session.withAgent(async (agent) => refuseOthers(await agent.getCib(), words));
-      await deleteResources(session, words, options);
+    run: async (call, words) => {
+      refuseOthers(await call.getCib(), words);
+      await deleteResources(call, words);
     },
-  });
-  addCommand(stonith, {
+  },
+  {
     name: "enable ID...",
     summary: "use fence devices again",
     options: [WAIT],
-    run: (words, options) => enableResources(session, parseIds(words, "enable"), options),
-  });
-  addCommand(stonith, {
+    run: (call, words) => enableResources(call, parseIds(words, "enable")),
+  },
+  {
     name: "disable ID...",
     summary: "do not use fence devices",
     options: [WAIT],
-    run: (words, options) => change(session, parseDisable(words), options),
-  });
-  addCommand(stonith, {
+    run: (call, words) => call.change(parseDisable(words)),
+  },
+  {
     name: "config [ID...]",
     summary: "show how fence devices are configured",
     options: [SHOW_SECRETS, FORMAT],
     aliases: ["show"],
-    run: (words, options) => showConfig(session, words, options),
-  });
-  addCommand(stonith, {
+    run: showConfig,
+  },
+  {
     name: "status [ID...]",
     summary: "show fence devices, and which node monitors each",
     options: [FORMAT],
-    run: (words, options) => showDevices(session, words, options),
-  });
-}
+    run: showDevices,
+  },
+];
 
-function create(session: Session, words: readonly string[], options: Options): Promise<void> {
+function create(call: Call, words: readonly string[]): Promise<void> {
   const [id, agent, ...rest] = words;
   if (id === undefined || agent === undefined || agent.includes("=")) {
     throw badUsage("stonith create ID AGENT [NAME=VALUE...]");
@@ -99,35 +94,24 @@ function create(session: Session, words: readonly string[], options: Options): P
       `agent '${agent}' is not a fence agent; 'lbctl stonith list' shows the ones on this host`,
     );
   }
-  const isDisabled = isGiven(options, "disabled");
-  return change(session, [parseCreate([id, name, ...rest], { isDisabled })], options);
+  const isDisabled = call.has("disabled");
+  return call.change([parseCreate([id, name, ...rest], { isDisabled })]);
 }
 
-export function showDevices(
-  session: Session,
-  ids: readonly string[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const status = await agent.getStatus();
-    const devices = status.resources.filter((one) => one.agent.startsWith(PREFIX));
-    show(session, options, {
-      facts: pickDevices(devices, ids, status),
-      render: (shown) =>
-        shown.length === 0 ? NONE : renderResourceList(inLines(status), shown, "  ").join("\n"),
-    });
-  });
+export async function showDevices(call: Call, ids: readonly string[]): Promise<void> {
+  const status = await call.getStatus();
+  const devices = status.resources.filter((one) => one.agent.startsWith(PREFIX));
+  call.show(pickDevices(devices, ids, status), (shown) =>
+    shown.length === 0 ? NONE : renderResourceList(inLines(status), shown, "  ").join("\n"),
+  );
 }
 
-function showConfig(session: Session, ids: readonly string[], options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const cib = await agent.getCib();
-    const devices = cib.resources.flatMap(withContents).filter(isDevice);
-    await showParameters(session, options, {
-      facts: pickDevices(devices, ids, cib),
-      render: (shown) => (shown.length === 0 ? NONE : renderResourcesConfig(shown).join("\n")),
-    });
-  });
+async function showConfig(call: Call, ids: readonly string[]): Promise<void> {
+  const cib = await call.getCib();
+  const devices = cib.resources.flatMap(withContents).filter(isDevice);
+  await call.showParameters(pickDevices(devices, ids, cib), (shown) =>
+    shown.length === 0 ? NONE : renderResourcesConfig(shown).join("\n"),
+  );
 }
 
 /** The named devices, or all of them without ids. Throws for an id that is not a device. */

@@ -1,21 +1,13 @@
 /** `lbctl timeline`, and the answers of `lbctl explain` about the past. */
+
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "commander";
 import { findCauses, findDrill, findFailover } from "../../../agent/core/journal/index.ts";
 import { type History, readHistory } from "../../agent-client/read-history.ts";
 import { pageOf } from "../../render/shown-line.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { endWhenUnread } from "../../terminal/end-unread.ts";
-import {
-  addCommand,
-  FORMAT,
-  isGiven,
-  isJson,
-  type Options,
-  optionText,
-  show,
-} from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { followAgent } from "../follow-agent.ts";
 import { parseMoment } from "./parse-moment.ts";
 
@@ -27,30 +19,28 @@ const SEARCHED_DAYS = [1, 31, 1000];
 /** Extra time read before a period, because the cause of an outage may precede it. */
 const AROUND_MS = 3_600_000;
 
-export function addTimelineCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "timeline",
-    summary: "show what happened on both nodes, why, and how long clients were without service",
-    options: [
-      ["--since <time>", "start time: 1h, 10:41 or '2026-12-23 10:41'; by default the last day"],
-      ["--follow", "keep showing new events"],
-      ["--full", "show every event in full detail"],
-      FORMAT,
-    ],
-    run: (_words, options) => showTimeline(session, options),
-  });
-}
+export const TIMELINE_COMMAND: CommandSpec = {
+  name: "timeline",
+  summary: "show what happened on both nodes, why, and how long clients were without service",
+  options: [
+    ["--since <time>", "start time: 1h, 10:41 or '2026-12-23 10:41'; by default the last day"],
+    ["--follow", "keep showing new events"],
+    ["--full", "show every event in full detail"],
+    FORMAT,
+  ],
+  run: showTimeline,
+};
 
-async function showTimeline(session: Session, options: Options): Promise<void> {
-  const since = optionText(options, "since");
+async function showTimeline(call: Call): Promise<void> {
+  const since = call.text("since");
   const now = Date.now();
   const sinceMs = since === undefined ? now - DAY_MS : parseMoment("--since", since, now);
-  const showNews = await openNews(session, options);
-  if (!isGiven(options, "follow")) {
-    return session.withAgent(async (agent) => showNews(await readHistory(agent, sinceMs)));
+  const showNews = await openNews(call);
+  if (!call.has("follow")) {
+    return call.withAgent(async (agent) => showNews(await readHistory(agent, sinceMs)));
   }
   endWhenUnread();
-  return followAgent(session, async (agent, answered) => {
+  return followAgent(call, async (agent, answered) => {
     for (;;) {
       showNews(await readHistory(agent, sinceMs));
       answered();
@@ -60,9 +50,9 @@ async function showTimeline(session: Session, options: Options): Promise<void> {
 }
 
 /** Returns a function that shows what it has not shown before. */
-async function openNews(session: Session, options: Options): Promise<(history: History) => void> {
-  const isFull = isGiven(options, "full");
-  const isFollowing = isGiven(options, "follow");
+async function openNews(call: Call): Promise<(history: History) => void> {
+  const isFull = call.has("full");
+  const isFollowing = call.has("follow");
   const { listLines, renderLines } = await import("../../render/history/render-timeline.ts");
   const known = { events: new Set<string>(), lines: new Set<string>() };
   let day = "";
@@ -72,14 +62,14 @@ async function openNews(session: Session, options: Options): Promise<(history: H
     const all = listLines(inLines(history.events), inLines(history.outages), { isFull });
     const lines = takeNew(known.lines, all, ({ key }) => key);
     const facts = { events: takeNew(known.events, events, ({ id }) => id), outages, lines };
-    const news = isJson(options) ? [...facts.events, ...lines] : lines;
+    const news = call.isJson() ? [...facts.events, ...lines] : lines;
     if (news.length === 0 && otherwise === "") return;
     const render = (): string => {
       const rendered = renderLines(lines, { isFull }, day);
       ({ day } = rendered);
       return rendered.text === "" ? otherwise : rendered.text;
     };
-    show(session, options, { facts, render, isOneOfMany: isFollowing });
+    call.show(facts, render, { isOneOfMany: isFollowing });
     otherwise = "";
   };
 }
@@ -105,11 +95,11 @@ function withCauses({ events, outages }: History) {
 }
 
 /** Explains the last outage, or with `--at` the last one that had begun by then. */
-export function explainPast(session: Session, options: Options): Promise<void> {
+export function explainPast(call: Call): Promise<void> {
   const now = Date.now();
-  const given = optionText(options, "at");
+  const given = call.text("at");
   const atMs = given === undefined ? now : parseMoment("--at", given, now);
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     for (const days of SEARCHED_DAYS) {
       const { events, outages } = await readHistory(agent, atMs - days * DAY_MS - AROUND_MS);
       const failover = findFailover(events, outages, atMs);
@@ -118,10 +108,10 @@ export function explainPast(session: Session, options: Options): Promise<void> {
       const drill = findDrill(events, failover.fromWallMs);
       const text = renderFailover(inLines(failover), now, inLines(drill));
       const facts = { sentences: text.split("\n"), ...failover };
-      show(session, options, { facts, render: () => pageOf(text) });
+      call.show(facts, () => pageOf(text));
       return;
     }
     const none = "The service has not been interrupted, as far as both nodes know.";
-    show(session, options, { facts: { sentences: [none] }, render: () => none });
+    call.show({ sentences: [none] }, () => none);
   });
 }

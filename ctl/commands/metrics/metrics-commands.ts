@@ -1,26 +1,24 @@
 /** `lbctl metrics`: the cluster in numbers, for Prometheus. */
-import type { Command } from "commander";
+
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { isUnreachable, refused } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import type { ClusterFacts } from "../../render/metrics/cluster-metrics.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { addCommand, optionText } from "../command-kit.ts";
+import type { CommandSpec } from "../command-kit.ts";
 
 /** The exporter runs as a user of its own. */
 const READABLE_MODE = 0o644;
 
-export function addMetricsCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "metrics",
-    summary: "print Prometheus metrics for the cluster as this node sees it",
-    options: [
-      ["--to <file>", "write them to this file for node_exporter; the name must end in .prom"],
-    ],
-    run: (_words, options) => runMetrics(session, optionText(options, "to")),
-  });
-}
+export const METRICS_COMMAND: CommandSpec = {
+  name: "metrics",
+  summary: "print Prometheus metrics for the cluster as this node sees it",
+  options: [
+    ["--to <file>", "write them to this file for node_exporter; the name must end in .prom"],
+  ],
+  run: (call) => runMetrics(call, call.text("to")),
+};
 
 /** Without an agent, writes a single metric that says so: old values would look like good ones. */
 async function runMetrics(session: Session, file: string | undefined): Promise<void> {

@@ -1,5 +1,5 @@
 /** `lbctl mon`: the status as crm_mon shows it, once, as one line, or live. */
-import type { Command } from "commander";
+
 import { hideSecrets, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError } from "../../ctl-error.ts";
@@ -7,55 +7,54 @@ import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import { type MonOptions, renderMon, renderMonLine } from "../../render/status/render-mon.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { addCommand, FORMAT, isGiven, isJson, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { followStatus } from "../follow-agent.ts";
 
-export function addMonCommand(program: Command, session: Session): void {
-  addCommand(program, {
-    name: "mon",
-    summary: "show the cluster as crm_mon does; without -1, keep showing changes",
-    options: [
-      ["-1, --one-shot", "show once and exit"],
-      ["-r, --inactive", "also show inactive resources"],
-      ["-o, --operations", "also show the operation history"],
-      ["-f, --failcounts", "also show failcounts"],
-      ["-n, --group-by-node", "group resources by node"],
-      ["-A, --show-node-attributes", "also show node attributes"],
-      ["-t, --timing-details", "also show when operations ran"],
-      ["-s, --simple-status", "one line for monitoring systems"],
-      FORMAT,
-    ],
-    run: (_words, options) => runMon(session, options),
-  });
-}
+export const MON_COMMAND: CommandSpec = {
+  name: "mon",
+  summary: "show the cluster as crm_mon does; without -1, keep showing changes",
+  options: [
+    ["-1, --one-shot", "show once and exit"],
+    ["-r, --inactive", "also show inactive resources"],
+    ["-o, --operations", "also show the operation history"],
+    ["-f, --failcounts", "also show failcounts"],
+    ["-n, --group-by-node", "group resources by node"],
+    ["-A, --show-node-attributes", "also show node attributes"],
+    ["-t, --timing-details", "also show when operations ran"],
+    ["-s, --simple-status", "one line for monitoring systems"],
+    FORMAT,
+  ],
+  run: runMon,
+};
 
-async function runMon(session: Session, options: Options): Promise<void> {
-  const { terminal } = session;
+async function runMon(call: Call): Promise<void> {
+  const { terminal } = call;
   const chosen: Omit<MonOptions, "thresholds"> = {
-    withInactive: isGiven(options, "inactive"),
-    withOperations: isGiven(options, "operations"),
-    withFailcounts: isGiven(options, "failcounts"),
-    isByNode: isGiven(options, "groupByNode"),
-    withAttributes: isGiven(options, "showNodeAttributes"),
-    withTiming: isGiven(options, "timingDetails"),
+    withInactive: call.has("inactive"),
+    withOperations: call.has("operations"),
+    withFailcounts: call.has("failcounts"),
+    isByNode: call.has("groupByNode"),
+    withAttributes: call.has("showNodeAttributes"),
+    withTiming: call.has("timingDetails"),
   };
-  const isLine = isGiven(options, "simpleStatus");
-  const isOnce = isGiven(options, "oneShot") || isJson(options);
+  const isLine = call.has("simpleStatus");
+  const isOnce = call.has("oneShot") || call.isJson();
   if (!isLine && !isOnce && terminal.isDrawable === true) {
     const { showLive } = await import("./show-live.ts");
-    return showLive(session, chosen);
+    return showLive(call, chosen);
   }
   const readOptions = async (agent: AgentClient): Promise<MonOptions> => {
     return { ...chosen, thresholds: thresholdsOf(await agent.getCib()) };
   };
-  if (isLine) return showLine(session);
+  if (isLine) return showLine(call);
   if (isOnce) {
-    return session.withAgent(async (agent) => {
+    return call.withAgent(async (agent) => {
       const [shown, status] = [await readOptions(agent), await agent.getStatus()];
-      show(session, options, { facts: status, render: (facts) => renderMon(facts, shown) });
+      call.show(status, (facts) => renderMon(facts, shown));
     });
   }
-  return followStatus(session, async (agent) => {
+  return followStatus(call, async (agent) => {
     const shown = await readOptions(agent);
     return (status) => terminal.out(`${renderMon(inLines(hideSecrets(status)), shown)}\n`);
   });

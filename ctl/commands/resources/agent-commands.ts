@@ -1,6 +1,5 @@
 /** `lbctl resource standards`, `providers`, `agents`, `list`, `describe`: this host's agents. */
 
-import type { Command } from "commander";
 import { suggestNames } from "../../../agent/core/configuration/index.ts";
 import { compareText, oneLine } from "../../../base/index.ts";
 import { refused } from "../../ctl-error.ts";
@@ -11,79 +10,80 @@ import {
   renderResourceAgentLine,
 } from "../../render/render-agents.ts";
 import type { Session } from "../../session.ts";
-import { addCommand, FORMAT, isGiven, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 
 const NO_DESCRIPTIONS = ["--nodesc", "only the names, which is quicker"] as const;
 const FULL = ["--full", "also show tracing and deprecated parameters"] as const;
 
-/** Adds the commands. They read this host's folders, and need no daemon. */
-export function addResourceAgentCommands(resource: Command, session: Session): void {
-  addCommand(resource, {
+/** These commands read this host's folders, and need no daemon. */
+export const RESOURCE_AGENT_COMMANDS: readonly CommandSpec[] = [
+  {
     name: "standards",
     summary: "list the kinds of resource agents on this host",
     options: [FORMAT],
-    run: (_words, options) => showNames(session, options, async (agents) => agents.standards()),
-  });
-  addCommand(resource, {
+    run: (call) => showNames(call, async (agents) => agents.standards()),
+  },
+  {
     name: "providers",
     summary: "list the providers of OCF resource agents",
     options: [FORMAT],
-    run: (_words, options) => showNames(session, options, async (agents) => agents.providers()),
-  });
-  addCommand(resource, {
+    run: (call) => showNames(call, async (agents) => agents.providers()),
+  },
+  {
     name: "agents [STANDARD[:PROVIDER]]",
     summary: "list the resource agents of a standard, or all",
     options: [FORMAT],
-    run: (words, options) =>
-      showNames(session, options, (agents) =>
+    run: (call, words) =>
+      showNames(call, (agents) =>
         typesOf(agents, optionalWord(words, "resource agents [STANDARD[:PROVIDER]]")),
       ),
-  });
-  addCommand(resource, {
+  },
+  {
     name: "list [FILTER]",
     summary: "list the full names of resource agents, optionally only those that contain FILTER",
     options: [NO_DESCRIPTIONS, FORMAT],
-    run: (words, options) => {
+    run: (call, words) => {
       const filter = optionalWord(words, "resource list [FILTER] [--nodesc]");
-      return showList(session, filter ?? "", options);
+      return showList(call, filter ?? "");
     },
-  });
-  addCommand(resource, {
+  },
+  {
     name: "describe [STANDARD:[PROVIDER:]]TYPE",
     summary: "describe a resource agent, its parameters and operations",
     options: [FULL, FORMAT],
-    run: (words, options) => {
+    run: (call, words) => {
       const name = oneWord(words, "resource describe [STANDARD:[PROVIDER:]]TYPE [--full]");
-      return describe(session, name, options);
+      return describe(call, name);
     },
-  });
-}
+  },
+];
 
-/** Adds `stonith list` and `stonith describe`. */
-export function addFenceAgentCommands(stonith: Command, session: Session): void {
-  addCommand(stonith, {
+/** `stonith list` and `stonith describe`. */
+export const FENCE_AGENT_COMMANDS: readonly CommandSpec[] = [
+  {
     name: "list [FILTER]",
     summary: "list the fence agents on this host, or those whose name contains FILTER",
     options: [NO_DESCRIPTIONS, FORMAT],
-    run: async (words, options) => {
+    run: async (call, words) => {
       const agents = await openResourceAgents();
       const names = await agents.names({ standard: "stonith", text: words[0] ?? "" });
       if (names.length === 0) throw refused("no fence agents matching the filter");
-      const lines = await describeEach(agents, names, options);
+      const lines = await describeEach(agents, names, call);
       const shown = lines.map((line) => ({ ...line, name: line.name.replace("stonith:", "") }));
-      show(session, options, { facts: shown, render: renderList });
+      call.show(shown, renderList);
     },
-  });
-  addCommand(stonith, {
+  },
+  {
     name: "describe AGENT",
     summary: "describe a fence agent and its parameters",
     options: [FULL, FORMAT],
-    run: (words, options) => {
+    run: (call, words) => {
       const name = oneWord(words, "stonith describe AGENT [--full]");
-      return describe(session, `stonith:${name.replace(/^stonith:/, "")}`, options);
+      return describe(call, `stonith:${name.replace(/^stonith:/, "")}`);
     },
-  });
-}
+  },
+];
 
 async function openResourceAgents(): Promise<KnownResourceAgents> {
   const { openLocalResourceAgents } = await import("../../local-agents/index.ts");
@@ -91,14 +91,10 @@ async function openResourceAgents(): Promise<KnownResourceAgents> {
 }
 
 async function showNames(
-  session: Session,
-  options: Options,
+  call: Call,
   read: (agents: KnownResourceAgents) => Promise<readonly string[]>,
 ): Promise<void> {
-  show(session, options, {
-    facts: await read(await openResourceAgents()),
-    render: (names) => names.join("\n"),
-  });
+  call.show(await read(await openResourceAgents()), (names) => names.join("\n"));
 }
 
 async function typesOf(agents: KnownResourceAgents, asked = ""): Promise<readonly string[]> {
@@ -120,7 +116,7 @@ async function typesOf(agents: KnownResourceAgents, asked = ""): Promise<readonl
   return typesIn(names).toSorted((a, b) => compareText(a.toLowerCase(), b.toLowerCase()));
 }
 
-async function showList(session: Session, text: string, options: Options): Promise<void> {
+async function showList(call: Call, text: string): Promise<void> {
   const agents = await openResourceAgents();
   const names = await agents.names({ text });
   if (names.length === 0) {
@@ -128,25 +124,23 @@ async function showList(session: Session, text: string, options: Options): Promi
     const hint = suggestNames(text, typesIn(await agents.names()), kind);
     throw refused(`no resource agents matching the filter '${text}'; ${hint}`);
   }
-  const lines = await describeEach(agents, names, options);
-  show(session, options, { facts: lines, render: renderList });
+  const lines = await describeEach(agents, names, call);
+  call.show(lines, renderList);
 }
 
 function renderList(agents: readonly ResourceAgentSummary[]): string {
   return agents.map(renderResourceAgentLine).join("\n");
 }
 
-async function describe(session: Session, asked: string, options: Options): Promise<void> {
+async function describe(call: Call, asked: string): Promise<void> {
   const agents = await openResourceAgents();
-  const name = asked.includes(":") ? asked : await guessName(session, agents, asked);
+  const name = asked.includes(":") ? asked : await guessName(call, agents, asked);
   const metadata = await agents.describe(name);
   if (typeof metadata === "string") throw await unknownResourceAgent(agents, name, metadata);
-  const isFull = isGiven(options, "full");
-  show(session, options, {
-    facts: { name, ...metadata },
-    render: () =>
-      renderResourceAgentDescription(name.replace("stonith:", ""), metadata, { isFull }),
-  });
+  const isFull = call.has("full");
+  call.show({ name, ...metadata }, () =>
+    renderResourceAgentDescription(name.replace("stonith:", ""), metadata, { isFull }),
+  );
 }
 
 /** The full name of the only agent with this type; throws if there are none or several. */
@@ -184,9 +178,9 @@ async function unknownResourceAgent(
 async function describeEach(
   agents: KnownResourceAgents,
   names: readonly string[],
-  options: Options,
+  call: Call,
 ): Promise<readonly ResourceAgentSummary[]> {
-  if (isGiven(options, "nodesc")) return names.map((name) => ({ name, shortDescription: "" }));
+  if (call.has("nodesc")) return names.map((name) => ({ name, shortDescription: "" }));
   const described = await agents.describeAll(names);
   return described.map(({ name, shortDescription }) => ({
     name,

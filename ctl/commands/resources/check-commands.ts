@@ -4,7 +4,7 @@
  * nothing, and commands that make agents work belong to `resource`, as `refresh` and
  * `debug-monitor` do.
  */
-import type { Command } from "commander";
+
 import {
   type ClusterStatus,
   type ReadinessStatus,
@@ -15,20 +15,19 @@ import { CtlError, EXIT, orError } from "../../ctl-error.ts";
 import { expectResources } from "../../named-resources.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { renderCheck } from "../../render/status/render-readiness.ts";
-import type { Session, Terminal } from "../../session.ts";
+import type { Terminal } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { addCommand, FORMAT, type Options, show } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
 
-export function addCheckCommand(resource: Command, session: Session): void {
-  addCommand(resource, {
-    name: "check [ID...]",
-    summary:
-      "check now whether each node could run the resources; starts and stops nothing; exits " +
-      `with ${EXIT.amiss} when something would keep one from starting`,
-    options: [FORMAT],
-    run: (words, options) => check(session, words, options),
-  });
-}
+export const CHECK_COMMAND: CommandSpec = {
+  name: "check [ID...]",
+  summary:
+    "check now whether each node could run the resources; starts and stops nothing; exits " +
+    `with ${EXIT.amiss} when something would keep one from starting`,
+  options: [FORMAT],
+  run: check,
+};
 
 /** Makes each online node check itself now. False if one could not; a warning says why. */
 export async function inspectNodes(agent: AgentClient, terminal: Terminal): Promise<boolean> {
@@ -41,15 +40,15 @@ export async function inspectNodes(agent: AgentClient, terminal: Terminal): Prom
   return problems.length === 0;
 }
 
-function check(session: Session, ids: readonly string[], options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
+function check(call: Call, ids: readonly string[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const wanted = namedResources(await agent.getStatus(), ids);
-    const isInspected = await inspectNodes(agent, session.terminal);
+    const isInspected = await inspectNodes(agent, call.terminal);
     const status = await agent.getStatus();
     const found =
       wanted === null ? status.readiness : status.readiness.map((one) => narrow(one, wanted));
     const render = () => pageOf(renderCheck(inLines({ ...status, readiness: found })));
-    show(session, options, { facts: found, render });
+    call.show(found, render);
     if (found.some((one) => one.state === "notReady" || isBlocked(one))) {
       throw new CtlError(EXIT.amiss);
     }

@@ -1,8 +1,7 @@
 /** `lbctl constraint …`: where and in which order resources run. */
 
-import type { Command } from "commander";
-import { resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
-import type { Change, Constraint } from "../../../agent/core/model/index.ts";
+import { resourcesNamedIn, rulesOf } from "../../../agent/core/configuration/index.ts";
+import type { Constraint } from "../../../agent/core/model/index.ts";
 import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
 import {
   parseColocation,
@@ -20,20 +19,9 @@ import {
   renderOrders,
   renderReferences,
 } from "../../render/configuration/render-constraints.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import {
-  addCommand,
-  addFamily,
-  applyAndReport,
-  change,
-  FORMAT,
-  IGNORED_FORCE,
-  isGiven,
-  type Options,
-  show,
-  WAIT,
-} from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, IGNORED_FORCE, WAIT } from "../command-kit.ts";
 
 const FULL = ["--full", "also show ids"] as const;
 const ALL = [
@@ -57,137 +45,117 @@ function listingOf(render: Listing["render"], kinds: readonly Constraint["kind"]
   return { render, isShown: ({ kind }) => kinds.includes(kind) };
 }
 
-export function addConstraintCommands(program: Command, session: Session): void {
-  const showAll = (_words: readonly string[], options: Options) =>
-    showConstraints(session, options, EVERY);
-  const constraint = addFamily(program, {
-    name: "constraint",
-    summary: "decide where resources run, and in which order",
-    options: [FULL, ALL, FORMAT],
-    run: showAll,
-  });
-  addCommand(constraint, {
-    name: "config",
-    summary: "show all constraints",
-    aliases: ["list", "show"],
-    options: [FULL, ALL, FORMAT],
-    run: showAll,
-  });
-  addLocationCommand(constraint, session);
-  addColocationCommand(constraint, session);
-  addOrderCommand(constraint, session);
-  addCommand(constraint, {
-    name: "delete ID...",
-    summary: "remove constraints, or rules of location constraints, by id",
-    aliases: ["remove"],
-    options: [IGNORED_FORCE, WAIT],
-    run: (words, options) => remove(session, someWords(words, "constraint delete ID..."), options),
-  });
-  addRuleCommands(constraint, session);
-  addCommand(constraint, {
-    name: "ref ID...",
-    summary: "show the constraints that name a resource",
-    options: [FORMAT],
-    run: (words, options) => showReferences(session, words, options),
-  });
-}
-
-function addLocationCommand(constraint: Command, session: Session): void {
-  addCommand(constraint, {
-    name:
-      "location ID|regexp%PATTERN prefers|avoids NODE[=SCORE]... | rule [OPTIONS] EXPRESSION | " +
-      "add CONSTRAINT-ID ID NODE SCORE",
-    summary:
-      "set which nodes a resource prefers or avoids; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
-    run: (words, options) => {
-      if (isListing(words)) return showConstraints(session, options, LOCATIONS);
-      const isShown = chooseLocations(words);
-      if (isShown !== null) return showConstraints(session, options, { ...LOCATIONS, isShown });
-      if (isRemoval(words)) {
-        const ids = someWords(words.slice(1), "constraint location remove CONSTRAINT-ID...");
-        return remove(session, ids, options);
-      }
-      return change(session, parseLocation(words), options);
+export const CONSTRAINT_COMMAND: CommandSpec = {
+  name: "constraint",
+  summary: "decide where resources run, and in which order",
+  options: [FULL, ALL, FORMAT],
+  run: (call) => showConstraints(call, EVERY),
+  commands: [
+    {
+      name: "config",
+      summary: "show all constraints",
+      aliases: ["list", "show"],
+      options: [FULL, ALL, FORMAT],
+      run: (call) => showConstraints(call, EVERY),
     },
-  });
-}
-
-function addColocationCommand(constraint: Command, session: Session): void {
-  addCommand(constraint, {
-    name:
-      "colocation add [ROLE] ID with [ROLE] ID [SCORE] [OPTIONS] | " +
-      "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID ID",
-    summary: "keep resources on the same node, or apart; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
-    run: (words, options) => {
-      if (isListing(words)) return showConstraints(session, options, COLOCATIONS);
-      if (isRemoval(words)) return removeColocations(session, words.slice(1), options);
-      if (words[0] === "set") {
-        return change(session, [parseColocationSets(words.slice(1))], options);
-      }
-      if (words[0] !== "add") {
-        throw badUsage("constraint colocation add ID with ID [SCORE] [OPTIONS]");
-      }
-      return change(session, [parseColocation(words.slice(1))], options);
+    {
+      name:
+        "location ID|regexp%PATTERN prefers|avoids NODE[=SCORE]... | rule [OPTIONS] EXPRESSION | " +
+        "add CONSTRAINT-ID ID NODE SCORE",
+      summary:
+        "set which nodes a resource prefers or avoids; with no arguments, list these constraints",
+      options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
+      run: (call, words) => {
+        if (isListing(words)) return showConstraints(call, LOCATIONS);
+        const isShown = chooseLocations(words);
+        if (isShown !== null) return showConstraints(call, { ...LOCATIONS, isShown });
+        if (isRemoval(words)) {
+          const ids = someWords(words.slice(1), "constraint location remove CONSTRAINT-ID...");
+          return remove(call, ids);
+        }
+        return call.change(parseLocation(words));
+      },
     },
-  });
-}
-
-function addOrderCommand(constraint: Command, session: Session): void {
-  addCommand(constraint, {
-    name:
-      "order [ACTION] ID then [ACTION] ID [OPTIONS] | " +
-      "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID...",
-    summary: "set which resource starts first; with no arguments, list these constraints",
-    options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
-    run: (words, options) => {
-      if (isListing(words)) return showConstraints(session, options, ORDERS);
-      if (isRemoval(words)) {
-        const resources = words.slice(1);
-        return change(session, [{ kind: "removeFromOrders", resources }], options);
-      }
-      if (words[0] === "set") return change(session, [parseOrderSets(words.slice(1))], options);
-      const order = parseOrder(words[0] === "add" ? words.slice(1) : words);
-      return change(session, [order], options);
+    {
+      name:
+        "colocation add [ROLE] ID with [ROLE] ID [SCORE] [OPTIONS] | " +
+        "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID ID",
+      summary:
+        "keep resources on the same node, or apart; with no arguments, list these constraints",
+      options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
+      run: (call, words) => {
+        if (isListing(words)) return showConstraints(call, COLOCATIONS);
+        if (isRemoval(words)) return removeColocations(call, words.slice(1));
+        if (words[0] === "set") {
+          return call.change([parseColocationSets(words.slice(1))]);
+        }
+        if (words[0] !== "add") {
+          throw badUsage("constraint colocation add ID with ID [SCORE] [OPTIONS]");
+        }
+        return call.change([parseColocation(words.slice(1))]);
+      },
     },
-  });
-}
+    {
+      name:
+        "order [ACTION] ID then [ACTION] ID [OPTIONS] | " +
+        "set ID... [OPTIONS] [set ...] [setoptions ...] | remove ID...",
+      summary: "set which resource starts first; with no arguments, list these constraints",
+      options: [FULL, ALL, FORMAT, IGNORED_FORCE, WAIT],
+      run: (call, words) => {
+        if (isListing(words)) return showConstraints(call, ORDERS);
+        if (isRemoval(words)) {
+          const resources = words.slice(1);
+          return call.change([{ kind: "removeFromOrders", resources }]);
+        }
+        if (words[0] === "set") return call.change([parseOrderSets(words.slice(1))]);
+        const order = parseOrder(words[0] === "add" ? words.slice(1) : words);
+        return call.change([order]);
+      },
+    },
+    {
+      name: "delete ID...",
+      summary: "remove constraints, or rules of location constraints, by id",
+      aliases: ["remove"],
+      options: [IGNORED_FORCE, WAIT],
+      run: (call, words) => remove(call, someWords(words, "constraint delete ID...")),
+    },
+    {
+      name: "rule",
+      summary: "add and remove rules of location constraints",
+      commands: [
+        {
+          name: "add CONSTRAINT-ID [OPTIONS] EXPRESSION",
+          summary: "add a rule to a location constraint that has rules",
+          options: [IGNORED_FORCE, WAIT],
+          run: (call, words) => call.change([parseRuleAdd(words)]),
+        },
+        {
+          name: "delete RULE-ID...",
+          summary: "remove rules; a constraint without rules is removed too",
+          aliases: ["remove"],
+          options: [WAIT],
+          run: removeRules,
+        },
+      ],
+    },
+    {
+      name: "ref ID...",
+      summary: "show the constraints that name a resource",
+      options: [FORMAT],
+      run: showReferences,
+    },
+  ],
+};
 
-function addRuleCommands(constraint: Command, session: Session): void {
-  const rule = addFamily(constraint, {
-    name: "rule",
-    summary: "add and remove rules of location constraints",
-  });
-  addCommand(rule, {
-    name: "add CONSTRAINT-ID [OPTIONS] EXPRESSION",
-    summary: "add a rule to a location constraint that has rules",
-    options: [IGNORED_FORCE, WAIT],
-    run: (words, options) => change(session, [parseRuleAdd(words)], options),
-  });
-  addCommand(rule, {
-    name: "delete RULE-ID...",
-    summary: "remove rules; a constraint without rules is removed too",
-    aliases: ["remove"],
-    options: [WAIT],
-    run: (words, options) => removeRules(session, words, options),
-  });
-}
-
-function removeRules(session: Session, ids: readonly string[], options: Options): Promise<void> {
+function removeRules(call: Call, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) throw badUsage("constraint rule delete RULE-ID...");
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     const { constraints } = await agent.getCib();
-    const known = constraints.flatMap((each) =>
-      each.kind === "locationRules" && each.nodes.kind === "rules"
-        ? each.nodes.rules.map(({ rule }) => rule.id)
-        : [],
-    );
+    const known = constraints.flatMap(rulesOf).map(({ rule }) => rule.id);
     // A constraint or a resource of the same name would go as well.
     const missing = ids.filter((id) => !known.includes(id));
     refuseAll(missing.map((id) => `unable to find rule: ${id}`));
-    const changes: readonly Change[] = [{ kind: "deleteConstraints", ids }];
-    await applyAndReport(session, agent, { changes, options });
+    await call.apply(agent, [{ kind: "deleteConstraints", ids }]);
   });
 }
 
@@ -217,48 +185,34 @@ function chooseLocations(words: readonly string[]): ((each: Constraint) => boole
   };
 }
 
-function remove(session: Session, ids: readonly string[], options: Options): Promise<void> {
-  return change(session, [{ kind: "deleteConstraints", ids }], options);
+function remove(call: Call, ids: readonly string[]): Promise<void> {
+  return call.change([{ kind: "deleteConstraints", ids }]);
 }
 
-function removeColocations(
-  session: Session,
-  [first, second]: readonly string[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
+function removeColocations(call: Call, [first, second]: readonly string[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const { constraints } = await agent.getCib();
     const ids = constraints
       .filter((each) => each.kind === "colocation")
       .filter(({ resource, withResource }) => resource === first && withResource === second)
       .map(({ id }) => id);
     if (ids.length === 0) throw refused("no matching constraint found");
-    const changes: readonly Change[] = [{ kind: "deleteConstraints", ids }];
-    await applyAndReport(session, agent, { changes, options });
+    await call.apply(agent, [{ kind: "deleteConstraints", ids }]);
   });
 }
 
-function showConstraints(session: Session, options: Options, listing: Listing): Promise<void> {
-  return session.withAgent(async (agent) => {
-    const { constraints } = await agent.getCib();
-    show(session, options, {
-      facts: constraints.filter(listing.isShown),
-      render: (facts) => listing.render(facts, isGiven(options, "full")).join("\n"),
-    });
-  });
+async function showConstraints(call: Call, listing: Listing): Promise<void> {
+  const { constraints } = await call.getCib();
+  call.show(constraints.filter(listing.isShown), (facts) =>
+    listing.render(facts, call.has("full")).join("\n"),
+  );
 }
 
-function showReferences(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+async function showReferences(call: Call, words: readonly string[]): Promise<void> {
   if (words.length === 0) throw badUsage("constraint ref ID...");
-  return session.withAgent(async (agent) => {
-    const cib = await agent.getCib();
-    show(session, options, {
-      facts: words.map((resource) => ({ resource, constraints: listReferences(cib, resource) })),
-      render: () => words.flatMap((word) => renderReferences(inLines(cib), word)).join("\n"),
-    });
-  });
+  const cib = await call.getCib();
+  call.show(
+    words.map((resource) => ({ resource, constraints: listReferences(cib, resource) })),
+    () => words.flatMap((word) => renderReferences(inLines(cib), word)).join("\n"),
+  );
 }

@@ -1,5 +1,5 @@
 /** `lbctl resource debug-start` and similar: runs an operation here, bypassing the cluster. */
-import type { Command } from "commander";
+
 import { findResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -17,9 +17,9 @@ import { resourcesOf } from "../../named-resources.ts";
 import { oneWord } from "../../parse/parse-values.ts";
 import { renderExitStatus } from "../../render/transition/render-transition-action.ts";
 import { renderReadable } from "../../render/wall-time.ts";
-import type { Session } from "../../session.ts";
 import { unknownResource } from "../../unknown-name.ts";
-import { addCommand, isGiven, type Options } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import type { CommandSpec } from "../command-kit.ts";
 
 const OPERATIONS: readonly (readonly [HandOperation, string])[] = [
   ["start", "start a resource on this host, outside the cluster's control"],
@@ -38,19 +38,19 @@ const STATES: ReadonlySet<number> = new Set([
 /** Last lines of an operation's output that are shown: they hold the cause of a failure. */
 const LINES_SHOWN = 10;
 
-export function addDebugCommands(resource: Command, session: Session): void {
-  for (const [operation, summary] of OPERATIONS) {
-    addCommand(resource, {
+export const DEBUG_COMMANDS: readonly CommandSpec[] = [
+  ...OPERATIONS.map(
+    ([operation, summary]): CommandSpec => ({
       name: `debug-${operation} ID`,
       summary,
       options: [
         ["--full", "show all output, every command the agent runs, and a shell agent's trace"],
         ["--force", "even if the cluster is running it somewhere"],
       ],
-      run: (words, options) => debug(session, operation, words, options),
-    });
-  }
-}
+      run: (call, words) => debug(call, operation, words),
+    }),
+  ),
+];
 
 /** The cluster's state before the operation runs. */
 interface Facts {
@@ -59,34 +59,33 @@ interface Facts {
 }
 
 async function debug(
-  session: Session,
+  call: Call,
   operation: HandOperation,
   words: readonly string[],
-  options: Options,
 ): Promise<void> {
   const verb = `debug-${operation}`;
   const id = oneWord(words, `resource ${verb} ID [--full] [--force]`);
-  const facts = await session.withAgent(async (agent) => {
+  const facts = await call.withAgent(async (agent) => {
     return { cib: await agent.getCib(), status: await agent.getStatus() };
   });
   const order = await findOrder(facts, { id, operation, verb });
   const own = resourcesOf(facts.status, id);
-  if (!isGiven(options, "force")) checkSafe(operation, { id, own, here: facts.status.localNode });
+  if (!call.has("force")) checkSafe(operation, { id, own, here: facts.status.localNode });
   if (operation !== "monitor" && !facts.status.isMaintenance && own.some((one) => one.isManaged)) {
-    session.terminal.err(
+    call.terminal.err(
       `Warning: the cluster manages '${id}' and may undo what is done here, or count it as a ` +
         `failure; "lbctl resource unmanage ${id}" prevents that`,
     );
   }
-  const isFull = isGiven(options, "full");
+  const isFull = call.has("full");
   const { knownResourceAgents, runOperation } = await import("../../local-agents/index.ts");
   const name = renderResourceAgentName(order.agent);
   const agent = await knownResourceAgents().find(name);
   if (typeof agent === "string") throw failed(`agent "${name}": ${agent}`);
-  const host = { node: facts.status.localNode, runFolder: session.paths.run };
+  const host = { node: facts.status.localNode, runFolder: call.paths.run };
   const result = await runOperation({ agent, operation, order, isFull, ...host });
   const asked = { operation, id: order.resource, name, timeoutMs: order.timeoutMs, isFull };
-  session.terminal.out(renderHandResult(asked, result));
+  call.terminal.out(renderHandResult(asked, result));
   const isOk = result.status === 0 || (operation === "monitor" && STATES.has(result.status));
   if (!isOk || result.hasTimedOut) throw failed(`${operation} of '${id}' did not succeed`);
 }

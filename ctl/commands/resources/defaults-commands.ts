@@ -1,19 +1,14 @@
 /** `lbctl resource defaults` and `lbctl resource op defaults`. */
-import type { Command } from "commander";
+
 import type { DefaultsOwner } from "../../../agent/core/model/index.ts";
 import { parseDefaults } from "../../parse/parse-defaults.ts";
 import { renderDefaults } from "../../render/configuration/render-config.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import { addCommand, applyAndReport, FORCE, FORMAT, isGiven, show, WAIT } from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORCE, FORMAT, WAIT } from "../command-kit.ts";
 
-export function addDefaultsCommand(
-  parent: Command,
-  session: Session,
-  owner: DefaultsOwner,
-  summary: string,
-): void {
-  addCommand(parent, {
+export function defaultsCommand(owner: DefaultsOwner, summary: string): CommandSpec {
+  return {
     name:
       "defaults [update] [NAME=[VALUE]...] | " +
       "set create [id=ID] [score=SCORE] [meta NAME=VALUE...] " +
@@ -27,24 +22,22 @@ export function addDefaultsCommand(
       FORMAT,
       WAIT,
     ],
-    run: (words, options) =>
-      session.withAgent(async (agent) => {
-        const wanted = parseDefaults(owner, words);
-        if (wanted !== null) {
-          await applyAndReport(session, agent, { changes: [wanted], options });
-          return;
-        }
-        const cib = await agent.getCib();
-        const isResource = owner === "resource";
-        const title = isResource ? "rsc_defaults-meta_attributes" : "op_defaults-meta_attributes";
-        const values = isResource ? cib.resourceDefaults : cib.operationDefaults;
-        const sets = isResource ? cib.resourceDefaultSets : cib.operationDefaultSets;
-        const withIds = isGiven(options, "full");
-        show(session, options, {
-          facts: sets === undefined ? values : { values, sets },
-          render: () =>
-            renderDefaults(title, inLines(values), { sets: inLines(sets), withIds }).join("\n"),
-        });
-      }),
+    run: (call, words) => showOrSet(call, owner, words),
+  };
+}
+
+function showOrSet(call: Call, owner: DefaultsOwner, words: readonly string[]): Promise<void> {
+  return call.withAgent(async (agent) => {
+    const wanted = parseDefaults(owner, words);
+    if (wanted !== null) return call.apply(agent, [wanted]);
+    const cib = await agent.getCib();
+    const isResource = owner === "resource";
+    const title = isResource ? "rsc_defaults-meta_attributes" : "op_defaults-meta_attributes";
+    const values = isResource ? cib.resourceDefaults : cib.operationDefaults;
+    const sets = isResource ? cib.resourceDefaultSets : cib.operationDefaultSets;
+    const withIds = call.has("full");
+    call.show(sets === undefined ? values : { values, sets }, () =>
+      renderDefaults(title, inLines(values), { sets: inLines(sets), withIds }).join("\n"),
+    );
   });
 }

@@ -14,38 +14,33 @@ import { visibleLine } from "../../../base/index.ts";
 import { CtlError, failed, orError } from "../../ctl-error.ts";
 import { parseDelete } from "../../parse/parse-resource.ts";
 import { belongsTo } from "../../render/belongs-to.ts";
-import type { Session } from "../../session.ts";
 import type { Keepers } from "../../what-if/index.ts";
 import { askKeepers, warnOfNoDevice } from "../ask-keepers.ts";
-import { type Options, printNotes } from "../command-kit.ts";
-import { parseWait, waitAndReport } from "../wait-until-stable.ts";
+import type { Call } from "../call.ts";
+import { waitAndReport } from "../wait-until-stable.ts";
 
 /** Longest wait for the stops unless `--wait` says otherwise. */
 const STOP_LIMIT_MS = 60_000;
 
 /** Deletes the resources, and reports what was stopped, what had failed, and what may still run. */
-export function deleteResources(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+export function deleteResources(call: Call, words: readonly string[]): Promise<void> {
   const changes = parseDelete(words);
-  const limitMs = parseWait(options["wait"]);
-  return session.withAgent(async (agent) => {
+  const limitMs = call.waitMs();
+  return call.withAgent(async (agent) => {
     const before = await agent.getStatus();
-    printNotes(session, (await agent.apply(changes)).notes);
+    call.printNotes((await agent.apply(changes)).notes);
     const own = before.resources.filter((one) => words.some((id) => belongsTo(one, id)));
-    for (const line of describeFailures(before, own)) session.terminal.out(visibleLine(line));
+    for (const line of describeFailures(before, own)) call.terminal.out(visibleLine(line));
     // A resource that runs nowhere, as far as is known, needs no stop.
     const isActive = own.some(({ nodes, isFailed, isBlocked }) => {
       return nodes.length > 0 || isFailed || isBlocked;
     });
     const wait = { before, limitMs: limitMs ?? STOP_LIMIT_MS };
     const isWaiting = isActive || limitMs !== null;
-    const result = isWaiting ? await orError(waitAndReport(agent, session.terminal, wait)) : null;
+    const result = isWaiting ? await orError(waitAndReport(agent, call.terminal, wait)) : null;
     const problem = result instanceof CtlError ? result : null;
     const keepers = await askKeepers(agent);
-    if (own.some((each) => each.agent.startsWith("stonith:"))) warnOfNoDevice(session, keepers);
+    if (own.some((each) => each.agent.startsWith("stonith:"))) warnOfNoDevice(call, keepers);
     const left = describeLeftovers(own, { before, after: await agent.getStatus() }, keepers);
     if (left.length > 0) throw failed(...new Set([...(problem?.lines ?? []), ...left]));
     if (problem !== null) throw problem;

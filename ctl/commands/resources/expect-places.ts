@@ -1,11 +1,11 @@
 /** Checks at the end of `--wait`, as in pcs: started resources run, and stopped ones do not. */
+
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
 import { expandTags, nodesOf } from "../../named-resources.ts";
 import { askKeepers } from "../ask-keepers.ts";
-import type { Options } from "../command-kit.ts";
-import { parseWait } from "../wait-until-stable.ts";
+import type { Call } from "../call.ts";
 
 /** The place of a resource, in the sentence that pcs prints at the end of a `--wait`. */
 export async function placeOf(
@@ -23,11 +23,12 @@ export async function placeOf(
 
 /** With `--wait`, throws for each resource, also of a named tag, that is not as it should be. */
 export async function expectPlaces(
+  call: Call,
   agent: AgentClient,
   names: readonly string[],
-  { options, isRunning }: { readonly options: Options; readonly isRunning: boolean },
+  { isRunning }: { readonly isRunning: boolean },
 ): Promise<void> {
-  if (parseWait(options["wait"]) === null) return;
+  if (call.waitMs() === null) return;
   const ids = expandTags(await agent.getCib(), names);
   const places = await Promise.all(ids.map(async (id) => ({ id, ...(await placeOf(agent, id)) })));
   const wrong = places.filter(({ nodes }) => nodes.length > 0 !== isRunning);

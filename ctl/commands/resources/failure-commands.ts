@@ -1,5 +1,5 @@
 /** `lbctl resource cleanup`, `refresh`, `restart`, `reload`, `failcount`: trying again. */
-import type { Command } from "commander";
+
 import {
   type Command as ClusterCommand,
   type ClusterStatus,
@@ -10,74 +10,62 @@ import { badUsage, failed, refused } from "../../ctl-error.ts";
 import { expectResources, resourcesOf } from "../../named-resources.ts";
 import { expectWords, oneWord, parseFilledValues } from "../../parse/parse-values.ts";
 import { renderCount } from "../../render/status/status-sections.ts";
-import type { Session } from "../../session.ts";
 import { expectNodes, unknownResource } from "../../unknown-name.ts";
-import {
-  addCommand,
-  addFamily,
-  FORMAT,
-  type Options,
-  printNotes,
-  runAndReport,
-  show,
-  WAIT,
-} from "../command-kit.ts";
-import { parseWait, waitUntilStable } from "../wait-until-stable.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
+import { waitUntilStable } from "../wait-until-stable.ts";
 
 const RESTART_LIMIT_MS = 600_000;
 const ACCEPTED = "accepted for pcs compatibility";
 
-export function addFailureCommands(resource: Command, session: Session): void {
-  addCleanupCommands(resource, session);
-  addCommand(resource, {
+/** `cleanup` and `refresh`, which fence devices have too. */
+export const CLEANUP_COMMANDS = (["cleanup", "refresh"] as const).map(
+  (kind): CommandSpec => ({
+    name: `${kind} [ID] [node=NODE]`,
+    summary:
+      kind === "cleanup"
+        ? "forget failures, so that a resource may run everywhere again"
+        : "forget all operation results and probe the resources again",
+    options: [...["--force", "--full", "--strict"].map((flag) => [flag, ACCEPTED] as const), WAIT],
+    run: (call, words) => run(call, { kind, ...parseTarget(kind, words) }),
+  }),
+);
+
+export const FAILURE_COMMANDS: readonly CommandSpec[] = [
+  ...CLEANUP_COMMANDS,
+  {
     name: "restart ID [NODE]",
     summary: "stop and start a resource, or only the copy of a clone on one node",
     options: [WAIT],
-    run: (words, options) => restart(session, words, options),
-  });
-  addCommand(resource, {
+    run: restart,
+  },
+  {
     name: "reload ID",
     summary: "make a running server read its configuration again, on the active node last",
-    run: (words) => reload(session, words),
-  });
-  const failcount = addFamily(resource, {
+    run: reload,
+  },
+  {
     name: "failcount",
     summary: "show or reset how often resources have failed",
     options: [FORMAT],
-    run: (words, options) => showFailcounts(session, words, options),
-  });
-  addCommand(failcount, {
-    name: "show [ID] [node=NODE]",
-    summary: "show failures by resource and node",
-    options: [FORMAT, ["--full", ACCEPTED]],
-    run: (words, options) => showFailcounts(session, words, options),
-  });
-  addCommand(failcount, {
-    name: "reset [ID] [node=NODE]",
-    summary: "set failcounts to zero",
-    options: [WAIT],
-    run: (words, options) =>
-      run(session, { kind: "failcountReset", ...parseTarget("failcount reset", words) }, options),
-  });
-}
-
-/** Adds `cleanup` and `refresh`, which fence devices have too. */
-export function addCleanupCommands(family: Command, session: Session): void {
-  for (const kind of ["cleanup", "refresh"] as const) {
-    addCommand(family, {
-      name: `${kind} [ID] [node=NODE]`,
-      summary:
-        kind === "cleanup"
-          ? "forget failures, so that a resource may run everywhere again"
-          : "forget all operation results and probe the resources again",
-      options: [
-        ...["--force", "--full", "--strict"].map((flag) => [flag, ACCEPTED] as const),
-        WAIT,
-      ],
-      run: (words, options) => run(session, { kind, ...parseTarget(kind, words) }, options),
-    });
-  }
-}
+    run: showFailcounts,
+    commands: [
+      {
+        name: "show [ID] [node=NODE]",
+        summary: "show failures by resource and node",
+        options: [FORMAT, ["--full", ACCEPTED]],
+        run: showFailcounts,
+      },
+      {
+        name: "reset [ID] [node=NODE]",
+        summary: "set failcounts to zero",
+        options: [WAIT],
+        run: (call, words) =>
+          run(call, { kind: "failcountReset", ...parseTarget("failcount reset", words) }),
+      },
+    ],
+  },
+];
 
 interface Target {
   readonly resource: string | null;
@@ -94,17 +82,17 @@ function parseTarget(verb: string, words: readonly string[]): Target {
   return { resource: plain[0] ?? null, node: options["node"] ?? null };
 }
 
-function run(session: Session, command: ClusterCommand & Target, options: Options): Promise<void> {
-  return session.withAgent(async (agent) => {
+function run(call: Call, command: ClusterCommand & Target): Promise<void> {
+  return call.withAgent(async (agent) => {
     if (command.node !== null) expectNodes((await agent.getStatus()).nodes, command.node);
-    await runAndReport(session, agent, command, options);
+    await call.runCommand(agent, command);
   });
 }
 
-function restart(session: Session, words: readonly string[], options: Options): Promise<void> {
+function restart(call: Call, words: readonly string[]): Promise<void> {
   expectWords(words, [1, 2], "resource restart ID [NODE]");
   const [resource = "", node] = words;
-  return session.withAgent(async (agent) => {
+  return call.withAgent(async (agent) => {
     const now = await agent.getStatus();
     if (node !== undefined) expectNodes(now.nodes, node);
     const before = findRunning(now, resource, node);
@@ -115,8 +103,8 @@ function restart(session: Session, words: readonly string[], options: Options): 
     // A restart that is requested now would come as a surprise later, once the cluster may do it.
     if (before.length > 0 && before.every(isLeftAlone)) throw failed(...describeLeftAlone(before));
     const where = node === undefined ? {} : { node };
-    printNotes(session, await agent.runCommand({ kind: "restartResource", resource, ...where }));
-    const status = await waitUntilStable(agent, parseWait(options["wait"]) ?? RESTART_LIMIT_MS);
+    call.printNotes(await agent.runCommand({ kind: "restartResource", resource, ...where }));
+    const status = await waitUntilStable(agent, call.waitMs() ?? RESTART_LIMIT_MS);
     const own = resourcesOf(status, resource);
     const stopped = own.filter(({ nodes }) => nodes.length === 0).map(({ id }) => id);
     if (stopped.length > 0) throw failed(`${stopped.join(", ")}: not running after the restart`);
@@ -124,7 +112,7 @@ function restart(session: Session, words: readonly string[], options: Options): 
     if (lost.length > 0) throw failed(...lost);
     const left = findRunning(status, resource, node).filter(isLeftAlone);
     if (left.length > 0) throw failed(...describeLeftAlone(left));
-    session.terminal.out(`${resource} successfully restarted`);
+    call.terminal.out(`${resource} successfully restarted`);
   });
 }
 
@@ -162,36 +150,25 @@ function describeLeftAlone(resources: readonly ResourceStatus[]): readonly strin
   return resources.map(({ id }) => `${id}: ${what}; "lbctl explain ${id}" says why`);
 }
 
-function reload(session: Session, words: readonly string[]): Promise<void> {
+function reload(call: Call, words: readonly string[]): Promise<void> {
   const resource = oneWord(words, "resource reload ID");
-  return session.withAgent(async (agent) => {
-    printNotes(session, await agent.runCommand({ kind: "reloadResource", resource }));
+  return call.withAgent(async (agent) => {
+    call.printNotes(await agent.runCommand({ kind: "reloadResource", resource }));
   });
 }
 
-function showFailcounts(
-  session: Session,
-  words: readonly string[],
-  options: Options,
-): Promise<void> {
+async function showFailcounts(call: Call, words: readonly string[]): Promise<void> {
   const { resource, node } = parseTarget("failcount show", words);
-  return session.withAgent(async (agent) => {
-    const status = await agent.getStatus();
-    if (node !== null) expectNodes(status.nodes, node);
-    const wanted = resource === null ? null : countedIds(status, resource);
-    const found = status.failcounts.filter(
-      (each) =>
-        each.count > 0 &&
-        (wanted === null ||
-          wanted.has(each.resource) ||
-          wanted.has(withoutNumber(each.resource))) &&
-        (node === null || each.node === node),
-    );
-    show(session, options, {
-      facts: found,
-      render: (counts) => renderFailcounts(counts, resource),
-    });
-  });
+  const status = await call.getStatus();
+  if (node !== null) expectNodes(status.nodes, node);
+  const wanted = resource === null ? null : countedIds(status, resource);
+  const found = status.failcounts.filter(
+    (each) =>
+      each.count > 0 &&
+      (wanted === null || wanted.has(each.resource) || wanted.has(withoutNumber(each.resource))) &&
+      (node === null || each.node === node),
+  );
+  call.show(found, (counts) => renderFailcounts(counts, resource));
 }
 
 /**

@@ -1,4 +1,5 @@
 /** `lbctl resource manage` and `enable`: they take effect whatever the defaults say. */
+
 import {
   findResource,
   listResources,
@@ -15,8 +16,7 @@ import {
   withContents,
 } from "../../../agent/core/model/index.ts";
 import { expandTags } from "../../named-resources.ts";
-import type { Session } from "../../session.ts";
-import { applyAndReport, isGiven, type Options } from "../command-kit.ts";
+import type { Call } from "../call.ts";
 import { expectPlaces } from "./expect-places.ts";
 
 /**
@@ -24,12 +24,8 @@ import { expectPlaces } from "./expect-places.ts";
  * around and inside them are managed too, as with pcs: a member of an unmanaged group would stay
  * unmanaged.
  */
-export function manageResources(
-  session: Session,
-  given: readonly ResourceId[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
+export function manageResources(call: Call, given: readonly ResourceId[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const cib = await agent.getCib();
     const named = expandTags(cib, given);
     const around = named.flatMap((id) => listAround(cib, id).map((each) => each.id));
@@ -45,25 +41,21 @@ export function manageResources(
     const changes = [
       switchOn(outer, values),
       ...(others.length === 0 ? [] : [switchOn(others, { "is-managed": "", maintenance: "" })]),
-      ...(isGiven(options, "monitor") ? switchMonitors(cib, named, { enabled: "" }) : []),
+      ...(call.has("monitor") ? switchMonitors(cib, named, { enabled: "" }) : []),
     ];
-    await applyAndReport(session, agent, { changes, options });
+    await call.apply(agent, changes);
   });
 }
 
 /** Leaves these resources as they are; with `--monitor` their monitors stop as well. */
-export function unmanageResources(
-  session: Session,
-  given: readonly ResourceId[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
+export function unmanageResources(call: Call, given: readonly ResourceId[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const cib = await agent.getCib();
-    const monitors = isGiven(options, "monitor")
+    const monitors = call.has("monitor")
       ? switchMonitors(cib, expandTags(cib, given), { enabled: "false" })
       : [];
     const changes = [switchOn(given, { "is-managed": "false" }), ...monitors];
-    await applyAndReport(session, agent, { changes, options });
+    await call.apply(agent, changes);
   });
 }
 
@@ -71,20 +63,15 @@ export function unmanageResources(
  * Lets the cluster start these resources, and the ones that would keep them stopped: a clone and
  * the resource in it, as with pcs, and the group of a member.
  */
-export function enableResources(
-  session: Session,
-  given: readonly ResourceId[],
-  options: Options,
-): Promise<void> {
-  return session.withAgent(async (agent) => {
+export function enableResources(call: Call, given: readonly ResourceId[]): Promise<void> {
+  return call.withAgent(async (agent) => {
     const cib = await agent.getCib();
     const named = expandTags(cib, given);
     const others = named.flatMap((id) => listDisabledWith(cib, id));
     const ids = [...new Set([...named, ...others])];
     const role = isStopped(cib.resourceDefaults) ? "Started" : "";
-    const changes = [switchOn(ids, { "target-role": role })];
-    await applyAndReport(session, agent, { changes, options });
-    await expectPlaces(agent, given, { options, isRunning: true });
+    await call.apply(agent, [switchOn(ids, { "target-role": role })]);
+    await expectPlaces(call, agent, given, { isRunning: true });
   });
 }
 

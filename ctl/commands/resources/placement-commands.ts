@@ -1,36 +1,23 @@
 /** `lbctl resource move`, `ban`, `clear`: placing a resource by hand. */
 
-import type { Command } from "commander";
-import { editCib } from "../../../agent/core/configuration/index.ts";
-import type {
-  Change,
-  Cib,
-  ClusterStatus,
-  Constraint,
-  Decision,
-  LocationRule,
+import { editCib, rulesOf } from "../../../agent/core/configuration/index.ts";
+import {
+  type Change,
+  type Cib,
+  type ClusterStatus,
+  type Constraint,
+  type Decision,
+  isReleasedWord,
 } from "../../../agent/core/model/index.ts";
-import { isReleasedWord } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refused, refusedBy } from "../../ctl-error.ts";
 import { nodesOf, resourcesOf } from "../../named-resources.ts";
 import { parsePlacement } from "../../parse/parse-resource.ts";
 import { areExpired } from "../../render/configuration/render-constraints.ts";
 import type { Session } from "../../session.ts";
-import {
-  addCommand,
-  applyAndReport,
-  isGiven,
-  type Options,
-  printNotes,
-  WAIT,
-} from "../command-kit.ts";
-import {
-  parseWait,
-  untilInterrupted,
-  waitForStatus,
-  waitUntilStable,
-} from "../wait-until-stable.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, WAIT } from "../command-kit.ts";
+import { untilInterrupted, waitForStatus, waitUntilStable } from "../wait-until-stable.ts";
 
 /** Longest time for a move unless `--wait` says otherwise. */
 const MOVE_LIMIT_MS = 120_000;
@@ -42,61 +29,60 @@ const STRICT = [
 const FORCE = ["--force", "try even if the resource could not run afterwards"] as const;
 const WAITING = "Waiting for the cluster to apply configuration changes...";
 
-export function addPlacementCommands(resource: Command, session: Session): void {
-  addCommand(resource, {
+export const PLACEMENT_COMMANDS: readonly CommandSpec[] = [
+  {
     name: "move ID [NODE] [lifetime=LIFETIME]",
     summary:
       "move a resource; the constraint is removed once it is no longer needed (--promoted " +
       "keeps it; lifetime=PT1H keeps it for that long)",
     options: [PROMOTED, STRICT, FORCE, WAIT],
     // A move of the promoted role is not waited for: its constraint stays until it is cleared.
-    run: (words, options) =>
-      isGiven(options, "promoted") || parsePlacement("move", words).lifetimeMs !== null
-        ? constrain(session, words, options, "moveResource")
-        : move(session, words, options),
-  });
-  addCommand(resource, {
+    run: (call, words) =>
+      call.has("promoted") || parsePlacement("move", words).lifetimeMs !== null
+        ? constrain(call, words, "moveResource")
+        : move(call, words),
+  },
+  {
     name: "move-with-constraint ID [NODE] [lifetime=LIFETIME]",
     summary: "move a resource and keep the constraint, permanently or for a time such as PT1H",
     options: [PROMOTED, STRICT, FORCE, WAIT],
-    run: (words, options) => constrain(session, words, options, "moveResource"),
-  });
-  addCommand(resource, {
+    run: (call, words) => constrain(call, words, "moveResource"),
+  },
+  {
     name: "ban ID [NODE] [lifetime=LIFETIME]",
     summary:
       "keep a resource off a node (by default the one where it runs), permanently or for a " +
       "time such as PT1H",
     options: [PROMOTED, WAIT],
-    run: (words, options) => constrain(session, words, options, "banResource"),
-  });
-  addCommand(resource, {
+    run: (call, words) => constrain(call, words, "banResource"),
+  },
+  {
     name: "clear ID [NODE]",
     summary: "remove the constraints left by move and ban",
     options: [PROMOTED, ["--expired", "only expired constraints"], WAIT],
-    run: (words, options) => clear(session, words, options),
-  });
-}
+    run: clear,
+  },
+];
 
-function clear(session: Session, words: readonly string[], options: Options): Promise<void> {
+function clear(call: Call, words: readonly string[]): Promise<void> {
   const { id, node } = parsePlacement("clear", words);
   const all: Change = { kind: "clearResource", id, node };
-  const isForSome = isGiven(options, "promoted") || isGiven(options, "expired");
-  return session.withAgent(async (agent) => {
-    const changes = isForSome ? chooseCleared(await agent.getCib(), all, options) : [all];
-    await applyAndReport(session, agent, { changes, options });
+  const isForSome = call.has("promoted") || call.has("expired");
+  return call.withAgent(async (agent) => {
+    await call.apply(agent, isForSome ? chooseCleared(await agent.getCib(), all, call) : [all]);
   });
 }
 
 /** Of the constraints that `all` would remove, those that the options name. */
-function chooseCleared(cib: Cib, all: Change, options: Options): readonly Change[] {
+function chooseCleared(cib: Cib, all: Change, call: Call): readonly Change[] {
   const nodes = cib.nodes.map(({ name }) => name);
   const { cib: after, problems } = editCib(cib, [all], nodes);
   if (problems.length > 0) throw refusedBy(problems);
   const isChosen = (constraint: Constraint): boolean => {
     if (after.constraints.includes(constraint)) return false;
     return (
-      (isForPromoted(constraint) || !isGiven(options, "promoted")) &&
-      (areExpired(rulesOf(constraint)) || !isGiven(options, "expired"))
+      (isForPromoted(constraint) || !call.has("promoted")) &&
+      (areExpired(rulesOf(constraint)) || !call.has("expired"))
     );
   };
   const ids = cib.constraints.filter(isChosen).map((constraint) => constraint.id);
@@ -108,20 +94,14 @@ function isForPromoted(constraint: Constraint): boolean {
   return rulesOf(constraint).some(({ role }) => role === "Promoted");
 }
 
-function rulesOf(constraint: Constraint): readonly LocationRule[] {
-  if (constraint.kind !== "locationRules" || constraint.nodes.kind !== "rules") return [];
-  return constraint.nodes.rules;
-}
-
 function constrain(
-  session: Session,
+  call: Call,
   words: readonly string[],
-  options: Options,
   kind: "moveResource" | "banResource",
 ): Promise<void> {
   const { id, node, lifetimeMs } = parsePlacement(kind === "moveResource" ? "move" : "ban", words);
-  return session.withAgent(async (agent) => {
-    const isPromoted = isGiven(options, "promoted");
+  return call.withAgent(async (agent) => {
+    const isPromoted = call.has("promoted");
     const status = await agent.getStatus();
     const activeOn = isPromoted ? promotedOn(status, id) : nodesOf(status, id);
     const role = isPromoted ? { isPromoted } : {};
@@ -130,8 +110,8 @@ function constrain(
     // The node is only preferred: a running resource may stay, but must still run somewhere.
     const isLeaving = kind === "moveResource" && !isPromoted && activeOn.length > 0;
     const targets = isLeaving ? status.nodes.map(({ name }) => name) : null;
-    await checkMove(agent, status, { id, changes, targets, options });
-    await applyAndReport(session, agent, { changes, options });
+    await checkMove(call, agent, status, { id, changes, targets });
+    await call.apply(agent, changes);
   });
 }
 
@@ -146,18 +126,20 @@ interface PlannedMove {
   readonly changes: readonly Change[];
   /** Without `--force`, the resource must run on one of these nodes then; null: no such rule. */
   readonly targets: readonly string[] | null;
-  /** With `--strict` the move must not affect other resources. */
-  readonly options: Options;
 }
 
-/** Asks the scheduler for the effects of a move, and throws if they are not acceptable. */
+/**
+ * Asks the scheduler for the effects of a move, and throws if they are not acceptable. With
+ * `--strict` the move must not affect other resources.
+ */
 async function checkMove(
+  call: Call,
   agent: AgentClient,
   status: ClusterStatus,
-  { id, changes, targets, options }: PlannedMove,
+  { id, changes, targets }: PlannedMove,
 ): Promise<void> {
-  const wanted = isGiven(options, "force") ? null : targets;
-  const isStrict = isGiven(options, "strict");
+  const wanted = call.has("force") ? null : targets;
+  const isStrict = call.has("strict");
   if (wanted === null && !isStrict) return;
   const { decisions } = await agent.apply(changes, { isDryRun: true });
   const ids = new Set(resourcesOf(status, id).map((one) => one.id));
@@ -194,11 +176,11 @@ function renderSideEffect({ what, resource, from, to }: Decision): string {
   return `side effect: ${what} ${resource ?? "a node"}${place}`;
 }
 
-function move(session: Session, words: readonly string[], options: Options): Promise<void> {
+function move(call: Call, words: readonly string[]): Promise<void> {
   const { id, node } = parsePlacement("move", words);
-  const limitMs = parseWait(options["wait"]) ?? MOVE_LIMIT_MS;
-  const { terminal } = session;
-  return session.withAgent(async (agent) => {
+  const limitMs = call.waitMs() ?? MOVE_LIMIT_MS;
+  const { terminal } = call;
+  return call.withAgent(async (agent) => {
     const status = await agent.getStatus();
     const activeOn = nodesOf(status, id);
     if (node !== null && activeOn.includes(node)) {
@@ -207,13 +189,10 @@ function move(session: Session, words: readonly string[], options: Options): Pro
     const wanted: readonly Change[] = [{ kind: "moveResource", id, node, activeOn }];
     const others = status.nodes.map(({ name }) => name).filter((name) => !activeOn.includes(name));
     const targets = node === null ? others : [node];
-    await checkMove(agent, status, { id, changes: wanted, targets, options });
+    await checkMove(call, agent, status, { id, changes: wanted, targets });
     const made = traceMove(await agent.getCib(), id, wanted);
-    const { notes } = await agent.apply(wanted, { isForced: isGiven(options, "force") });
-    printNotes(
-      session,
-      notes.filter((note) => isReleasedWord("removal-note", note)),
-    );
+    const { notes } = await agent.apply(wanted, { isForced: call.has("force") });
+    call.printNotes(notes.filter((note) => isReleasedWord("removal-note", note)));
     terminal.out(`Location constraint to move resource '${id}' has been created`);
     terminal.out(WAITING);
     const { status: after, late } = await untilInterrupted(
@@ -233,7 +212,7 @@ function move(session: Session, words: readonly string[], options: Options): Pro
           `the constraint is still in place, remove it with "lbctl resource clear ${id}"`,
       );
     }
-    await removeConstraint(session, agent, made, limitMs);
+    await removeConstraint(call, agent, made, limitMs);
     const place = nodes.map((each) => `'${each}'`).join(", ");
     terminal.out(`resource '${id}' is running on node ${place}`);
   });

@@ -1,80 +1,67 @@
 /** `lbctl resource relocate …`: moves resources to where they would run without stickiness. */
-import type { Command } from "commander";
+
 import { listPrimitives } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
 import { primitivesNamed } from "../../named-resources.ts";
 import { parseLocation } from "../../parse/parse-constraint.ts";
-import type { Session } from "../../session.ts";
 import { readLiveInput } from "../asking/read-facts.ts";
-import {
-  addCommand,
-  addFamily,
-  change,
-  FORMAT,
-  isPlanned,
-  type Options,
-  show,
-  WAIT,
-} from "../command-kit.ts";
-import { parseWait, untilInterrupted, waitForStatus } from "../wait-until-stable.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
+import { untilInterrupted, waitForStatus } from "../wait-until-stable.ts";
 
 /** Id prefix of constraints that last for one run; pcs uses the same one. */
 const PREFIX = "pcs-relocate-";
 /** Longest time for all moves unless `--wait` says otherwise. */
 const LIMIT_MS = 120_000;
 
-export function addRelocateCommands(resource: Command, session: Session): void {
-  const showMisplaced = (words: readonly string[], options: Options): Promise<void> =>
-    session.withAgent(async (agent) => {
-      const facts = await listMisplaced(agent, words);
-      const render = (): string =>
-        facts.length === 0 ? "Everything runs where it belongs" : facts.map(renderMove).join("\n");
-      show(session, options, { facts, render });
-    });
-  const relocate = addFamily(resource, {
-    name: "relocate",
-    summary: "move resources to where they would run if they had never been moved",
-  });
-  addCommand(relocate, {
-    name: "show",
-    summary: "show the resources that would run elsewhere without resource-stickiness",
-    options: [FORMAT],
-    run: showMisplaced,
-  });
-  addCommand(relocate, {
-    name: "dry-run [ID...]",
-    summary: "show what 'relocate run' would move",
-    options: [FORMAT],
-    run: showMisplaced,
-  });
-  addCommand(relocate, {
-    name: "run [ID...]",
-    summary: "move these resources, or all, to where they belong, and wait until they run there",
-    options: [WAIT],
-    run: (words, options) =>
-      isPlanned(options) ? showMisplaced(words, options) : run(session, words, options),
-  });
-  addCommand(relocate, {
-    name: "clear",
-    summary: "remove the constraints left by an interrupted 'relocate run'",
-    aliases: ["clean"],
-    options: [WAIT],
-    run: async (_words, options) => {
-      const ids = await session.withAgent(async (agent) => {
-        const { constraints } = await agent.getCib();
-        return constraints.map(({ id }) => id).filter((id) => id.startsWith(PREFIX));
-      });
-      if (ids.length > 0) await change(session, [{ kind: "deleteConstraints", ids }], options);
+export const RELOCATE_COMMAND: CommandSpec = {
+  name: "relocate",
+  summary: "move resources to where they would run if they had never been moved",
+  commands: [
+    {
+      name: "show",
+      summary: "show the resources that would run elsewhere without resource-stickiness",
+      options: [FORMAT],
+      run: showMisplaced,
     },
-  });
-}
+    {
+      name: "dry-run [ID...]",
+      summary: "show what 'relocate run' would move",
+      options: [FORMAT],
+      run: showMisplaced,
+    },
+    {
+      name: "run [ID...]",
+      summary: "move these resources, or all, to where they belong, and wait until they run there",
+      options: [WAIT],
+      run: (call, words) => (call.isPlanned() ? showMisplaced(call, words) : run(call, words)),
+    },
+    {
+      name: "clear",
+      summary: "remove the constraints left by an interrupted 'relocate run'",
+      aliases: ["clean"],
+      options: [WAIT],
+      run: async (call) => {
+        const { constraints } = await call.getCib();
+        const ids = constraints.map(({ id }) => id).filter((id) => id.startsWith(PREFIX));
+        if (ids.length > 0) await call.change([{ kind: "deleteConstraints", ids }]);
+      },
+    },
+  ],
+};
 
 /** A resource, or a whole group, and the node where it belongs. */
 interface Misplaced {
   readonly id: string;
   readonly from: string;
   readonly to: string;
+}
+
+async function showMisplaced(call: Call, words: readonly string[]): Promise<void> {
+  const facts = await call.withAgent((agent) => listMisplaced(agent, words));
+  const none = "Everything runs where it belongs";
+  call.show(facts, () => (facts.length === 0 ? none : facts.map(renderMove).join("\n")));
 }
 
 function renderMove({ id, from, to }: Misplaced): string {
@@ -108,9 +95,9 @@ async function listMisplaced(
 }
 
 /** Moves everything as one change, with constraints that are removed afterwards. */
-function run(session: Session, words: readonly string[], options: Options): Promise<void> {
-  const { terminal } = session;
-  return session.withAgent(async (agent) => {
+function run(call: Call, words: readonly string[]): Promise<void> {
+  const { terminal } = call;
+  return call.withAgent(async (agent) => {
     const moves = await listMisplaced(agent, words);
     if (moves.length === 0) return terminal.out("Everything runs where it belongs");
     // Rules are used, because a plain constraint would replace an existing one for that node.
@@ -120,7 +107,7 @@ function run(session: Session, words: readonly string[], options: Options): Prom
     await agent.apply(constraints);
     terminal.out("Waiting for the cluster to move them...");
     const { status, late } = await untilInterrupted(
-      waitForStatus(agent, parseWait(options["wait"]) ?? LIMIT_MS),
+      waitForStatus(agent, call.waitMs() ?? LIMIT_MS),
       "the constraints that move resources are still in place; remove them once all have moved, " +
         'with "lbctl resource relocate clear"',
     );

@@ -1,42 +1,27 @@
 /** `lbctl resource utilization` and `lbctl node utilization`: capacities and their use. */
-import type { Command } from "commander";
+
 import { type Change, type Cib, listPrimitives } from "../../../agent/core/model/index.ts";
 import { refused } from "../../ctl-error.ts";
 import { parseValues } from "../../parse/parse-values.ts";
 import { renderNodeUtilization } from "../../render/configuration/render-config.ts";
 import { renderResourceUtilization } from "../../render/configuration/render-resource-config.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
-import {
-  addCommand,
-  applyAndReport,
-  FORMAT,
-  ONE_NAME,
-  type Options,
-  pickNamed,
-  show,
-  WAIT,
-} from "../command-kit.ts";
+import type { Call } from "../call.ts";
+import { type CommandSpec, FORMAT, ONE_NAME, pickNamed, WAIT } from "../command-kit.ts";
 
-/** Adds `resource utilization`. */
-export function addUtilizationCommand(resource: Command, session: Session): void {
-  addCommand(resource, {
-    name: "utilization [ID [NAME=[VALUE]...]]",
-    summary: "show or set how much node capacity a resource needs",
-    options: [FORMAT, WAIT],
-    run: (words, options) => showOrSet(session, words, { options, ...OF_RESOURCES }),
-  });
-}
+export const UTILIZATION_COMMAND: CommandSpec = {
+  name: "utilization [ID [NAME=[VALUE]...]]",
+  summary: "show or set how much node capacity a resource needs",
+  options: [FORMAT, WAIT],
+  run: (call, words) => showOrSet(call, words, OF_RESOURCES),
+};
 
-/** Adds `node utilization`. */
-export function addCapacityCommand(node: Command, session: Session): void {
-  addCommand(node, {
-    name: "utilization [NODE [NAME=[VALUE]...]]",
-    summary: "show or set the capacities of a node",
-    options: [FORMAT, WAIT, ONE_NAME],
-    run: (words, options) => showOrSet(session, words, { options, ...OF_NODES }),
-  });
-}
+export const CAPACITY_COMMAND: CommandSpec = {
+  name: "utilization [NODE [NAME=[VALUE]...]]",
+  summary: "show or set the capacities of a node",
+  options: [FORMAT, WAIT, ONE_NAME],
+  run: (call, words) => showOrSet(call, words, OF_NODES),
+};
 
 /** The functions that change, find and show the utilization of resources, or of nodes. */
 interface Owners {
@@ -76,26 +61,21 @@ const OF_NODES: Owners = {
   render: (cib) => renderNodeUtilization(cib.nodes),
 };
 
-function showOrSet(
-  session: Session,
-  words: readonly string[],
-  { options, noun, change, only, facts, render }: Owners & { readonly options: Options },
-): Promise<void> {
+function showOrSet(call: Call, words: readonly string[], owners: Owners): Promise<void> {
+  const { noun, change, only, facts, render } = owners;
   const [id, ...pairs] = words;
-  return session.withAgent(async (agent) => {
-    if (id !== undefined && pairs.length > 0) {
-      await applyAndReport(session, agent, { changes: [change(id, parseValues(pairs))], options });
-      return;
-    }
+  return call.withAgent(async (agent) => {
+    if (id !== undefined && pairs.length > 0)
+      return call.apply(agent, [change(id, parseValues(pairs))]);
     const whole = await agent.getCib();
     const found = id === undefined ? whole : only(whole, id);
     if (found === null) throw refused(`unable to find a ${noun}: ${id}`);
     const nodes = found.nodes.map((node) => {
       const { utilization } = node;
       if (utilization === undefined) return node;
-      return { ...node, utilization: pickNamed(options, utilization) };
+      return { ...node, utilization: pickNamed(call, utilization) };
     });
     const cib = { ...found, nodes };
-    show(session, options, { facts: facts(cib), render: () => render(inLines(cib)).join("\n") });
+    call.show(facts(cib), () => render(inLines(cib)).join("\n"));
   });
 }
