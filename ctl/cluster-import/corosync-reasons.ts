@@ -101,21 +101,10 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["event", NO_EQUIVALENT],
 ]);
 
-export function totemReason(name: string): string {
-  if (name.startsWith("knet_")) return KNET;
-  return TOTEM.get(name) ?? UNKNOWN;
-}
+const REASONS = { totem: TOTEM, interface: INTERFACE, quorum: QUORUM, section: SECTIONS };
 
-/** Reason why a setting of an `interface` of `totem` is left out. */
-export function interfaceReason(name: string): string {
-  if (name.startsWith("knet_")) return KNET;
-  return INTERFACE.get(name) ?? UNKNOWN;
-}
-
-export function quorumReason(name: string): string {
-  return QUORUM.get(name) ?? UNKNOWN;
-}
-
-export function sectionReason(name: string): string {
-  return SECTIONS.get(name) ?? UNKNOWN;
+/** The reason why a setting of `totem`, `quorum` or an `interface`, or a section, is left out. */
+export function reasonOf(place: keyof typeof REASONS, name: string): string {
+  const isOfKnet = name.startsWith("knet_") && (place === "totem" || place === "interface");
+  return isOfKnet ? KNET : (REASONS[place].get(name) ?? UNKNOWN);
 }

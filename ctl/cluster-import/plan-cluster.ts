@@ -94,7 +94,7 @@ export function planCluster(
     port: old.port ?? CLUSTER_LIMITS.port,
     profile: profileOf(tokenTimeoutMs),
     token_timeout_ms: tokenTimeoutMs,
-    quorum: planQuorum(old.quorum, { aloneAfterMs: about.aloneAfterMs, tokenTimeoutMs, lines }),
+    quorum: planQuorum(old.quorum, about.aloneAfterMs, tokenTimeoutMs, lines),
   });
 }
 
@@ -190,13 +190,10 @@ function profileOf(tokenTimeoutMs: number): ClusterConfig["profile"] {
 
 function planQuorum(
   { isTwoNode, votesExpected, waitsForAll }: OldCluster["quorum"],
-  about: {
-    readonly aloneAfterMs: number | null;
-    readonly tokenTimeoutMs: number;
-    readonly lines: ImportLines;
-  },
+  aloneAfterMs: number | null,
+  tokenTimeoutMs: number,
+  lines: ImportLines,
 ): object {
-  const { aloneAfterMs, tokenTimeoutMs, lines } = about;
   const votes = votesExpected ?? (isTwoNode ? 1 : NODES);
   const within = Math.min(Math.max(votes, 1), NODES);
   if (within !== votes) lines.change("expected_votes", `${votes}: ${within} of two nodes`, null);

@@ -1,4 +1,5 @@
 /** Reads cman's cluster.conf (RHEL 6; cluster.conf(5), cman(5)), except for its resources. */
+
 import type { Transport } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../cib-xml/index.ts";
 import {
@@ -7,8 +8,8 @@ import {
   NO_GROUP,
   NO_TWO_NODE,
   ONE_VOTE,
+  reasonOf,
   renderPort,
-  totemReason,
   UNKNOWN_TRANSPORT,
 } from "./corosync-reasons.ts";
 import {
@@ -205,7 +206,7 @@ function readTotem(reading: FileReading, totem: XmlElement | null): number | nul
     const subject = `totem ${showPair(name, value)}`;
     if (name === "token") lines.carry(subject, "token_timeout_ms", totem.line);
     else if (name === "secauth") lines.change(subject, ALWAYS_SEALED, totem.line);
-    else lines.drop(subject, totemReason(name), totem.line);
+    else lines.drop(subject, reasonOf("totem", name), totem.line);
   }
   for (const child of totem.children) {
     lines.drop(`totem ${child.name}`, "links are those of the nodes' addresses", child.line);

@@ -1,16 +1,14 @@
 /** Reads corosync.conf of corosync 1, 2 and 3 (corosync.conf(5), votequorum(5)). */
+
 import type { Transport } from "../../agent/core/model/index.ts";
 import {
   ALWAYS_SEALED,
-  interfaceReason,
   MULTICAST_DEFAULT,
   NO_GROUP,
   NO_TWO_NODE,
   ONE_VOTE,
-  quorumReason,
+  reasonOf,
   renderPort,
-  sectionReason,
-  totemReason,
   UNKNOWN_TRANSPORT,
 } from "./corosync-reasons.ts";
 import {
@@ -85,7 +83,7 @@ function readTotem(
     if (["cluster_name", "token", "transport"].includes(name)) continue;
     const subject = `totem.${showPair(name, value)}`;
     if (crypto.has(name)) lines.change(subject, ALWAYS_SEALED, line);
-    else lines.drop(subject, totemReason(name), line);
+    else lines.drop(subject, reasonOf("totem", name), line);
   }
   return {
     clusterName: clusterName === null || clusterName.value === "" ? null : clusterName.value,
@@ -171,7 +169,7 @@ function readInterface(reading: FileReading, section: CorosyncSection, index: nu
       lines.drop(subject, "is the same on all links, as for link 0", line);
     } else if (name === "broadcast" && value === "yes") {
       lines.change(subject, "there is no broadcast: multicast or udpu, as transport says", line);
-    } else lines.drop(subject, interfaceReason(name), line);
+    } else lines.drop(subject, reasonOf("interface", name), line);
   }
   return { link, multicastGroup, port };
 }
@@ -215,7 +213,7 @@ function readQuorum(reading: FileReading, quorum: CorosyncSection): OldCluster["
   const known = new Set(["provider", "two_node", "expected_votes", "wait_for_all"]);
   for (const { name, value, line } of quorum.entries) {
     const subject = `quorum.${showPair(name, value)}`;
-    if (!known.has(name)) lines.drop(subject, quorumReason(name), line);
+    if (!known.has(name)) lines.drop(subject, reasonOf("quorum", name), line);
   }
   for (const { name, line } of quorum.sections) {
     const text = "the quorum device is not imported: a node asks the service network who answers";
@@ -264,6 +262,6 @@ function dropSections({ lines }: FileReading, root: CorosyncSection): void {
     lines.drop(showPair(name, value), UNKNOWN, line);
   }
   for (const each of root.sections) {
-    if (!read.has(each.name)) drop(each, each.name, sectionReason(each.name));
+    if (!read.has(each.name)) drop(each, each.name, reasonOf("section", each.name));
   }
 }

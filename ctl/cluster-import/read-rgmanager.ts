@@ -10,7 +10,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, idPool, type XmlElement } from "../cib-xml/index.ts";
 import { NO_EQUIVALENT, showPair } from "./old-cluster.ts";
-import { readDomain, readPolicy, readSeconds } from "./rgmanager-policy.ts";
+import { readDomain, readPolicy, readSeconds, type ServicePolicy } from "./rgmanager-policy.ts";
 import { type OldResource, translateResource } from "./rgmanager-resources.ts";
 import { nameAttributeOf, nameOf, type ServiceReading } from "./service-reading.ts";
 
@@ -106,7 +106,7 @@ function readService(
   const groupId = takeId(name === "" ? "service" : name);
   const policy = readPolicy(service, lines);
   const members = found.flatMap(({ resource, element }) => {
-    const member = readMember(reading, resource, { service: name, element, policy });
+    const member = readMember(reading, { resource, element }, name, policy);
     return member === null ? [] : [member];
   });
   if (members.length === 0) {
@@ -164,14 +164,11 @@ function lookUp({ shared }: ServiceReading, element: XmlElement): OldResource {
 
 function readMember(
   { lines, takeId }: ServiceReading,
-  resource: OldResource,
-  about: {
-    readonly service: string;
-    readonly element: XmlElement;
-    readonly policy: { readonly onFail: string | null };
-  },
+  { resource, element }: Found,
+  service: string,
+  { onFail }: ServicePolicy,
 ): Primitive | null {
-  const subject = `${resource.type} ${resource.name} of service ${about.service}`;
+  const subject = `${resource.type} ${resource.name} of service ${service}`;
   const read = translateResource(resource);
   if (read.kind === "none") {
     lines.drop(subject, read.reason, resource.line);
@@ -184,11 +181,10 @@ function readMember(
   for (const text of read.changes) lines.change(subject, text, resource.line);
   for (const [pair, reason] of read.leftOut)
     lines.drop(`${subject} ${pair}`, reason, resource.line);
-  const { onFail } = about.policy;
   const monitor: OperationDefinition = {
     id: takeId(id, "monitor"),
     name: "monitor",
-    intervalMs: readInterval(about.element) ?? read.monitorMs,
+    intervalMs: readInterval(element) ?? read.monitorMs,
     timeoutMs: null,
     options: onFail === null ? {} : { "on-fail": onFail },
   };

@@ -3,7 +3,7 @@
 import {
   type Change,
   type Cib,
-  type ClusterCommand,
+  type Command as ClusterCommand,
   type ClusterStatus,
   isReleasedWord,
 } from "../../agent/core/model/index.ts";

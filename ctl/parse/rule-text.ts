@@ -51,13 +51,8 @@ export function renderCondition(condition: Exclude<Condition, Rule>): string {
   }
 }
 
-function renderAttribute({
-  attribute,
-  operation,
-  value,
-  type,
-  valueSource,
-}: Condition & { readonly kind: "attribute" }): string {
+function renderAttribute(condition: Condition & { readonly kind: "attribute" }): string {
+  const { attribute, operation, value, type, valueSource } = condition;
   const name = quoteRuleWord(attribute);
   if (operation === "defined" || operation === "not_defined") return `${operation} ${name}`;
   const words = [

@@ -7,15 +7,15 @@ import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
-import type {
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentMetadata,
-  ResourceAgentResult,
+import {
+  failed,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentMetadata,
+  type ResourceAgentResult,
+  SUCCEEDED,
 } from "../contract.ts";
-import { failed, SUCCEEDED } from "../contract.ts";
-import type { ExternalResourceAgent } from "./load-result.ts";
-import { unavailable } from "./load-result.ts";
+import { type ExternalResourceAgent, unavailable } from "./load-result.ts";
 import { readReason } from "./ocf-agent.ts";
 
 export const INIT_FOLDER_DEFAULT = "/etc/init.d";
@@ -113,13 +113,8 @@ async function stop(context: ResourceAgentContext, path: string): Promise<Resour
   );
 }
 
-async function monitor(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
-  const result = await context.run(path, ["status"]);
-  if (result.kind !== "exited") return ended(path, "status", result.kind);
-  const status = monitorStatusOf(result.status);
-  if (status === OCF_STATUS.ok) return SUCCEEDED;
-  const reason = readReason(result.stderr || result.stdout, result.status);
-  return failed(status, `init script "${path}" status: exit status ${result.status} (${reason})`);
+function monitor(context: ResourceAgentContext, path: string): Promise<ResourceAgentResult> {
+  return act(context, path, "status");
 }
 
 async function act(
@@ -129,10 +124,11 @@ async function act(
 ): Promise<ResourceAgentResult> {
   const result = await context.run(path, [action]);
   if (result.kind !== "exited") return ended(path, action, result.kind);
-  const status = actionStatusOf(result.status);
+  const status = (action === "status" ? monitorStatusOf : actionStatusOf)(result.status);
   if (status === OCF_STATUS.ok) return SUCCEEDED;
   const reason = readReason(result.stderr || result.stdout, result.status);
-  return failed(status, `init script "${path}" ${action}: ${reason}`);
+  const why = action === "status" ? `exit status ${result.status} (${reason})` : reason;
+  return failed(status, `init script "${path}" ${action}: ${why}`);
 }
 
 function ended(path: string, action: string, how: "timedOut" | "notSpawned"): ResourceAgentResult {

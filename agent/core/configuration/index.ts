@@ -12,7 +12,7 @@ export {
   editCib,
   NOTHING_CHANGED,
 } from "./change/apply-changes.ts";
-export { resourcesNamedIn, rulesOf } from "./change/named-in-constraint.ts";
+export { nodeOf, resourcesNamedIn, rulesOf, setsOf } from "./change/named-in-constraint.ts";
 export { checkCib, checkSize } from "./check/check-cib.ts";
 export { CONSTRAINTS_MAX } from "./check/check-constraints.ts";
 export { renderLevelTarget } from "./check/check-fencing.ts";

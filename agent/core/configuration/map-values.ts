@@ -3,7 +3,6 @@ import type {
   Clone,
   Group,
   NameValues,
-  OperationDefinition,
   Primitive,
   Resource,
   ResourceTemplate,
@@ -26,122 +25,71 @@ export interface ValuePlace {
 export type ValueMapper = (values: NameValues, place: ValuePlace) => NameValues;
 
 /** The configuration with all its values mapped, those in sets too. */
-export function mapValues(cib: Cib, map: ValueMapper): Cib {
-  const properties: ValuePlace = { noun: "property", owner: "" };
-  const resources: ValuePlace = { noun: "meta attribute", owner: "resource defaults" };
-  const operations: ValuePlace = { noun: "operation option", owner: "operation defaults" };
-  return {
-    ...cib,
-    properties: map(cib.properties, properties),
-    ...mapSets(map, properties, { propertySets: cib.propertySets }),
-    resourceDefaults: map(cib.resourceDefaults, resources),
-    ...mapSets(map, resources, { resourceDefaultSets: cib.resourceDefaultSets }),
-    operationDefaults: map(cib.operationDefaults, operations),
-    ...mapSets(map, operations, { operationDefaultSets: cib.operationDefaultSets }),
-    nodes: cib.nodes.map((node) => {
-      const attributes: ValuePlace = { noun: "attribute", owner: `node ${node.name}` };
-      const capacity: ValuePlace = { noun: "capacity", owner: `node ${node.name}` };
-      return {
-        ...node,
-        attributes: map(node.attributes, attributes),
-        ...mapSets(map, attributes, { attributeSets: node.attributeSets }),
-        ...mapPlain(map, capacity, { utilization: node.utilization }),
-        ...mapSets(map, capacity, { utilizationSets: node.utilizationSets }),
-      };
-    }),
-    ...(cib.templates === undefined
-      ? {}
-      : { templates: cib.templates.map((template) => mapBody(map, template)) }),
-    resources: cib.resources.map((resource) => mapResource(map, resource)),
-  };
+export function mapValues(given: Cib, map: ValueMapper): Cib {
+  let cib = mapperOf(map, "")(given, "property", "properties", "propertySets");
+  const [resources, operations] = [
+    mapperOf(map, "resource defaults"),
+    mapperOf(map, "operation defaults"),
+  ];
+  cib = resources(cib, "meta attribute", "resourceDefaults", "resourceDefaultSets");
+  cib = operations(cib, "operation option", "operationDefaults", "operationDefaultSets");
+  const nodes = cib.nodes.map((node) => {
+    const mapped = mapperOf(map, `node ${node.name}`);
+    const next = mapped(node, "attribute", "attributes", "attributeSets");
+    return mapped(next, "capacity", "utilization", "utilizationSets");
+  });
+  const templates = cib.templates?.map((template) => mapBody(map, template));
+  const all = cib.resources.map((resource) => mapResource(map, resource));
+  return { ...cib, nodes, ...(templates && { templates }), resources: all };
 }
 
 function mapResource(map: ValueMapper, resource: Resource): Resource {
-  if (resource.kind === "primitive") return mapBody(map, resource);
-  if (resource.kind === "group") return mapGroup(map, resource);
-  const { child } = resource;
-  return {
-    ...mapCollective(map, resource),
-    child: child.kind === "group" ? mapGroup(map, child) : mapBody(map, child),
+  if (resource.kind !== "clone") return mapChild(map, resource);
+  return { ...mapCollective(map, resource), child: mapChild(map, resource.child) };
+}
+
+function mapChild(map: ValueMapper, child: Primitive | Group): Primitive | Group {
+  if (child.kind === "primitive") return mapBody(map, child);
+  return { ...mapCollective(map, child), members: child.members.map((one) => mapBody(map, one)) };
+}
+
+function mapCollective<Collective extends Group | Clone>(map: ValueMapper, resource: Collective) {
+  const mapped = mapperOf(map, `resource ${resource.id}`);
+  return mapped(mapped(resource, "meta attribute", "meta", "metaSets"), "parameter", "parameters");
+}
+
+function mapBody<Body extends Primitive | ResourceTemplate>(map: ValueMapper, given: Body): Body {
+  const mapped = mapperOf(map, `resource ${given.id}`);
+  let body = mapped(given, "parameter", "parameters", "parameterSets");
+  body = mapped(body, "meta attribute", "meta", "metaSets");
+  body = mapped(body, "capacity", "utilization", "utilizationSets");
+  const operations = body.operations.map((operation) => {
+    const own = mapperOf(map, `operation ${operation.id}`);
+    const next = own(operation, "operation option", "options", "optionSets");
+    return own(next, "parameter", "parameters");
+  });
+  return { ...body, operations };
+}
+
+type Bearer<Plain extends string, Sets extends string> = Partial<
+  Record<Plain, NameValues> & Record<Sets, readonly ValueSet[]>
+>;
+
+/** Maps two members of one owner: its plain values, and its sets. An absent member stays absent. */
+function mapperOf(map: ValueMapper, owner: string) {
+  return <All extends Bearer<Plain, Sets>, Plain extends string, Sets extends string = never>(
+    bearer: All,
+    noun: ValuePlace["noun"],
+    plain: Plain,
+    sets?: Sets,
+  ): All => {
+    const values: NameValues | undefined = bearer[plain];
+    const list: readonly ValueSet[] | undefined = sets === undefined ? undefined : bearer[sets];
+    const mapSet = (set: ValueSet) => ({ ...set, values: map(set.values, { noun, owner }) });
+    return {
+      ...bearer,
+      ...(values && { [plain]: map(values, { noun, owner }) }),
+      ...(sets && list && { [sets]: list.map(mapSet) }),
+    };
   };
-}
-
-function mapGroup(map: ValueMapper, group: Group): Group {
-  return {
-    ...mapCollective(map, group),
-    members: group.members.map((member) => mapBody(map, member)),
-  };
-}
-
-function mapCollective<Collective extends Group | Clone>(
-  map: ValueMapper,
-  resource: Collective,
-): Collective {
-  const owner = `resource ${resource.id}`;
-  return {
-    ...resource,
-    meta: map(resource.meta, { noun: "meta attribute", owner }),
-    ...mapSets(map, { noun: "meta attribute", owner }, { metaSets: resource.metaSets }),
-    ...mapPlain(map, { noun: "parameter", owner }, { parameters: resource.parameters }),
-  };
-}
-
-function mapBody<Body extends Primitive | ResourceTemplate>(map: ValueMapper, body: Body): Body {
-  const owner = `resource ${body.id}`;
-  const parameters: ValuePlace = { noun: "parameter", owner };
-  const meta: ValuePlace = { noun: "meta attribute", owner };
-  const capacity: ValuePlace = { noun: "capacity", owner };
-  return {
-    ...body,
-    parameters: map(body.parameters, parameters),
-    ...mapSets(map, parameters, { parameterSets: body.parameterSets }),
-    meta: map(body.meta, meta),
-    ...mapSets(map, meta, { metaSets: body.metaSets }),
-    ...mapPlain(map, capacity, { utilization: body.utilization }),
-    ...mapSets(map, capacity, { utilizationSets: body.utilizationSets }),
-    operations: body.operations.map((operation) => mapOperation(map, operation)),
-  };
-}
-
-function mapOperation(map: ValueMapper, operation: OperationDefinition): OperationDefinition {
-  const owner = `operation ${operation.id}`;
-  const options: ValuePlace = { noun: "operation option", owner };
-  return {
-    ...operation,
-    options: map(operation.options, options),
-    ...mapSets(map, options, { optionSets: operation.optionSets }),
-    ...mapPlain(map, { noun: "parameter", owner }, { parameters: operation.parameters }),
-  };
-}
-
-/** The mapped sets under their member name; an absent member stays absent. */
-function mapSets<Name extends string>(
-  map: ValueMapper,
-  place: ValuePlace,
-  named: Readonly<Record<Name, readonly ValueSet[] | undefined>>,
-): Readonly<Partial<Record<Name, readonly ValueSet[]>>> {
-  return mapNamed(named, (sets: readonly ValueSet[]) =>
-    sets.map((set) => ({ ...set, values: map(set.values, place) })),
-  );
-}
-
-/** The mapped values under their member name; an absent member stays absent. */
-function mapPlain<Name extends string>(
-  map: ValueMapper,
-  place: ValuePlace,
-  named: Readonly<Record<Name, NameValues | undefined>>,
-): Readonly<Partial<Record<Name, NameValues>>> {
-  return mapNamed(named, (values: NameValues) => map(values, place));
-}
-
-function mapNamed<Name extends string, Value>(
-  named: Readonly<Record<Name, Value | undefined>>,
-  map: (value: Value) => Value,
-): Readonly<Partial<Record<Name, Value>>> {
-  const mapped: Partial<Record<Name, Value>> = {};
-  for (const name in named) {
-    const value = named[name];
-    if (value !== undefined) mapped[name] = map(value);
-  }
-  return mapped;
 }

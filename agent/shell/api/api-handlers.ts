@@ -75,9 +75,9 @@ export function apiHandlers(
   parts: Served,
   problemList: MessageCodec,
 ): UntypedServiceImplementation {
-  const checked = (handler: Handler) => unary(handler, { parts, problemList, isChecked: true });
+  const checked = (handler: Handler) => unary(handler, parts, problemList, true);
   return {
-    getVersion: unary(() => version(parts), { parts, problemList, isChecked: false }),
+    getVersion: unary(() => version(parts), parts, problemList, false),
     getStatus: checked(() => getStatus(parts)),
     getCib: checked(() => getCib(parts)),
     apply: checked(apply),
@@ -94,13 +94,7 @@ export function apiHandlers(
   };
 }
 
-interface CallSettings {
-  readonly parts: Served;
-  readonly problemList: MessageCodec;
-  readonly isChecked: boolean;
-}
-
-function unary(handler: Handler, { parts, problemList, isChecked }: CallSettings) {
+function unary(handler: Handler, parts: Served, problemList: MessageCodec, isChecked: boolean) {
   return (call: Call, callback: sendUnaryData<ApiMessage>): void => {
     const refusal = isChecked ? refuseProtocol(call.metadata, parts) : null;
     const answer = async (): Promise<Answer> => {

@@ -3,6 +3,7 @@
  * permissions decide who may connect, because Node.js cannot tell who has connected. States:
  * listening, closed; see `openApiServer`.
  */
+import { once } from "node:events";
 import { chmodSync, chownSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server as Listener, type Socket } from "node:net";
 import { dirname } from "node:path";
@@ -81,17 +82,15 @@ async function openEndpoint(
   server.addService(service, handlers);
   const calls = server.createConnectionInjector(ServerCredentials.createInsecure());
   const listener = createServer((socket) => {
-    receive(socket, {
-      accept: () => calls.injectConnection(socket),
-      refuse: () => refused.noteRefused("notGrpc"),
-    });
+    const accept = () => calls.injectConnection(socket);
+    receive(socket, accept, () => refused.noteRefused("notGrpc"));
   });
   // No other user may connect between listening and chmod.
   const umask = process.umask(0o077);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
     rmSync(path, { force: true });
-    await listen(listener, path);
+    await once(listener.listen(path), "listening");
     setGroup(path, group);
     chmodSync(path, SOCKET_MODE);
   } catch (error) {
@@ -103,18 +102,8 @@ async function openEndpoint(
   return { close: () => close(server, listener) };
 }
 
-function listen(listener: Listener, socketPath: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    listener.once("error", reject);
-    listener.listen(socketPath, resolve);
-  });
-}
-
 /** The library silently ends a connection that is not gRPC: its first bytes reveal it. */
-function receive(
-  socket: Socket,
-  { accept, refuse }: { readonly accept: () => void; readonly refuse: () => void },
-): void {
+function receive(socket: Socket, accept: () => void, refuse: () => void): void {
   // A client that leaves before the answer is not an error of this agent.
   socket.on("error", () => {});
   socket.once("readable", () => {

@@ -101,11 +101,8 @@ export function parseClusterFile(document: unknown): ClusterFile {
   const witness = parseDevice(check, asObject(root["quorum"])["device"]);
   const watchdog = parseWatchdog(check, root["watchdog"]);
   const family = addressFamily(nodes[0]?.addresses[0] ?? "") ?? 4;
-  const multicastGroup = parseGroup(check, root["multicast_group"], {
-    transport,
-    family,
-    clusterName,
-  });
+  const about = { transport, family, clusterName };
+  const multicastGroup = parseGroup(check, root["multicast_group"], about);
   if (check.problems.length > 0) return { kind: "refused", problems: check.problems };
   return {
     kind: "config",
@@ -275,15 +272,9 @@ function checkAddresses(check: FileCheck, first: ClusterNode, second: ClusterNod
   });
 }
 
-function parseGroup(
-  check: FileCheck,
-  value: unknown,
-  about: {
-    readonly transport: "udp" | "udpu";
-    readonly family: 4 | 6;
-    readonly clusterName: string;
-  },
-): string | null {
+type GroupFacts = Pick<ClusterConfig, "transport" | "clusterName"> & { readonly family: 4 | 6 };
+
+function parseGroup(check: FileCheck, value: unknown, about: GroupFacts): string | null {
   if (about.transport === "udpu") {
     if (value !== undefined) {
       check.refuse("multicast_group", String(value), "is only for transport udp");

@@ -1,4 +1,5 @@
 /** Maps the nodes of an imported document to the nodes of this cluster. */
+import { nodeOf } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type CibNode,
@@ -22,26 +23,21 @@ export type NodeMap = ReadonlyMap<NodeName, NodeName>;
 /** Parameters of fence devices that list node names; these are reported, not rewritten. */
 const NODE_PARAMETERS: readonly string[] = ["pcmk_host_list", "pcmk_host_map"];
 
+/** Adds a line to the report. */
+export type Tell = (line: ImportLine) => void;
+
 const NODES_MAX = 2;
 
 /** The configuration with the names of the cluster's nodes, and the problems with the mapping. */
-export function mapNodes(
-  cib: Cib,
-  how: {
-    readonly nodes: readonly NodeName[] | null;
-    readonly map: NodeMap;
-    readonly tell: (line: ImportLine) => void;
-  },
-): { readonly cib: Cib; readonly problems: readonly Problem[] } {
-  const { nodes, map, tell } = how;
+export function mapNodes(cib: Cib, nodes: readonly NodeName[] | null, map: NodeMap, tell: Tell) {
   const given = cib.nodes.map(({ name }) => name);
-  const problems = [...checkMap(how, given), ...checkNodes(nodes, given, map)];
+  const problems = [...checkMap(nodes, given, map), ...checkNodes(nodes, given, map)];
   const rename = (name: NodeName): NodeName => map.get(name) ?? name;
   for (const name of given) {
     const text = `is node ${rename(name)} here`;
     if (map.has(name)) tell({ kind: "changed", subject: `node ${name}`, text });
   }
-  warnOfParameters(cib, how);
+  warnOfParameters(cib, map, tell);
   const mapped = cib.nodes.map((node) => ({ ...node, name: rename(node.name) }));
   const absent = (nodes ?? [])
     .filter((name) => !mapped.some((node) => node.name === name))
@@ -71,11 +67,8 @@ export function mapNodes(
   };
 }
 
-function checkMap(
-  { nodes, map }: { readonly nodes: readonly NodeName[] | null; readonly map: NodeMap },
-  given: readonly NodeName[],
-): readonly Problem[] {
-  return [...map].flatMap(([from, to]) => {
+function checkMap(nodes: readonly NodeName[] | null, given: readonly NodeName[], map: NodeMap) {
+  return [...map].flatMap(([from, to]): readonly Problem[] => {
     const path = `--map ${from}=${to}`;
     if (!given.includes(from)) {
       const expected = `the document has no node ${from}; its nodes are ${given.join(", ")}`;
@@ -113,10 +106,7 @@ function checkNodes(
     });
 }
 
-function warnOfParameters(
-  cib: Cib,
-  { map, tell }: { readonly map: NodeMap; readonly tell: (line: ImportLine) => void },
-): void {
+function warnOfParameters(cib: Cib, map: NodeMap, tell: Tell): void {
   for (const { id, parameters } of listPrimitives(cib)) {
     for (const name of NODE_PARAMETERS) {
       const text = parameters[name] ?? "";
@@ -126,12 +116,6 @@ function warnOfParameters(
       tell({ kind: "carried", subject, text: `still names node ${old}: check it` });
     }
   }
-}
-
-function nodeOf(constraint: Constraint): NodeName | null {
-  if (constraint.kind === "location") return constraint.node;
-  if (constraint.kind !== "locationRules" || constraint.nodes.kind !== "node") return null;
-  return constraint.nodes.node;
 }
 
 type Rename = (name: NodeName) => NodeName;

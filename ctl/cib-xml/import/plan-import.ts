@@ -25,7 +25,7 @@ import {
 import { OWN_PROPERTIES } from "../read/old-names.ts";
 import type { CibDocument } from "../read/read-cib-document.ts";
 import type { ImportLine } from "./import-line.ts";
-import { mapNodes, type NodeMap } from "./map-nodes.ts";
+import { mapNodes, type NodeMap, type Tell } from "./map-nodes.ts";
 
 /** Known names by the kind of value. Other kinds, such as parameters, may have any name. */
 const KNOWN_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
@@ -65,10 +65,8 @@ export function planImport(
     const text = `${document.comments} XML comments are not kept`;
     lines.push({ kind: "dropped", subject: "comments", text });
   }
-  const tell = (line: ImportLine): void => {
-    lines.push(line);
-  };
-  const mapped = mapNodes(document.input.cib, { ...target, tell });
+  const tell: Tell = (line) => lines.push(line);
+  const mapped = mapNodes(document.input.cib, target.nodes, target.map, tell);
   const known = mapValues(mapped.cib, knownValues(tell));
   const cib = dropDangling(known, tell);
   const nodes = target.nodes ?? cib.nodes.map(({ name }) => name);
@@ -80,11 +78,11 @@ export function planImport(
 }
 
 /** Drops unknown names, empty values, and properties that the cluster sets itself. */
-function knownValues(tell: (line: ImportLine) => void): ValueMapper {
+function knownValues(tell: Tell): ValueMapper {
   return (values, { noun, owner }) => {
     const kept = Object.entries(values).filter(([name, value]) => {
       const subject = `${noun} ${name}${owner === "" ? "" : ` of ${owner}`}`;
-      const reason = reasonToDrop(noun, { name, value });
+      const reason = reasonToDrop(noun, name, value);
       if (reason !== null) tell({ kind: "dropped", subject, text: reason });
       return reason === null;
     });
@@ -92,24 +90,18 @@ function knownValues(tell: (line: ImportLine) => void): ValueMapper {
   };
 }
 
-function reasonToDrop(
-  noun: string,
-  { name, value }: { readonly name: string; readonly value: string },
-): string | null {
+function reasonToDrop(noun: string, name: string, value: string): string | null {
   if (noun === "property" && OWN_PROPERTIES.includes(name)) return "is set by the cluster itself";
   if (KNOWN_NAMES[noun]?.has(name) === false) return `is not known (its value: "${value}")`;
   return value === "" ? "has no value" : null;
 }
 
-function namesOf(
-  definitions: readonly ValueDefinition[],
-  more: readonly string[] = [],
-): ReadonlySet<string> {
+function namesOf(definitions: readonly ValueDefinition[], more: string[] = []): Set<string> {
   return new Set([...definitions.map(({ name }) => name), ...more]);
 }
 
 /** Drops dangling constraints, tag members and fencing levels, which Pacemaker ignores too. */
-function dropDangling(cib: Cib, tell: (line: ImportLine) => void): Cib {
+function dropDangling(cib: Cib, tell: Tell): Cib {
   const resources = new Set([...listResources(cib), ...(cib.templates ?? [])].map(({ id }) => id));
   const names = new Set([...resources, ...(cib.tags ?? []).map(({ id }) => id)]);
   // A tag may name a constraint too.

@@ -65,7 +65,9 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
   if (parameters === null || meta === null || capacities === null || words === null) return null;
   if (hasAny(parameterSets, metaSets, primitive.utilizationSets)) return null;
   if (hasRepeatedInterval(operations)) return null;
-  const spare = spareMonitor(primitive);
+  const hasMonitor = operations.some(({ name }) => name === "monitor");
+  // pcs adds its own monitor if none is given, so a spare one is given here and deleted afterwards.
+  const spare = hasMonitor ? [] : [`${id}-spare-monitor`];
   const isDevice = agent.standard === "stonith";
   const name = isDevice ? agent.type : renderResourceAgentName(agent);
   return [
@@ -75,25 +77,16 @@ function primitiveCommands(primitive: Primitive, more: readonly string[] = []): 
       id,
       name,
       ...parameters,
-      ...[...words, ...spare.words].flatMap((each) => ["op", ...each]),
+      ...words.flatMap((each) => ["op", ...each]),
+      ...spare.flatMap((each) => ["op", "monitor", "interval=60s", `id=${each}`]),
       ...(meta.length === 0 ? [] : ["meta", ...meta]),
       ...more,
       "--force",
       ...(isDevice ? [] : ["--no-default-ops"]),
     ],
-    ...spare.ids.map((each) => ["resource", "op", "delete", each]),
+    ...spare.map((each) => ["resource", "op", "delete", each]),
     ...(capacities.length === 0 ? [] : [["resource", "utilization", id, ...capacities]]),
   ];
-}
-
-// pcs adds its own monitor if none is given, so a spare one is given here and deleted afterwards.
-function spareMonitor({ id, operations }: Primitive): {
-  readonly words: Commands;
-  readonly ids: readonly string[];
-} {
-  if (operations.some(({ name }) => name === "monitor")) return { words: [], ids: [] };
-  const spare = `${id}-spare-monitor`;
-  return { words: [["monitor", "interval=60s", `id=${spare}`]], ids: [spare] };
 }
 
 function operationWords(operation: OperationDefinition): readonly string[] | null {

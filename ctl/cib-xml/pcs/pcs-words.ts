@@ -1,6 +1,7 @@
 /** Words of pcs commands: assignments, and rules in pcs's own syntax. */
 
-import type { Condition, DateSpec, NameValues, Rule } from "../../../agent/core/model/index.ts";
+import type { Condition, NameValues, Rule } from "../../../agent/core/model/index.ts";
+import { renderFields } from "../../parse/rule-text.ts";
 import { writeInterval } from "../write/write-values.ts";
 
 /** `name=value` words; null when pcs could not tell where a name ends. */
@@ -8,7 +9,7 @@ export function assignments(values: NameValues): readonly string[] | null {
   const entries = Object.entries(values);
   // An empty value would remove the name, and pcs would read a leading hyphen as an option.
   const isPlain = entries.every(([name, value]) => /^[^-=\s][^=\s]*$/.test(name) && value !== "");
-  return isPlain ? entries.map(([name, value]) => `${name}=${value}`) : null;
+  return isPlain ? renderFields(values) : null;
 }
 
 /** The same list if pcs can express every part; null if it cannot express one of them. */
@@ -80,11 +81,11 @@ function dateWords({ operation, start, end, duration, spec }: DateCondition) {
     case "lt":
       return end === null ? null : ["date", "lt", end];
     case "date_spec":
-      return spec === null ? null : ["date-spec", ...fieldWords(spec)];
+      return spec === null ? null : ["date-spec", ...renderFields(spec)];
     case "in_range":
       if (start === null) return null;
       if (duration !== null) {
-        return ["date", "in_range", start, "to", "duration", ...fieldWords(duration)];
+        return ["date", "in_range", start, "to", "duration", ...renderFields(duration)];
       }
       return end === null ? null : ["date", "in_range", start, "to", end];
   }
@@ -93,10 +94,6 @@ function dateWords({ operation, start, end, duration, spec }: DateCondition) {
 // Pacemaker accepts spaces between day, time and zone, and seconds since 1970; pcs does not.
 function isPcsDate(text: string): boolean {
   return /^\d+[T-][\dTWZ:.+-]*$/.test(text);
-}
-
-function fieldWords(fields: DateSpec): readonly string[] {
-  return Object.entries(fields).map(([name, value]) => `${name}=${value}`);
 }
 
 // pcs splits a word at spaces, parentheses and quotes, and has keywords of its own.

@@ -263,12 +263,8 @@ function alertCommands(alert: Alert): Commands | null {
   return [["alert", "create", `path=${alert.path}`, ...own], ...others];
 }
 
-function settingWords({
-  id,
-  description = "",
-  options,
-  meta,
-}: Alert | AlertRecipient): readonly string[] | null {
+function settingWords(owner: Alert | AlertRecipient): readonly string[] | null {
+  const { id, description = "", options, meta } = owner;
   const [given, more] = [assignments(options), assignments(meta)];
   if (given === null || more === null) return null;
   return [
@@ -318,17 +314,15 @@ function findLostValues(cib: Cib): readonly Problem[] {
 function listLost(value: unknown, owner: string): readonly Problem[] {
   if (typeof value !== "object" || value === null) return [];
   const entries = Object.entries(value);
-  const own = entries.find(([name, inner]) => /^(?:id|name)$/.test(name) && isText(inner));
+  const own = entries.find(
+    ([name, inner]) => /^(?:id|name)$/.test(name) && typeof inner === "string",
+  );
   const path = own === undefined ? owner : String(own[1]);
   return entries.flatMap(([name, inner]) => {
     if (LOST.test(name)) return [lost(`name of a value of ${path}`, name)];
-    if (!isText(inner)) return listLost(inner, path);
+    if (typeof inner !== "string") return listLost(inner, path);
     return LOST.test(inner) ? [lost(`${path} ${name}`, inner)] : [];
   });
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === "string";
 }
 
 function lost(path: string, text: string): Problem {

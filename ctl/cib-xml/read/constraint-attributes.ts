@@ -13,16 +13,8 @@ import {
   SET_ORDERINGS,
 } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
-import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { readScoreText } from "./read-scalars.ts";
-import {
-  idOf,
-  noteChanged,
-  noteDropped,
-  noteUnread,
-  type Reading,
-  resolvedChildren,
-} from "./reading.ts";
+import type { CibElement } from "./reading.ts";
 
 const ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
   ["started", "Started"],
@@ -39,126 +31,99 @@ const SET = {
 };
 
 /** A score; 0, with a note, when the text is not a score; null when the attribute is missing. */
-export function readScore(reading: Reading, element: XmlElement, name: string): number | null {
-  const text = attributeOf(element, name);
+export function readScore(element: CibElement, name: string): number | null {
+  const text = element.attribute(name);
   if (text === null) return null;
   const score = readScoreText(text);
-  if (score === null) {
-    noteChanged(reading, element, `${name}="${text}" is not a score: taken as 0`);
-  }
+  if (score === null) element.change(`${name}="${text}" is not a score: taken as 0`);
   return score ?? 0;
 }
 
-/** The parsed value of an attribute; null when it is missing or, with a note, invalid. */
+/** The parsed value of an attribute; null when it is missing or invalid. `mistake` ends its note. */
 function readAttribute<Value>(
-  reading: Reading,
-  element: XmlElement,
-  how: {
-    readonly name: string;
-    readonly parse: (text: string) => Value | null | undefined;
-    /** The end of the note about an invalid value. */
-    readonly mistake: string;
-  },
+  element: CibElement,
+  name: string,
+  parse: (text: string) => Value | null | undefined,
+  mistake: string,
 ): Value | null {
-  const text = attributeOf(element, how.name);
+  const text = element.attribute(name);
   if (text === null) return null;
-  const value = how.parse(text) ?? null;
-  if (value === null) noteDropped(reading, element, `${how.name}="${text}" ${how.mistake}`);
+  const value = parse(text) ?? null;
+  if (value === null) element.drop(`${name}="${text}" ${mistake}`);
   return value;
 }
 
 /** A role in the model's terms; null when it is missing or, with a note, invalid. */
-export function readRole(
-  reading: Reading,
-  element: XmlElement,
-  name: string,
-): ConstraintRole | null {
-  const parse = (text: string) => ROLES.get(text.toLowerCase());
-  const role = readAttribute(reading, element, { name, parse, mistake: "is not a role" });
-  const text = attributeOf(element, name);
-  if (role !== null && role !== text)
-    noteChanged(reading, element, `${name}="${text}" is named ${role}`);
+export function readRole(element: CibElement, name: string): ConstraintRole | null {
+  const role = readAttribute(
+    element,
+    name,
+    (text) => ROLES.get(text.toLowerCase()),
+    "is not a role",
+  );
+  const text = element.attribute(name);
+  if (role !== null && role !== text) element.change(`${name}="${text}" is named ${role}`);
   return role;
 }
 
 /** An action of an order; null when it is missing or, with a note, invalid. */
-export function readAction(
-  reading: Reading,
-  element: XmlElement,
-  name: string,
-): OrderAction | null {
+export function readAction(element: CibElement, name: string): OrderAction | null {
   const parse = (text: string) => ORDER_ACTIONS.find((each) => each === text);
-  return readAttribute(reading, element, { name, parse, mistake: "is not an action" });
+  return readAttribute(element, name, parse, "is not an action");
 }
 
 /** The kind of an order; an invalid one is taken as Mandatory, with a note. */
-export function readStrength(
-  reading: Reading,
-  element: XmlElement,
-  text: string,
-): OrderConstraint["strength"] {
+export function readStrength(element: CibElement, text: string): OrderConstraint["strength"] {
   const strength = ORDER_STRENGTHS.find((each) => each.toLowerCase() === text.toLowerCase());
   if (strength !== undefined) return strength;
-  noteChanged(reading, element, `kind="${text}" is not valid: taken as Mandatory`);
+  element.change(`kind="${text}" is not valid: taken as Mandatory`);
   return "Mandatory";
 }
 
 /** True or false; null when it is missing or, with a note, neither. */
-export function readTruth(reading: Reading, element: XmlElement, name: string): boolean | null {
-  const mistake = "is neither true nor false";
-  return readAttribute(reading, element, { name, parse: parseBoolean, mistake });
+export function readTruth(element: CibElement, name: string): boolean | null {
+  return readAttribute(element, name, parseBoolean, "is neither true nor false");
 }
 
 /** One of these words, ignoring case; null when it is missing or, with a note, invalid. */
 export function readWord<Word extends string>(
-  reading: Reading,
-  element: XmlElement,
+  element: CibElement,
   name: string,
   words: readonly Word[],
 ): Word | null {
   const parse = (text: string) => words.find((each) => each === text.toLowerCase());
-  const mistake = `is not one of ${words.join(", ")}`;
-  return readAttribute(reading, element, { name, parse, mistake });
+  return readAttribute(element, name, parse, `is not one of ${words.join(", ")}`);
 }
 
 /** The options of a constraint. Invalid ones are left out, with a note. */
-export function readOptions<All extends Members>(
-  reading: Reading,
-  element: XmlElement,
-  options: All,
-): ObjectOf<All> {
+export function readOptions<All extends Members>(element: CibElement, options: All): ObjectOf<All> {
   return parseOptions(
     options,
-    (name) => attributeOf(element, name),
-    ({ name, text, expected }) => {
-      noteDropped(reading, element, `${name}="${text}" is not ${expected}`);
-    },
+    (name) => element.attribute(name),
+    ({ name, text, expected }) => element.drop(`${name}="${text}" is not ${expected}`),
   );
 }
 
 /** The resource sets below a constraint, references followed; empty ones are left out. */
-export function readSets(reading: Reading, constraint: XmlElement): readonly ResourceSet[] {
-  return resolvedChildren(reading, constraint, "resource_set").flatMap((element) => {
-    noteUnread(reading, element, SET);
-    const resources = childrenOf(element, "resource_ref").map(idOf);
-    if (resources.length === 0) {
-      noteDropped(reading, element, "is a set without resources");
-      return [];
-    }
-    const sequential = readTruth(reading, element, "sequential");
-    const kind = attributeOf(element, "kind");
+export function readSets(constraint: CibElement): readonly ResourceSet[] {
+  return constraint.resolved("resource_set").flatMap((element) => {
+    element.noteUnread(SET);
+    const resources = element.all("resource_ref").map(({ id }) => id);
+    if (resources.length === 0) return element.drop("is a set without resources");
+    const sequential = readTruth(element, "sequential");
+    const kind = element.attribute("kind");
     return [
       {
-        id: idOf(element),
+        id: element.id,
         resources,
         isSequential: sequential ?? true,
         ...(sequential === null ? { saysSequential: false } : {}),
-        needsAll: readTruth(reading, element, "require-all") ?? true,
-        action: readAction(reading, element, "action"),
-        role: readRole(reading, element, "role"),
-        score: readScore(reading, element, "score"),
-        ordering: readWord(reading, element, "ordering", SET_ORDERINGS),
-        strength: kind === null ? null : readStrength(reading, element, kind),
+        needsAll: readTruth(element, "require-all") ?? true,
+        action: readAction(element, "action"),
+        role: readRole(element, "role"),
+        score: readScore(element, "score"),
+        ordering: readWord(element, "ordering", SET_ORDERINGS),
+        strength: kind === null ? null : readStrength(element, kind),
       },
     ];
   });

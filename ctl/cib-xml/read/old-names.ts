@@ -147,7 +147,8 @@ export const OLD_DEVICE_NAMES: Renamings = new Map([
 /** Converts the value of a renamed option. `kind` is for the note: "resource default" or "". */
 export function renameValue(
   { name, translate }: Renaming,
-  { value, kind }: { readonly value: string; readonly kind: string },
+  value: string,
+  kind: string,
 ): RenamedValue {
   if (translate === undefined) {
     return { value, text: kind === "" ? `is named ${name}` : `is the ${kind} ${name}` };

@@ -2,12 +2,12 @@
 
 import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
-import { attributeOf, childOf, parseXml, type XmlElement } from "../xml-document.ts";
+import { parseXml } from "../xml-document.ts";
 import { readConfiguration } from "./read-configuration.ts";
 import { readPresenceRules } from "./read-presence.ts";
 import { readSecondsAsMs, readTimeText } from "./read-scalars.ts";
 import { readStatus } from "./read-status.ts";
-import { beginReading, type Note, noteDropped, noteOutOfScope, type Reading } from "./reading.ts";
+import { beginReading, type CibElement, type Note } from "./reading.ts";
 
 /** Facts that the document alone does not give. */
 export interface CibReadOptions {
@@ -44,20 +44,20 @@ const TIMES = ["last-rc-change", "last-run", "in_ccm", "crmd", "shutdown-lock"] 
 export function readCibDocument(text: string, options: CibReadOptions = {}): CibDocument {
   const parsed = parseXml(text, options.elementsMax);
   if (parsed.kind === "refused") return parsed;
-  const { root, comments } = parsed;
+  const { comments } = parsed;
+  const root = beginReading(parsed.root);
   if (root.name !== "cib") return refuse(`element ${root.name}`, "the document must be a cib");
-  if (childOf(root, "configuration") === null) return refuse("cib", "has no configuration");
+  if (root.child("configuration") === null) return refuse("cib", "has no configuration");
   const nowMs = readNow(root, options);
   if (nowMs === null) return refuse(`time "${options.now}"`, "is not in ISO 8601 format");
-  const reading = beginReading(root);
-  const configuration = readConfiguration(reading, root);
+  const configuration = readConfiguration(root);
   const { cib } = configuration;
-  const quorum = attributeOf(root, "have-quorum");
+  const quorum = root.attribute("have-quorum");
   const hasQuorum = parseBoolean(quorum ?? "") ?? false;
   const rules = readPresenceRules(cib.properties, { root, isQuorate: hasQuorum, nowMs });
-  const status = readStatus(reading, root, configuration, rules);
-  noteSections(reading, root);
-  const leader = attributeOf(root, "dc-uuid");
+  const status = readStatus(root, configuration, rules);
+  noteSections(root);
+  const leader = root.attribute("dc-uuid");
   const dc = configuration.nodes.find(({ id, node }) => id === leader || node.name === leader);
   return {
     kind: "cib",
@@ -70,7 +70,7 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
       ...(dc === undefined ? {} : { dc: dc.node.name }),
     },
     saysQuorum: quorum !== null,
-    notes: reading.notes,
+    notes: root.reading.notes,
     comments,
   };
 }
@@ -80,30 +80,28 @@ export function areAllUp(nodes: SchedulerInput["nodes"]): boolean {
   return nodes.length > 0 && nodes.every(({ presence }) => presence === "online");
 }
 
-function readNow(root: XmlElement, { now, clockMs }: CibReadOptions): number | null {
+function readNow(root: CibElement, { now, clockMs }: CibReadOptions): number | null {
   if (typeof now === "number") return now * 1000;
   if (now !== undefined) return readTimeText(now);
-  const given = readSecondsAsMs(attributeOf(root, "execution-date"));
+  const given = readSecondsAsMs(root.attribute("execution-date"));
   if (given !== 0) return given;
-  return clockMs ?? latestTimeMs(childOf(root, "status"));
+  return clockMs ?? latestTimeMs(root.section("status"));
 }
 
-function latestTimeMs(element: XmlElement | null): number {
-  if (element === null) return 0;
-  const own = TIMES.map((name) => readSecondsAsMs(attributeOf(element, name)));
+function latestTimeMs(element: CibElement): number {
+  const own = TIMES.map((name) => readSecondsAsMs(element.attribute(name)));
   return Math.max(0, ...own, ...element.children.map(latestTimeMs));
 }
 
-function noteSections(reading: Reading, root: XmlElement): void {
+function noteSections(root: CibElement): void {
   for (const child of root.children) {
     const isPart = child.name === "configuration" || child.name === "status";
-    if (isPart && childOf(root, child.name) === child) continue;
+    if (isPart && root.child(child.name) === child) continue;
     const text = isPart ? "is a duplicate and is ignored" : "is not part of a CIB";
-    noteDropped(reading, child, text);
+    child.drop(text);
   }
-  for (const child of childOf(root, "status")?.children ?? []) {
-    if (child.name !== "tickets") continue;
-    noteOutOfScope(reading, child, "tickets of multi-site clusters");
+  for (const tickets of root.section("status").all("tickets")) {
+    tickets.outOfScope("tickets of multi-site clusters");
   }
 }
 

@@ -11,7 +11,6 @@ import {
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
-import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import {
   META_NAMES,
   OLD_META_NAMES,
@@ -20,7 +19,7 @@ import {
   type Renamings,
   renameValue,
 } from "./old-names.ts";
-import { readConstraints } from "./read-constraints.ts";
+import { readConstraint } from "./read-constraints.ts";
 import { readResources } from "./read-resources.ts";
 import { readWholeNumber } from "./read-scalars.ts";
 import {
@@ -32,18 +31,8 @@ import {
   readPlainValues,
   readValues,
   type ValueReading,
-  type Values,
 } from "./read-values.ts";
-import {
-  idOf,
-  note,
-  noteDropped,
-  noteOutOfScope,
-  noteUnread,
-  type Reading,
-  scoreOf,
-  withoutEmpty,
-} from "./reading.ts";
+import { type CibElement, withoutEmpty } from "./reading.ts";
 
 export interface ConfiguredNode {
   readonly id: string;
@@ -107,82 +96,60 @@ const SELECT = {
 };
 const META = byName(ALERT_META);
 
-export function readConfiguration(reading: Reading, root: XmlElement): Configuration {
-  const section = childOf(root, "configuration");
-  noteSections(reading, section);
-  const nodes = childrenOf(childOf(section, "nodes"), "node").flatMap((element) =>
-    readNode(reading, element),
-  );
-  const options = readOptions(reading, section);
-  const { templates, resources } = readResources(reading, childOf(section, "resources"));
-  const tags = childrenOf(childOf(section, "tags"), "tag").map((element) =>
-    readTag(reading, element),
-  );
-  const fencingLevels = readFencingLevels(reading, childOf(section, "fencing-topology"));
-  const alerts = readAlerts(reading, childOf(section, "alerts"));
+export function readConfiguration(root: CibElement): Configuration {
+  const section = root.section("configuration");
+  noteSections(section);
+  const nodes = section.section("nodes").all("node").flatMap(readNode);
+  const options = readOptions(section);
+  const { templates, resources } = readResources(section.section("resources"));
+  const tags = section.section("tags").all("tag").map(readTag);
+  const fencingLevels = section.section("fencing-topology").all("fencing-level").flatMap(readLevel);
+  const alerts = section.section("alerts").all("alert").map(readAlert);
   return {
     nodes,
     cib: {
       version: {
-        adminEpoch: readWholeNumber(attributeOf(root, "admin_epoch")),
-        epoch: readWholeNumber(attributeOf(root, "epoch")),
-        numUpdates: readWholeNumber(attributeOf(root, "num_updates")),
+        adminEpoch: readWholeNumber(root.attribute("admin_epoch")),
+        epoch: readWholeNumber(root.attribute("epoch")),
+        numUpdates: readWholeNumber(root.attribute("num_updates")),
       },
       lineage: [],
       lastChange: {
-        atWallMs: readChangeTime(attributeOf(root, "cib-last-written")),
-        by: attributeOf(root, "update-user") ?? "",
+        atWallMs: readChangeTime(root.attribute("cib-last-written")),
+        by: root.attribute("update-user") ?? "",
       },
       ...options,
       nodes: nodes.map(({ node }) => node),
       ...withoutEmpty({ templates }),
       resources,
-      constraints: readConstraints(reading, childOf(section, "constraints")),
+      constraints: section.section("constraints").children.flatMap(readConstraint),
       ...withoutEmpty({ tags, fencingLevels, alerts }),
     },
   };
 }
 
-function noteSections(reading: Reading, section: XmlElement | null): void {
-  for (const child of section?.children ?? []) {
+function noteSections(section: CibElement): void {
+  for (const child of section.children) {
     const content = SECTIONS.get(child.name);
     if (content !== undefined) {
-      noteContents(reading, child, { content, isFirst: childOf(section, child.name) === child });
+      noteContents(child, content, section.child(child.name) === child);
     } else if (child.name === "acls") {
-      for (const each of child.children)
-        noteOutOfScope(reading, each, "access lists are not supported");
-    } else noteDropped(reading, child, "is not a section of a CIB");
+      for (const each of child.children) each.outOfScope("access lists are not supported");
+    } else child.drop("is not a section of a CIB");
   }
 }
 
-function noteContents(
-  reading: Reading,
-  section: XmlElement,
-  { content, isFirst }: { readonly content: string | null; readonly isFirst: boolean },
-): void {
+function noteContents(section: CibElement, content: string | null, isFirst: boolean): void {
   for (const each of section.children) {
     const isRead = isFirst && (content === null || each.name === content);
     const place = isFirst ? section.name : `a second ${section.name}`;
-    if (!isRead) noteDropped(reading, each, `does not belong in ${place}`);
+    if (!isRead) each.drop(`does not belong in ${place}`);
   }
 }
 
-type Options = Pick<
-  Cib,
-  | "properties"
-  | "propertySets"
-  | "resourceDefaults"
-  | "resourceDefaultSets"
-  | "operationDefaults"
-  | "operationDefaultSets"
->;
-
-function readOptions(reading: Reading, section: XmlElement | null): Options {
-  const names = reading.isOldSchema ? OLD_PROPERTY_NAMES : PROPERTY_NAMES;
-  const read = (name: string, how: ValueReading): Values => {
-    const element = childOf(section, name);
-    return element === null ? { values: {}, sets: [] } : readValues(reading, element, how);
-  };
+function readOptions(section: CibElement) {
+  const names = section.reading.isOldSchema ? OLD_PROPERTY_NAMES : PROPERTY_NAMES;
+  const read = (name: string, how: ValueReading) => readValues(section.section(name), how);
   const properties = read("crm_config", {
     name: "cluster_property_set",
     renamings: new Map([...names].filter(([, { moveTo }]) => moveTo === undefined)),
@@ -191,17 +158,14 @@ function readOptions(reading: Reading, section: XmlElement | null): Options {
   });
   const resourceDefaults = read("rsc_defaults", {
     name: "meta_attributes",
-    renamings: reading.isOldSchema ? OLD_META_NAMES : META_NAMES,
+    renamings: section.reading.isOldSchema ? OLD_META_NAMES : META_NAMES,
     definitions: META_DEFINITIONS,
   });
   const operationDefaults = read("op_defaults", {
     name: "meta_attributes",
     definitions: OPERATION_DEFINITIONS,
   });
-  const moved = splitMoved(reading, childOf(section, "crm_config"), {
-    properties: properties.values,
-    names,
-  });
+  const moved = splitMoved(section.section("crm_config"), properties.values, names);
   return {
     properties: moved.properties,
     ...withoutEmpty({ propertySets: properties.sets }),
@@ -213,17 +177,13 @@ function readOptions(reading: Reading, section: XmlElement | null): Options {
 }
 
 /** Moves old properties to the resource or operation defaults that replaced them. */
-function splitMoved(
-  reading: Reading,
-  section: XmlElement | null,
-  given: { readonly properties: NameValues; readonly names: Renamings },
-): Pick<Options, "properties" | "resourceDefaults" | "operationDefaults"> {
+function splitMoved(section: CibElement, given: NameValues, names: Renamings) {
   const properties = new Map<string, string>();
   const resourceDefaults = new Map<string, string>();
   const operationDefaults = new Map<string, string>();
-  for (const [name, value] of Object.entries(given.properties)) {
-    const renaming = given.names.get(name);
-    if (renaming?.moveTo === undefined || section === null) {
+  for (const [name, value] of Object.entries(given)) {
+    const renaming = names.get(name);
+    if (renaming?.moveTo === undefined) {
       properties.set(name, value);
       continue;
     }
@@ -231,12 +191,11 @@ function splitMoved(
     const definitions = isForResources ? META_DEFINITIONS : OPERATION_DEFINITIONS;
     const defaults = isForResources ? resourceDefaults : operationDefaults;
     const kind = isForResources ? "resource default" : "operation default";
-    const { value: now, text } = renameValue(renaming, { value, kind });
+    const { value: now, text } = renameValue(renaming, value, kind);
     if (now !== null) {
       defaults.set(renaming.name, normalText(definitions.get(renaming.name), now));
     }
-    const subject = `cluster property ${name}`;
-    note(reading, section, { kind: now === null ? "dropped" : "changed", subject, text });
+    section.note(now === null ? "dropped" : "changed", `cluster property ${name}`, text);
   }
   return {
     properties: Object.fromEntries(properties),
@@ -245,19 +204,16 @@ function splitMoved(
   };
 }
 
-function readNode(reading: Reading, element: XmlElement): readonly ConfiguredNode[] {
-  noteUnread(reading, element, NODE);
-  const id = idOf(element);
-  const type = attributeOf(element, "type")?.toLowerCase() ?? "member";
-  if (type === "remote" || type === "ping") {
-    noteOutOfScope(reading, element, `is a ${type} node`);
-    return [];
-  }
-  const attributes = readValues(reading, element, { name: "instance_attributes" });
-  const utilization = readValues(reading, element, { name: "utilization" });
-  const score = scoreOf(element);
+function readNode(element: CibElement): readonly ConfiguredNode[] {
+  element.noteUnread(NODE);
+  const id = element.id;
+  const type = element.attribute("type")?.toLowerCase() ?? "member";
+  if (type === "remote" || type === "ping") return element.outOfScope(`is a ${type} node`);
+  const attributes = readValues(element, { name: "instance_attributes" });
+  const utilization = readValues(element, { name: "utilization" });
+  const score = element.score;
   const node: CibNode = {
-    name: attributeOf(element, "uname") ?? id,
+    name: element.attribute("uname") ?? id,
     ...(id === "" ? {} : { id }),
     attributes: normalSwitches(attributes.values, attributes.sets),
     ...withoutEmpty({ attributeSets: attributes.sets }),
@@ -280,33 +236,28 @@ function normalSwitches(values: NameValues, sets: readonly ValueSet[]): NameValu
   return normal;
 }
 
-function readTag(reading: Reading, element: XmlElement): Tag {
-  noteUnread(reading, element, TAG);
-  return { id: idOf(element), members: childrenOf(element, "obj_ref").map(idOf) };
+function readTag(element: CibElement): Tag {
+  element.noteUnread(TAG);
+  return { id: element.id, members: element.all("obj_ref").map(({ id }) => id) };
 }
 
-function readFencingLevels(reading: Reading, section: XmlElement | null): readonly FencingLevel[] {
-  return childrenOf(section, "fencing-level").flatMap((element) => {
-    noteUnread(reading, element, { attributes: LEVEL });
-    const target = readLevelTarget(element);
-    if (target === null) {
-      noteDropped(reading, element, "names no target");
-      return [];
-    }
-    const index = readWholeNumber(attributeOf(element, "index"));
-    const devices = attributeOf(element, "devices")?.match(/[^\s,]+/g) ?? [];
-    return [{ id: idOf(element), target, index, devices }];
-  });
+function readLevel(element: CibElement): readonly FencingLevel[] {
+  element.noteUnread({ attributes: LEVEL });
+  const target = readLevelTarget(element);
+  if (target === null) return element.drop("names no target");
+  const index = readWholeNumber(element.attribute("index"));
+  const devices = element.attribute("devices")?.match(/[^\s,]+/g) ?? [];
+  return [{ id: element.id, target, index, devices }];
 }
 
-function readLevelTarget(element: XmlElement): FencingLevel["target"] | null {
-  const node = attributeOf(element, "target");
+function readLevelTarget(element: CibElement): FencingLevel["target"] | null {
+  const node = element.attribute("target");
   if (node !== null) return { kind: "node", node };
-  const pattern = attributeOf(element, "target-pattern");
+  const pattern = element.attribute("target-pattern");
   if (pattern !== null) return { kind: "pattern", pattern };
-  const attribute = attributeOf(element, "target-attribute");
+  const attribute = element.attribute("target-attribute");
   if (attribute === null) return null;
-  return { kind: "attribute", attribute, value: attributeOf(element, "target-value") ?? "" };
+  return { kind: "attribute", attribute, value: element.attribute("target-value") ?? "" };
 }
 
 // Written as `Wed Jul  1 10:00:00 2026`, without a zone.
@@ -315,46 +266,40 @@ function readChangeTime(text: string | null): number {
   return Number.isNaN(time) ? 0 : time;
 }
 
-function readAlerts(reading: Reading, section: XmlElement | null): readonly Alert[] {
-  return childrenOf(section, "alert").map((element) => {
-    noteUnread(reading, element, ALERT);
-    return {
-      ...readSettings(reading, element),
-      path: attributeOf(element, "path") ?? "",
-      ...readSelect(reading, childOf(element, "select")),
-      recipients: childrenOf(element, "recipient").map((each) => {
-        noteUnread(reading, each, RECIPIENT);
-        return { ...readSettings(reading, each), value: attributeOf(each, "value") ?? "" };
-      }),
-    };
-  });
+function readAlert(element: CibElement): Alert {
+  element.noteUnread(ALERT);
+  return {
+    ...readSettings(element),
+    path: element.attribute("path") ?? "",
+    ...readSelect(element.section("select")),
+    recipients: element.all("recipient").map((each) => {
+      each.noteUnread(RECIPIENT);
+      return { ...readSettings(each), value: each.attribute("value") ?? "" };
+    }),
+  };
 }
 
-function readSettings(reading: Reading, element: XmlElement): Omit<AlertRecipient, "value"> {
-  const description = attributeOf(element, "description");
-  const given = readPlainValues(reading, element, { name: "meta_attributes", definitions: META });
+function readSettings(element: CibElement): Omit<AlertRecipient, "value"> {
+  const description = element.attribute("description");
+  const given = readPlainValues(element, { name: "meta_attributes", definitions: META });
   const meta = Object.entries(given).filter(([name]) => {
     const text = `${name} is not a meta attribute of alerts`;
-    if (!META.has(name)) noteDropped(reading, element, text);
+    if (!META.has(name)) element.drop(text);
     return META.has(name);
   });
   return {
-    id: idOf(element),
+    id: element.id,
     ...(description === null ? {} : { description }),
-    options: readPlainValues(reading, element, { name: "instance_attributes" }),
+    options: readPlainValues(element, { name: "instance_attributes" }),
     meta: Object.fromEntries(meta),
   };
 }
 
-function readSelect(
-  reading: Reading,
-  element: XmlElement | null,
-): Pick<Alert, "select" | "attributes"> {
-  if (element === null || element.children.length === 0) return {};
-  noteUnread(reading, element, SELECT);
-  const select = ALERT_SUBJECTS.filter((subject) => childOf(element, `select_${subject}`) !== null);
-  const attributes = childrenOf(childOf(element, "select_attributes"), "attribute").map(
-    (each) => attributeOf(each, "name") ?? "",
-  );
+function readSelect(element: CibElement): Pick<Alert, "select" | "attributes"> {
+  if (element.children.length === 0) return {};
+  element.noteUnread(SELECT);
+  const select = ALERT_SUBJECTS.filter((subject) => element.child(`select_${subject}`) !== null);
+  const named = element.section("select_attributes").all("attribute");
+  const attributes = named.map((each) => each.attribute("name") ?? "");
   return { select, ...withoutEmpty({ attributes }) };
 }

@@ -10,7 +10,6 @@ import {
   type OrderConstraint,
   type OrderSets,
 } from "../../../agent/core/model/index.ts";
-import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import {
   readAction,
   readOptions,
@@ -22,17 +21,7 @@ import {
 } from "./constraint-attributes.ts";
 import { readRule } from "./read-rules.ts";
 import { readScoreText } from "./read-scalars.ts";
-import {
-  idOf,
-  noteBesideSets,
-  noteChanged,
-  noteDropped,
-  noteOutOfScope,
-  noteUnread,
-  type Reading,
-  resolvedChildren,
-  subjectOf,
-} from "./reading.ts";
+import type { CibElement } from "./reading.ts";
 
 const COLOCATION = { attributes: ["id", ...attributeNames("colocation")] };
 const COLOCATION_OF_SETS = {
@@ -50,118 +39,105 @@ const READ = {
   children: ["rule", "resource_set"],
 };
 
-/** Reads the constraints section in document order. */
-export function readConstraints(
-  reading: Reading,
-  section: XmlElement | null,
-): readonly Constraint[] {
-  return section?.children.flatMap((element) => readConstraint(reading, element)) ?? [];
-}
-
-function readConstraint(reading: Reading, element: XmlElement): readonly Constraint[] {
-  if (childOf(element, "lifetime") !== null) {
-    const text = "has a lifetime element; write its rule into a location rule instead";
-    noteDropped(reading, element, text);
-    return [];
+/** Reads one element of the constraints section; none, with a note, if it has no equivalent. */
+export function readConstraint(element: CibElement): readonly Constraint[] {
+  if (element.child("lifetime") !== null) {
+    return element.drop("has a lifetime element; write its rule into a location rule instead");
   }
   switch (element.name) {
     case "rsc_location":
-      return readLocation(reading, element);
+      return readLocation(element);
     case "rsc_colocation":
-      return [readColocation(reading, element)];
+      return [readColocation(element)];
     case "rsc_order":
-      return [readOrder(reading, element)];
+      return [readOrder(element)];
     case "rsc_ticket":
-      noteOutOfScope(reading, element, "tickets of multi-site clusters");
-      return [];
+      return element.outOfScope("tickets of multi-site clusters");
     default:
-      noteDropped(reading, element, "is not a known kind of constraint");
-      return [];
+      return element.drop("is not a known kind of constraint");
   }
 }
 
-function readColocation(
-  reading: Reading,
-  element: XmlElement,
-): ColocationConstraint | ColocationSets {
-  const hasSets = childOf(element, "resource_set") !== null;
-  noteUnread(reading, element, hasSets ? COLOCATION_OF_SETS : COLOCATION);
-  const id = idOf(element);
-  const score = readScore(reading, element, "score") ?? 0;
+function readColocation(element: CibElement): ColocationConstraint | ColocationSets {
+  const hasSets = element.child("resource_set") !== null;
+  element.noteUnread(hasSets ? COLOCATION_OF_SETS : COLOCATION);
+  const id = element.id;
+  const score = readScore(element, "score") ?? 0;
   if (hasSets) {
-    const sets = readSets(reading, element);
-    const given = readOptions(reading, element, CONSTRAINT_OPTIONS.colocationSets);
+    const sets = readSets(element);
+    const given = readOptions(element, CONSTRAINT_OPTIONS.colocationSets);
     const { nodeAttribute: _, ...options } = given;
     return { kind: "colocationSets", id, ...options, score, sets };
   }
-  const role = readRole(reading, element, "rsc-role");
-  const withRole = readRole(reading, element, "with-rsc-role");
+  const role = readRole(element, "rsc-role");
+  const withRole = readRole(element, "with-rsc-role");
   return {
     kind: "colocation",
     id,
-    ...readOptions(reading, element, CONSTRAINT_OPTIONS.colocation),
-    resource: attributeOf(element, "rsc") ?? "",
-    withResource: attributeOf(element, "with-rsc") ?? "",
+    ...readOptions(element, CONSTRAINT_OPTIONS.colocation),
+    resource: element.attribute("rsc") ?? "",
+    withResource: element.attribute("with-rsc") ?? "",
     score,
     ...(role === null ? {} : { role }),
     ...(withRole === null ? {} : { withRole }),
   };
 }
 
-function readOrder(reading: Reading, element: XmlElement): OrderConstraint | OrderSets {
-  const hasSets = childOf(element, "resource_set") !== null;
-  noteUnread(reading, element, hasSets ? ORDER_OF_SETS : ORDER);
-  const id = idOf(element);
-  const strength = readOrderStrength(reading, element);
+function readOrder(element: CibElement): OrderConstraint | OrderSets {
+  const hasSets = element.child("resource_set") !== null;
+  element.noteUnread(hasSets ? ORDER_OF_SETS : ORDER);
+  const id = element.id;
+  const strength = readOrderStrength(element);
   // A serializing order does not say which resource comes first, so it has no reverse either.
-  const isSymmetrical =
-    strength !== "Serialize" && (readTruth(reading, element, "symmetrical") ?? true);
+  const isSymmetrical = strength !== "Serialize" && (readTruth(element, "symmetrical") ?? true);
   if (hasSets) {
-    noteBesideSets(reading, element, ["first", "then", "first-action", "then-action"]);
-    return { kind: "orderSets", id, strength, isSymmetrical, sets: readSets(reading, element) };
+    noteBesideSets(element, ["first", "then", "first-action", "then-action"]);
+    return { kind: "orderSets", id, strength, isSymmetrical, sets: readSets(element) };
   }
-  const firstAction = readAction(reading, element, "first-action") ?? "start";
+  const firstAction = readAction(element, "first-action") ?? "start";
   return {
     kind: "order",
     id,
-    first: attributeOf(element, "first") ?? "",
+    first: element.attribute("first") ?? "",
     firstAction,
     // biome-ignore lint/suspicious/noThenProperty: the model names it as Pacemaker does.
-    then: attributeOf(element, "then") ?? "",
-    thenAction: readAction(reading, element, "then-action") ?? firstAction,
+    then: element.attribute("then") ?? "",
+    thenAction: readAction(element, "then-action") ?? firstAction,
     strength,
     isSymmetrical,
-    ...readOptions(reading, element, CONSTRAINT_OPTIONS.order),
+    ...readOptions(element, CONSTRAINT_OPTIONS.order),
   };
 }
 
-// Before orders had a kind, the score gave it: 0 is optional, anything else mandatory.
-function readOrderStrength(reading: Reading, element: XmlElement): OrderConstraint["strength"] {
-  const kind = attributeOf(element, "kind");
-  const score = attributeOf(element, "score");
-  if (kind !== null) return readStrength(reading, element, kind);
-  const strength = score !== null && readScoreText(score) === 0 ? "Optional" : "Mandatory";
-  if (score !== null) {
-    noteChanged(reading, element, `score="${score}" is kind ${strength}`);
+/** Notes attributes that name single resources in a constraint with sets: only the sets count. */
+function noteBesideSets(element: CibElement, names: readonly string[]): void {
+  for (const name of names) {
+    const value = element.attribute(name);
+    if (value !== null) element.drop(`${name}="${value}" is overridden by the resource sets`);
   }
+}
+
+// Before orders had a kind, the score gave it: 0 is optional, anything else mandatory.
+function readOrderStrength(element: CibElement): OrderConstraint["strength"] {
+  const kind = element.attribute("kind");
+  const score = element.attribute("score");
+  if (kind !== null) return readStrength(element, kind);
+  const strength = score !== null && readScoreText(score) === 0 ? "Optional" : "Mandatory";
+  if (score !== null) element.change(`score="${score}" is kind ${strength}`);
   return strength;
 }
 
 /** Reads one location constraint. An incomplete one is dropped with a note. */
-function readLocation(
-  reading: Reading,
-  element: XmlElement,
-): readonly (LocationConstraint | LocationRules)[] {
-  noteUnread(reading, element, READ);
-  const id = idOf(element);
-  const target = readTarget(reading, element);
-  const nodes = readNodes(reading, element);
+function readLocation(element: CibElement): readonly (LocationConstraint | LocationRules)[] {
+  element.noteUnread(READ);
+  const id = element.id;
+  const target = readTarget(element);
+  const nodes = readNodes(element);
   if (target === null || nodes === null) {
-    noteDropped(reading, element, "names no resource, or neither a node with a score nor a rule");
-    return [];
+    return element.drop("names no resource, or neither a node with a score nor a rule");
   }
-  const role = readRole(reading, element, "role");
-  const options = readOptions(reading, element, CONSTRAINT_OPTIONS.location);
+  const role = readRole(element, "role");
+  const options = readOptions(element, CONSTRAINT_OPTIONS.location);
   const shared = { id, ...options, ...(role === null ? {} : { role }) };
   if (target.kind !== "resource") return [{ kind: "locationRules", ...shared, target, nodes }];
   const { resource } = target;
@@ -171,45 +147,43 @@ function readLocation(
   const simple = readSimpleRule(nodes.rules);
   if (simple === null) return [{ kind: "locationRules", ...shared, target, nodes }];
   const { node, score, rule } = simple;
-  noteChanged(reading, element, `rule ${rule.id} stands for node ${node}`);
+  element.change(`rule ${rule.id} stands for node ${node}`);
   const ruleRole = simple.role === null ? {} : { role: simple.role };
   return [{ kind: "location", ...shared, ...ruleRole, resource, node, score }];
 }
 
-function readTarget(reading: Reading, element: XmlElement): LocationRules["target"] | null {
-  if (childOf(element, "resource_set") !== null) {
-    noteBesideSets(reading, element, ["rsc", "rsc-pattern"]);
-    return { kind: "sets", sets: readSets(reading, element) };
+function readTarget(element: CibElement): LocationRules["target"] | null {
+  if (element.child("resource_set") !== null) {
+    noteBesideSets(element, ["rsc", "rsc-pattern"]);
+    return { kind: "sets", sets: readSets(element) };
   }
-  const resource = attributeOf(element, "rsc");
+  const resource = element.attribute("rsc");
   if (resource !== null) return { kind: "resource", resource };
-  const pattern = attributeOf(element, "rsc-pattern");
+  const pattern = element.attribute("rsc-pattern");
   if (pattern === null) return null;
   const isInverted = pattern.startsWith("!");
   return { kind: "pattern", pattern: isInverted ? pattern.slice(1) : pattern, isInverted };
 }
 
-function readNodes(reading: Reading, element: XmlElement): LocationRules["nodes"] | null {
-  const node = attributeOf(element, "node");
-  const score = readScore(reading, element, "score");
+function readNodes(element: CibElement): LocationRules["nodes"] | null {
+  const node = element.attribute("node");
+  const score = readScore(element, "score");
   if (node !== null && score !== null) {
-    for (const rule of childrenOf(element, "rule")) {
-      noteDropped(reading, rule, `is overridden by node="${node}" in ${subjectOf(element)}`);
+    for (const rule of element.all("rule")) {
+      rule.drop(`is overridden by node="${node}" in ${element.subject}`);
     }
     return { kind: "node", node, score };
   }
-  const rules = resolvedChildren(reading, element, "rule").flatMap((rule) =>
-    readLocationRule(reading, rule),
-  );
+  const rules = element.resolved("rule").flatMap(readLocationRule);
   return rules.length === 0 ? null : { kind: "rules", rules };
 }
 
-function readLocationRule(reading: Reading, element: XmlElement): readonly LocationRule[] {
-  const attribute = attributeOf(element, "score-attribute");
-  const score = readScore(reading, element, "score");
-  const rule = readRule(reading, element);
+function readLocationRule(element: CibElement): readonly LocationRule[] {
+  const attribute = element.attribute("score-attribute");
+  const score = readScore(element, "score");
+  const rule = readRule(element);
   if (rule === null) return [];
-  const role = readRole(reading, element, "role");
+  const role = readRole(element, "role");
   return [
     { rule, score: score === null && attribute !== null ? { attribute } : (score ?? 0), role },
   ];

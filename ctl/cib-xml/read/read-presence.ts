@@ -9,8 +9,8 @@
 import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import type { NameValues, NodeState } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
-import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readIntervalText, readWholeNumber } from "./read-scalars.ts";
+import type { CibElement } from "./reading.ts";
 
 export interface PresenceRules {
   readonly hasFencing: boolean;
@@ -24,7 +24,7 @@ export interface PresenceRules {
 export interface NodeFacts {
   readonly name: string;
   /** Its entry in the status section; null when it has none. */
-  readonly state: XmlElement | null;
+  readonly state: CibElement | null;
   /** Permanent attributes, and those of the status section, which take precedence. */
   readonly attributes: NameValues;
 }
@@ -50,11 +50,11 @@ const DOWN: Standing = { isOnline: false, isPending: false, uncleanReason: null 
 
 export function readPresenceRules(
   properties: NameValues,
-  { root, isQuorate, nowMs }: { root: XmlElement; isQuorate: boolean; nowMs: number },
+  { root, isQuorate, nowMs }: { root: CibElement; isQuorate: boolean; nowMs: number },
 ): PresenceRules {
   const hasFencing = readBoolean(properties, "stonith-enabled", true);
   const policy = properties["no-quorum-policy"]?.toLowerCase();
-  const isPanic = readWholeNumber(attributeOf(root, "no-quorum-panic")) !== 0;
+  const isPanic = readWholeNumber(root.attribute("no-quorum-panic")) !== 0;
   return {
     hasFencing,
     fencesUnseen: hasFencing && readBoolean(properties, "startup-fencing", true),
@@ -90,13 +90,13 @@ export function readPresence(rules: PresenceRules, facts: NodeFacts): NodeState 
   };
 }
 
-function readEvidence(rules: PresenceRules, state: XmlElement, attributes: NameValues): Evidence {
+function readEvidence(rules: PresenceRules, state: CibElement, attributes: NameValues): Evidence {
   const shutdown = attributes["shutdown"];
   return {
-    memberSinceMs: readMemberSince(attributeOf(state, "in_ccm"), rules.nowMs),
-    isInGroup: isInGroup(attributeOf(state, "crmd")),
-    join: attributeOf(state, "join"),
-    isExpectedUp: (attributeOf(state, "expected") ?? "down") !== "down",
+    memberSinceMs: readMemberSince(state.attribute("in_ccm"), rules.nowMs),
+    isInGroup: isInGroup(state.attribute("crmd")),
+    join: state.attribute("join"),
+    isExpectedUp: (state.attribute("expected") ?? "down") !== "down",
     isLeaving: shutdown !== undefined && shutdown !== "0",
     isFencingWanted: isFencingWanted(attributes["terminate"] ?? ""),
   };

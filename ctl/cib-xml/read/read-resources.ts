@@ -9,20 +9,10 @@ import type {
   ResourceAgentName,
   ResourceTemplate,
 } from "../../../agent/core/model/index.ts";
-import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { META_NAMES, OLD_DEVICE_NAMES, OLD_META_NAMES } from "./old-names.ts";
 import { moveRequires, readOperations } from "./read-operations.ts";
 import { META_DEFINITIONS, readPlainValues, readValues, type Values } from "./read-values.ts";
-import {
-  idOf,
-  noteChanged,
-  noteDropped,
-  noteOutOfScope,
-  noteUnread,
-  type Reading,
-  subjectOf,
-  withoutEmpty,
-} from "./reading.ts";
+import { type CibElement, withoutEmpty } from "./reading.ts";
 
 const VALUE_SETS = ["instance_attributes", "meta_attributes"];
 const PRIMITIVE = {
@@ -38,118 +28,89 @@ const CLONE = { ...GROUP, children: [...GROUP.children, "group"] };
 /** Parts that a primitive and a template have in common. */
 type Body = Omit<ResourceTemplate, "agent">;
 
+type Templates = ReadonlyMap<string, ResourceTemplate>;
+
 /** Reads the resources section: templates first, because primitives take their agent from them. */
-export function readResources(
-  reading: Reading,
-  section: XmlElement | null,
-): { readonly templates: readonly ResourceTemplate[]; readonly resources: readonly Resource[] } {
-  const templates = childrenOf(section, "template").map((element) => ({
-    ...readBody(reading, element),
-    agent: readResourceAgent(reading, element),
-  }));
+export function readResources(section: CibElement) {
+  const templates = section.all("template").map((element): ResourceTemplate => {
+    return { ...readBody(element), agent: readResourceAgent(element) };
+  });
   const byId = new Map(templates.map((template) => [template.id, template]));
-  const context: Context = { reading, templates: byId };
-  const resources = section?.children.flatMap((element) => readResource(context, element)) ?? [];
-  return { templates, resources };
+  return { templates, resources: section.children.flatMap((each) => readResource(byId, each)) };
 }
 
-interface Context {
-  readonly reading: Reading;
-  readonly templates: ReadonlyMap<string, ResourceTemplate>;
-}
-
-function readResource(context: Context, element: XmlElement): readonly Resource[] {
-  const { reading } = context;
+function readResource(templates: Templates, element: CibElement): readonly Resource[] {
   switch (element.name) {
     case "primitive":
-      return readPrimitive(context, element);
+      return readPrimitive(templates, element);
     case "group":
-      return readGroup(context, element);
+      return readGroup(templates, element);
     case "clone":
     case "master":
-      return readClone(context, element);
+      return readClone(templates, element);
     case "template":
       return [];
     case "bundle":
-      noteOutOfScope(reading, element, "container bundles are not supported");
-      return [];
+      return element.outOfScope("container bundles are not supported");
     default:
-      noteDropped(reading, element, "is not a known kind of resource");
-      return [];
+      return element.drop("is not a known kind of resource");
   }
 }
 
-function readPrimitive(context: Context, element: XmlElement): readonly Primitive[] {
-  const { reading } = context;
-  const template = attributeOf(element, "template");
-  const base = template === null ? undefined : context.templates.get(template);
+function readPrimitive(templates: Templates, element: CibElement): readonly Primitive[] {
+  const template = element.attribute("template");
+  const base = template === null ? undefined : templates.get(template);
   if (template !== null && base === undefined) {
-    noteDropped(reading, element, `has the template ${template}, which does not exist`);
-    return [];
+    return element.drop(`has the template ${template}, which does not exist`);
   }
-  const agent = base?.agent ?? readResourceAgent(reading, element);
+  const agent = base?.agent ?? readResourceAgent(element);
   if (agent.standard === "ocf" && agent.provider === "pacemaker" && agent.type === "remote") {
-    noteOutOfScope(reading, element, "is a remote node, which is not managed");
-    return [];
+    return element.outOfScope("is a remote node, which is not managed");
   }
   const inherited = base === undefined ? {} : { template: base.id };
-  return [{ kind: "primitive", ...readBody(reading, element), agent, ...inherited }];
+  return [{ kind: "primitive", ...readBody(element), agent, ...inherited }];
 }
 
-function readGroup(context: Context, element: XmlElement): readonly Group[] {
-  const { reading } = context;
-  noteUnread(reading, element, GROUP);
-  const members = childrenOf(element, "primitive").flatMap((each) => readPrimitive(context, each));
-  if (members.length === 0) {
-    noteDropped(reading, element, "is a group without members");
-    return [];
-  }
-  return [{ kind: "group", ...readCollective(reading, element), members }];
+function readGroup(templates: Templates, element: CibElement): readonly Group[] {
+  element.noteUnread(GROUP);
+  const members = element.all("primitive").flatMap((each) => readPrimitive(templates, each));
+  if (members.length === 0) return element.drop("is a group without members");
+  return [{ kind: "group", ...readCollective(element), members }];
 }
 
-function readClone(context: Context, element: XmlElement): readonly Clone[] {
-  const { reading } = context;
-  noteUnread(reading, element, CLONE);
-  const isChild = ({ name }: XmlElement): boolean => name === "primitive" || name === "group";
+function readClone(templates: Templates, element: CibElement): readonly Clone[] {
+  element.noteUnread(CLONE);
+  const isChild = ({ name }: CibElement): boolean => name === "primitive" || name === "group";
   const [first, ...others] = element.children.filter(isChild);
   for (const other of others) {
-    const text = `is the second one in ${subjectOf(element)}, which holds one resource`;
-    noteDropped(reading, other, text);
+    other.drop(`is the second one in ${element.subject}, which holds one resource`);
   }
-  const [child] = first === undefined ? [] : readChild(context, first);
-  if (child === undefined) {
-    noteDropped(reading, element, "is an empty clone");
-    return [];
-  }
-  const clone: Clone = { kind: "clone", ...readCollective(reading, element), child };
+  const readChild = first?.name === "group" ? readGroup : readPrimitive;
+  const [child] = first === undefined ? [] : readChild(templates, first);
+  if (child === undefined) return element.drop("is an empty clone");
+  const clone: Clone = { kind: "clone", ...readCollective(element), child };
   if (element.name !== "master") return [clone];
-  noteChanged(reading, element, "is a clone with the meta attribute promotable=true");
+  element.change("is a clone with the meta attribute promotable=true");
   return [{ ...clone, meta: { ...clone.meta, promotable: "true" } }];
 }
 
 /** Reads the parts that groups and clones have in common. */
-function readCollective(reading: Reading, element: XmlElement): Omit<Group, "kind" | "members"> {
-  const meta = readMeta(reading, element);
-  const parameters = readPlainValues(reading, element, { name: "instance_attributes" });
+function readCollective(element: CibElement): Omit<Group, "kind" | "members"> {
+  const meta = readMeta(element);
+  const parameters = readPlainValues(element, { name: "instance_attributes" });
   return {
-    id: idOf(element),
+    id: element.id,
     ...readDescription(element),
     meta: meta.values,
     ...withoutEmpty({ metaSets: meta.sets, parameters }),
   };
 }
 
-function readChild(context: Context, element: XmlElement): readonly (Primitive | Group)[] {
-  return element.name === "group" ? readGroup(context, element) : readPrimitive(context, element);
-}
-
-function readResourceAgent(reading: Reading, element: XmlElement): ResourceAgentName {
-  const standard = attributeOf(element, "class") ?? "";
-  const provider = attributeOf(element, "provider");
-  if (standard === "ocf" && provider === null) {
-    noteChanged(reading, element, "has the provider heartbeat");
-  }
-  return resourceAgentOf({ standard, provider, type: attributeOf(element, "type") ?? "" });
+function readResourceAgent(element: CibElement): ResourceAgentName {
+  const standard = element.attribute("class") ?? "";
+  const provider = element.attribute("provider");
+  if (standard === "ocf" && provider === null) element.change("has the provider heartbeat");
+  return resourceAgentOf({ standard, provider, type: element.attribute("type") ?? "" });
 }
 
 /** The agent that Pacemaker runs for a name: the default OCF provider is heartbeat. */
@@ -158,59 +119,56 @@ export function resourceAgentOf(name: ResourceAgentName): ResourceAgentName {
   return { ...name, provider: "heartbeat" };
 }
 
-function readBody(reading: Reading, element: XmlElement): Body {
-  noteUnread(reading, element, PRIMITIVE);
-  const isDevice = attributeOf(element, "class") === "stonith";
-  const parameters = readValues(reading, element, {
+function readBody(element: CibElement): Body {
+  element.noteUnread(PRIMITIVE);
+  const isDevice = element.attribute("class") === "stonith";
+  const parameters = readValues(element, {
     name: "instance_attributes",
-    ...(reading.isOldSchema && isDevice ? { renamings: OLD_DEVICE_NAMES } : {}),
+    ...(element.reading.isOldSchema && isDevice ? { renamings: OLD_DEVICE_NAMES } : {}),
   });
-  const utilization = readValues(reading, element, { name: "utilization" });
-  const meta = readMeta(reading, element);
-  const operations = readOperations(reading, element);
-  const body = moveRequires(reading, element, { meta: meta.values, operations });
+  const utilization = readValues(element, { name: "utilization" });
+  const meta = readMeta(element);
+  const operations = readOperations(element);
+  const body = moveRequires(element, { meta: meta.values, operations });
   return {
-    id: idOf(element),
+    id: element.id,
     ...readDescription(element),
     parameters: parameters.values,
     ...withoutEmpty({ parameterSets: parameters.sets }),
     meta: body.meta,
     ...withoutEmpty({ metaSets: meta.sets }),
-    operations: uniqueIds(reading, element, body.operations),
+    operations: uniqueIds(element, body.operations),
     ...withoutEmpty({ utilization: utilization.values, utilizationSets: utilization.sets }),
   };
 }
 
-function readDescription(element: XmlElement): { readonly description?: string } {
-  const description = attributeOf(element, "description");
+function readDescription(element: CibElement): { readonly description?: string } {
+  const description = element.attribute("description");
   return description === null ? {} : { description };
 }
 
-function readMeta(reading: Reading, element: XmlElement): Values {
-  const meta = readValues(reading, element, {
+function readMeta(element: CibElement): Values {
+  const meta = readValues(element, {
     name: "meta_attributes",
-    renamings: reading.isOldSchema ? OLD_META_NAMES : META_NAMES,
+    renamings: element.reading.isOldSchema ? OLD_META_NAMES : META_NAMES,
     definitions: META_DEFINITIONS,
   });
   if (meta.values["remote-node"] !== undefined) {
     const text = `defines the guest node ${meta.values["remote-node"]}, which is not managed`;
-    noteOutOfScope(reading, element, text);
+    element.outOfScope(text);
   }
   return meta;
 }
 
 // Operations that are included by reference need new ids, because the originals keep theirs.
 function uniqueIds(
-  reading: Reading,
-  element: XmlElement,
+  element: CibElement,
   operations: readonly OperationDefinition[],
 ): readonly OperationDefinition[] {
-  const isReference = childrenOf(element, "operations").some(
-    (each) => attributeOf(each, "id-ref") !== null,
-  );
+  const isReference = element.all("operations").some((each) => each.attribute("id-ref") !== null);
   if (!isReference) return operations;
-  noteChanged(reading, element, "has a copy of the operations it refers to");
-  const owner = idOf(element);
+  element.change("has a copy of the operations it refers to");
+  const owner = element.id;
   return operations.map((operation) => ({
     ...operation,
     id: `${owner}-${operation.name}-interval-${operation.intervalMs}ms`,

@@ -7,10 +7,9 @@ import {
   VALUE_SOURCES,
   VALUE_TYPES,
 } from "../../../agent/core/model/index.ts";
-import { attributeOf, childOf, type XmlElement } from "../xml-document.ts";
 import { readWord } from "./constraint-attributes.ts";
 import { readIntervalText } from "./read-scalars.ts";
-import { idOf, noteChanged, noteDropped, noteUnread, type Reading, resolve } from "./reading.ts";
+import type { CibElement } from "./reading.ts";
 
 const COMBINATIONS = ["and", "or"] as const;
 
@@ -35,104 +34,101 @@ const OPERATION_EXPRESSION = { attributes: ["id", "name", "interval"] };
  * are read with its location constraint.
  */
 export function readRule(
-  reading: Reading,
-  given: XmlElement,
+  given: CibElement,
   outerIds: readonly (string | null)[] = [],
 ): Rule | null {
-  const reference = attributeOf(given, "id-ref");
+  const reference = given.attribute("id-ref");
   if (reference !== null && outerIds.includes(reference)) {
-    noteDropped(reading, given, `refers to "${reference}", which contains it`);
+    given.drop(`refers to "${reference}", which contains it`);
     return null;
   }
-  const ids = [...outerIds, reference ?? attributeOf(given, "id")];
-  const element = resolve(reading, given);
+  const ids = [...outerIds, reference ?? given.attribute("id")];
+  const element = given.resolve();
   if (element === null) return null;
-  noteUnread(reading, element, RULE);
-  const combine = readWord(reading, element, "boolean-op", COMBINATIONS);
+  element.noteUnread(RULE);
+  const combine = readWord(element, "boolean-op", COMBINATIONS);
   return {
     kind: "rule",
-    id: idOf(element),
+    id: element.id,
     combine: combine ?? "and",
     conditions: element.children.flatMap((child) =>
-      child.name === "rule" ? (readRule(reading, child, ids) ?? []) : readCondition(reading, child),
+      child.name === "rule" ? (readRule(child, ids) ?? []) : readCondition(child),
     ),
   };
 }
 
-function readCondition(reading: Reading, given: XmlElement): readonly Condition[] {
+function readCondition(given: CibElement): readonly Condition[] {
   if (!CONDITIONS.includes(given.name)) return [];
-  const element = resolve(reading, given);
+  const element = given.resolve();
   if (element === null) return [];
   switch (element.name) {
     case "expression":
-      return [readExpression(reading, element)];
+      return [readExpression(element)];
     case "date_expression":
-      return [readDateExpression(reading, element)];
+      return [readDateExpression(element)];
     case "rsc_expression":
-      noteUnread(reading, element, RESOURCE_EXPRESSION);
-      return [
-        {
-          kind: "resource",
-          standard: attributeOf(element, "class"),
-          provider: attributeOf(element, "provider"),
-          type: attributeOf(element, "type"),
-        },
-      ];
+      element.noteUnread(RESOURCE_EXPRESSION);
+      return [{ kind: "resource", ...readAgentName(element) }];
     default:
-      return [readOperationExpression(reading, element)];
+      return [readOperationExpression(element)];
   }
 }
 
-function readExpression(reading: Reading, element: XmlElement): Condition {
-  noteUnread(reading, element, EXPRESSION);
-  const operation = attributeOf(element, "operation")?.toLowerCase();
+function readAgentName(element: CibElement) {
+  const [standard, provider] = [element.attribute("class"), element.attribute("provider")];
+  return { standard, provider, type: element.attribute("type") };
+}
+
+function readExpression(element: CibElement): Condition {
+  element.noteUnread(EXPRESSION);
+  const operation = element.attribute("operation")?.toLowerCase();
   const known = COMPARISONS.find((each) => each === operation);
   if (known === undefined) {
-    noteChanged(reading, element, `operation "${operation ?? ""}" is not valid: taken as eq`);
+    element.change(`operation "${operation ?? ""}" is not valid: taken as eq`);
   }
   return {
     kind: "attribute",
-    attribute: attributeOf(element, "attribute") ?? "",
+    attribute: element.attribute("attribute") ?? "",
     operation: known ?? "eq",
-    value: attributeOf(element, "value"),
-    type: readWord(reading, element, "type", VALUE_TYPES),
-    valueSource: readWord(reading, element, "value-source", VALUE_SOURCES) ?? "literal",
+    value: element.attribute("value"),
+    type: readWord(element, "type", VALUE_TYPES),
+    valueSource: readWord(element, "value-source", VALUE_SOURCES) ?? "literal",
   };
 }
 
-function readDateExpression(reading: Reading, element: XmlElement): Condition {
-  noteUnread(reading, element, DATE_EXPRESSION);
-  const operation = attributeOf(element, "operation")?.toLowerCase() ?? "in_range";
+function readDateExpression(element: CibElement): Condition {
+  element.noteUnread(DATE_EXPRESSION);
+  const operation = element.attribute("operation")?.toLowerCase() ?? "in_range";
   const known = DATE_OPERATIONS.find((each) => each === operation);
   if (known === undefined) {
-    noteChanged(reading, element, `operation "${operation}" is not valid: taken as in_range`);
+    element.change(`operation "${operation}" is not valid: taken as in_range`);
   }
   return {
     kind: "date",
     operation: known ?? "in_range",
-    start: attributeOf(element, "start"),
-    end: attributeOf(element, "end"),
-    duration: readFields(reading, childOf(element, "duration")),
-    spec: readFields(reading, childOf(element, "date_spec")),
+    start: element.attribute("start"),
+    end: element.attribute("end"),
+    duration: readFields(element.child("duration")),
+    spec: readFields(element.child("date_spec")),
   };
 }
 
-function readOperationExpression(reading: Reading, element: XmlElement): Condition {
-  noteUnread(reading, element, OPERATION_EXPRESSION);
-  const interval = attributeOf(element, "interval");
+function readOperationExpression(element: CibElement): Condition {
+  element.noteUnread(OPERATION_EXPRESSION);
+  const interval = element.attribute("interval");
   const intervalMs = interval === null ? null : readIntervalText(interval);
   if (interval !== null && intervalMs === null) {
-    noteChanged(reading, element, `interval="${interval}" is not valid: taken as 0`);
+    element.change(`interval="${interval}" is not valid: taken as 0`);
   }
   return {
     kind: "operation",
-    name: attributeOf(element, "name") ?? "",
+    name: element.attribute("name") ?? "",
     intervalMs: interval === null ? null : (intervalMs ?? 0),
   };
 }
 
-function readFields(reading: Reading, given: XmlElement | null): DateSpec | null {
-  const element = given === null ? null : resolve(reading, given);
+function readFields(given: CibElement | null): DateSpec | null {
+  const element = given?.resolve() ?? null;
   if (element === null) return null;
   const { id: _, ...fields } = element.attributes;
   return fields;

@@ -8,12 +8,11 @@ import type {
   OperationRecord,
   ResourceHistory,
 } from "../../../agent/core/model/index.ts";
-import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import type { Configuration, ConfiguredNode } from "./read-configuration.ts";
 import { type PresenceRules, readPresence } from "./read-presence.ts";
 import { resourceAgentOf } from "./read-resources.ts";
 import { readScoreText, readSecondsAsMs, readWholeNumber } from "./read-scalars.ts";
-import { idOf, noteDropped, type Reading, scoreOf, withoutEmpty } from "./reading.ts";
+import { type CibElement, withoutEmpty } from "./reading.ts";
 
 export interface Status {
   readonly nodes: readonly NodeState[];
@@ -37,31 +36,30 @@ const TRANSITION_KEY = /^-?\d+:-?\d+:(-?\d+):.+$/;
 
 /** Reads the status of every configured node. Entries of other nodes get a note. */
 export function readStatus(
-  reading: Reading,
-  root: XmlElement,
+  root: CibElement,
   configuration: Configuration,
   rules: PresenceRules,
 ): Status {
   const { nodes: configured } = configuration;
-  const states = childrenOf(childOf(root, "status"), "node_state");
-  const byNode = assignStates(reading, states, configured);
-  const countsPerOperation = hasFailcountsPerOperation(attributeOf(root, "crm_feature_set"));
+  const states = root.section("status").all("node_state");
+  const byNode = assignStates(states, configured);
+  const countsPerOperation = hasFailcountsPerOperation(root.attribute("crm_feature_set"));
   const nodes = configured.map((each) => {
     const { name, attributes: permanent } = each.node;
     const state = byNode.get(each) ?? null;
-    const attributes = { ...permanent, ...readTransientAttributes(state) };
+    const attributes = { ...permanent, ...(state && readTransient(state, "instance_attributes")) };
     return readPresence(rules, { name, state, attributes });
   });
   // Document order is kept, because it breaks ties between entries with the same time.
   const histories = states.flatMap((state): readonly NodeHistory[] => {
     const owner = [...byNode].find(([, own]) => own === state)?.[0];
     if (owner === undefined) return [];
-    const transient = readTransientAttributes(state);
+    const transient = readTransient(state, "instance_attributes");
     const utilization = readTransient(state, "utilization");
     return [
       {
         node: owner.node.name,
-        resources: readResourceHistories(reading, state),
+        resources: readResourceHistories(state),
         failcounts: readFailcounts(transient, countsPerOperation),
         attributes: Object.fromEntries(
           Object.entries(transient).filter(([key]) => !isFailureName(key)),
@@ -74,53 +72,46 @@ export function readStatus(
 }
 
 function assignStates(
-  reading: Reading,
-  states: readonly XmlElement[],
+  states: readonly CibElement[],
   configured: readonly ConfiguredNode[],
-): ReadonlyMap<ConfiguredNode, XmlElement> {
+): ReadonlyMap<ConfiguredNode, CibElement> {
   const byId = new Map(configured.map((each) => [each.id, each]));
   const byName = new Map(configured.map((each) => [each.node.name, each]));
-  const byNode = new Map<ConfiguredNode, XmlElement>();
+  const byNode = new Map<ConfiguredNode, CibElement>();
   for (const state of states) {
-    const owner = byId.get(idOf(state)) ?? byName.get(attributeOf(state, "uname") ?? "");
+    const owner = byId.get(state.id) ?? byName.get(state.attribute("uname") ?? "");
     if (owner !== undefined) byNode.set(owner, state);
-    else noteDropped(reading, state, "does not belong to any configured node");
+    else state.drop("does not belong to any configured node");
   }
   return byNode;
 }
 
-function readTransientAttributes(state: XmlElement | null): NameValues {
-  return readTransient(state, "instance_attributes");
-}
-
 // Sets are joined by rising score, then in document order; the last value of a name wins.
-function readTransient(state: XmlElement | null, kind: string): NameValues {
-  const holder = childOf(state, "transient_attributes");
-  const sets = childrenOf(holder, kind).toSorted((a, b) => scoreOf(a) - scoreOf(b));
+function readTransient(state: CibElement, kind: string): NameValues {
+  const holder = state.section("transient_attributes");
+  const sets = holder.all(kind).toSorted((a, b) => a.score - b.score);
   const pairs = sets.flatMap((set) =>
-    childrenOf(set, "nvpair").map(
-      (pair) => [attributeOf(pair, "name") ?? "", attributeOf(pair, "value") ?? ""] as const,
-    ),
+    set
+      .all("nvpair")
+      .map((pair) => [pair.attribute("name") ?? "", pair.attribute("value") ?? ""] as const),
   );
   return Object.fromEntries(pairs);
 }
 
-function readResourceHistories(reading: Reading, state: XmlElement): readonly ResourceHistory[] {
+function readResourceHistories(state: CibElement): readonly ResourceHistory[] {
   // The history of an entry without `uname` is ignored.
-  if (attributeOf(state, "uname") === null) return [];
-  const resources = childOf(childOf(state, "lrm"), "lrm_resources");
-  return childrenOf(resources, "lrm_resource").map((element) => {
-    const lockedSinceS = readWholeNumber(attributeOf(element, "shutdown-lock"));
+  if (state.attribute("uname") === null) return [];
+  const resources = state.section("lrm").section("lrm_resources");
+  return resources.all("lrm_resource").map((element) => {
+    const lockedSinceS = readWholeNumber(element.attribute("shutdown-lock"));
     const agent = resourceAgentOf({
-      standard: attributeOf(element, "class") ?? "",
-      provider: attributeOf(element, "provider"),
-      type: attributeOf(element, "type") ?? "",
+      standard: element.attribute("class") ?? "",
+      provider: element.attribute("provider"),
+      type: element.attribute("type") ?? "",
     });
     return {
-      resource: idOf(element),
-      records: childrenOf(element, "lrm_rsc_op").flatMap((entry) =>
-        readOperationRecord(reading, entry),
-      ),
+      resource: element.id,
+      records: element.all("lrm_rsc_op").flatMap(readOperationRecord),
       repairs: 0,
       lastCall: { agent, parameters: {} },
       ...(lockedSinceS === 0 ? {} : { lockedSinceS }),
@@ -165,40 +156,37 @@ function hasFailcountsPerOperation(featureSet: string | null): boolean {
 }
 
 /** One entry as a record. An entry without an operation is dropped with a note. */
-function readOperationRecord(reading: Reading, entry: XmlElement): readonly OperationRecord[] {
-  const operation = attributeOf(entry, "operation");
-  if (operation === null) {
-    noteDropped(reading, entry, "names no operation");
-    return [];
-  }
+function readOperationRecord(entry: CibElement): readonly OperationRecord[] {
+  const operation = entry.attribute("operation");
+  if (operation === null) return entry.drop("names no operation");
   const [execStatus, exitStatus, transitionKey] = readResult(entry);
-  const changedAt = readSecondsAsMs(attributeOf(entry, "last-rc-change"));
-  const source = attributeOf(entry, "migrate_source");
-  const target = attributeOf(entry, "migrate_target");
+  const changedAt = readSecondsAsMs(entry.attribute("last-rc-change"));
+  const source = entry.attribute("migrate_source");
+  const target = entry.attribute("migrate_target");
   const expected = TRANSITION_KEY.exec(transitionKey ?? "")?.[1];
   return [
     {
       operation,
-      intervalMs: readWholeNumber(attributeOf(entry, "interval")),
-      callId: readWholeNumber(attributeOf(entry, "call-id")),
+      intervalMs: readWholeNumber(entry.attribute("interval")),
+      callId: readWholeNumber(entry.attribute("call-id")),
       outcome: outcomeOf(execStatus, exitStatus),
       expectedStatus: expected === undefined ? null : Number(expected),
       digest: "",
       changedAt,
       changedAtWallMs: changedAt,
-      ranForMs: readWholeNumber(attributeOf(entry, "exec-time")),
-      reason: attributeOf(entry, "exit-reason") ?? "",
+      ranForMs: readWholeNumber(entry.attribute("exec-time")),
+      reason: entry.attribute("exit-reason") ?? "",
       ...(source === null || target === null ? {} : { migration: { source, target } }),
-      ...(KEPT_FAILURE.test(idOf(entry)) ? { isKeptFailure: true } : {}),
+      ...(KEPT_FAILURE.test(entry.id) ? { isKeptFailure: true } : {}),
       pacemaker: {
         execStatus,
         exitStatus,
-        digest: attributeOf(entry, "op-digest"),
-        restartDigest: attributeOf(entry, "op-restart-digest"),
-        forceRestart: attributeOf(entry, "op-force-restart"),
-        secureDigest: attributeOf(entry, "op-secure-digest"),
-        secureParameters: attributeOf(entry, "op-secure-params"),
-        featureSet: attributeOf(entry, "crm_feature_set"),
+        digest: entry.attribute("op-digest"),
+        restartDigest: entry.attribute("op-restart-digest"),
+        forceRestart: entry.attribute("op-force-restart"),
+        secureDigest: entry.attribute("op-secure-digest"),
+        secureParameters: entry.attribute("op-secure-params"),
+        featureSet: entry.attribute("crm_feature_set"),
         transitionKey,
       },
     },
@@ -207,13 +195,13 @@ function readOperationRecord(reading: Reading, entry: XmlElement): readonly Oper
 
 /** Execution status, exit status and transition key; `transition-magic` supplies missing ones. */
 function readResult(
-  entry: XmlElement,
+  entry: CibElement,
 ): readonly [execStatus: number, exitStatus: number, transitionKey: string | null] {
-  const magic = /^(-?\d+):(-?\d+);(.*)$/.exec(attributeOf(entry, "transition-magic") ?? "");
+  const magic = /^(-?\d+):(-?\d+);(.*)$/.exec(entry.attribute("transition-magic") ?? "");
   return [
-    readWholeNumber(attributeOf(entry, "op-status") ?? magic?.[1] ?? null),
-    readWholeNumber(attributeOf(entry, "rc-code") ?? magic?.[2] ?? null),
-    attributeOf(entry, "transition-key") ?? magic?.[3] ?? null,
+    readWholeNumber(entry.attribute("op-status") ?? magic?.[1] ?? null),
+    readWholeNumber(entry.attribute("rc-code") ?? magic?.[2] ?? null),
+    entry.attribute("transition-key") ?? magic?.[3] ?? null,
   ];
 }
 

@@ -15,21 +15,10 @@ import {
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { shownValue } from "../../../base/index.ts";
-import { attributeOf, childOf, childrenOf, type XmlElement } from "../xml-document.ts";
 import { type Renamings, renameValue } from "./old-names.ts";
 import { readRule } from "./read-rules.ts";
 import { readIntervalText, readScoreText } from "./read-scalars.ts";
-import {
-  idOf,
-  note,
-  noteDropped,
-  noteUnread,
-  type Reading,
-  resolve,
-  resolvedChildren,
-  scoreOf,
-  subjectOf,
-} from "./reading.ts";
+import type { CibElement } from "./reading.ts";
 
 /** The plain values of one owner, and the sets that must stay separate because of rules. */
 export interface Values {
@@ -52,7 +41,7 @@ export interface ValueReading {
 interface Pair {
   readonly name: string;
   readonly value: string;
-  readonly element: XmlElement;
+  readonly element: CibElement;
 }
 
 /** One set of the document before the sets are sorted and joined. */
@@ -73,27 +62,21 @@ const PAIR = { attributes: ["id", "id-ref", "name", "value"] };
 const UNSET = "#default";
 
 /** Reads all sets of that name below an element, in Pacemaker's order of precedence. */
-export function readValues(reading: Reading, bearer: XmlElement, how: ValueReading): Values {
-  const found = resolvedChildren(reading, bearer, how.name).flatMap((element) =>
-    readSet(reading, element, how),
-  );
+export function readValues(bearer: CibElement, how: ValueReading): Values {
+  const found = bearer.resolved(how.name).flatMap((element) => readSet(element, how));
   // Sorting is stable: equal scores stay in document order.
   const sorted = found.toSorted(
     (a, b) => Number(b.id === how.firstId) - Number(a.id === how.firstId) || b.score - a.score,
   );
-  return split(reading, sorted, how.firstId);
+  return split(sorted, how.firstId);
 }
 
 /** Reads only the plain values, for elements that cannot have rules; other sets get a note. */
-export function readPlainValues(
-  reading: Reading,
-  bearer: XmlElement,
-  how: ValueReading,
-): NameValues {
-  const { values, sets } = readValues(reading, bearer, how);
+export function readPlainValues(bearer: CibElement, how: ValueReading): NameValues {
+  const { values, sets } = readValues(bearer, how);
   for (const { id } of sets) {
     const text = `rules are not possible for ${how.name} of this element`;
-    note(reading, bearer, { kind: "dropped", subject: `${how.name} ${id}`, text });
+    bearer.note("dropped", `${how.name} ${id}`, text);
   }
   return values;
 }
@@ -115,43 +98,34 @@ export function normalText(definition: ValueDefinition | undefined, text: string
   return modernRole(normal ?? text);
 }
 
-function readSet(reading: Reading, element: XmlElement, how: ValueReading): readonly DocumentSet[] {
-  noteUnread(reading, element, SET);
-  const condition = childOf(element, "rule");
-  const rule = condition === null ? null : readRule(reading, condition);
+function readSet(element: CibElement, how: ValueReading): readonly DocumentSet[] {
+  element.noteUnread(SET);
+  const condition = element.child("rule");
+  const rule = condition === null ? null : readRule(condition);
   // If its rule cannot be read, the set is dropped: it would otherwise always apply.
   if (condition !== null && rule === null) return [];
   // Old schemas wrap the pairs in an `attributes` element.
-  const pairs = [element, ...childrenOf(element, "attributes")]
-    .flatMap((holder) => childrenOf(holder, "nvpair"))
-    .flatMap((child) => readPair(reading, child, { how, owner: element }));
-  return [{ id: idOf(element), score: scoreOf(element), rule, pairs }];
+  const pairs = [element, ...element.all("attributes")]
+    .flatMap((holder) => holder.all("nvpair"))
+    .flatMap((child) => readPair(child, element, how));
+  return [{ id: element.id, score: element.score, rule, pairs }];
 }
 
-function readPair(
-  reading: Reading,
-  child: XmlElement,
-  { how, owner }: { readonly how: ValueReading; readonly owner: XmlElement },
-): readonly Pair[] {
-  const element = resolve(reading, child);
+function readPair(child: CibElement, owner: CibElement, how: ValueReading): readonly Pair[] {
+  const element = child.resolve();
   if (element === null) return [];
-  noteUnread(reading, element, PAIR);
-  const given = attributeOf(element, "name");
-  const value = attributeOf(element, "value");
-  if (given === null || value === null) {
-    noteDropped(reading, element, "has no name or no value");
-    return [];
-  }
+  element.noteUnread(PAIR);
+  const given = element.attribute("name");
+  const value = element.attribute("value");
+  if (given === null || value === null) return element.drop("has no name or no value");
   const renamed = how.renamings?.get(given);
   const name = renamed?.name ?? given;
   const pairOf = (text: string): Pair => {
     return { name, value: normalText(how.definitions?.get(name), text), element };
   };
   if (renamed === undefined) return [pairOf(value)];
-  const now = renameValue(renamed, { value, kind: "" });
-  const subject = `${subjectOf(owner)}: ${given}`;
-  const kind = now.value === null ? "dropped" : "changed";
-  note(reading, element, { kind, subject, text: now.text });
+  const now = renameValue(renamed, value, "");
+  element.note(now.value === null ? "dropped" : "changed", `${owner.subject}: ${given}`, now.text);
   return now.value === null ? [] : [pairOf(now.value)];
 }
 
@@ -159,11 +133,7 @@ function readPair(
  * Merges sets without a rule into the plain values, which rank below the sets with a score above 0
  * and above all others. A set stays separate if merging would move it past a set with a rule.
  */
-function split(
-  reading: Reading,
-  sorted: readonly DocumentSet[],
-  firstId: string | undefined,
-): Values {
+function split(sorted: readonly DocumentSet[], firstId: string | undefined): Values {
   const rankOf = (set: DocumentSet): number => (set.id === firstId ? INFINITY_SCORE : set.score);
   const before = sorted.filter((set) => rankOf(set) > 0);
   const after = sorted.filter((set) => rankOf(set) <= 0);
@@ -174,18 +144,18 @@ function split(
   const kept = [...before.slice(0, lastRuled + 1), ...after.slice(end)];
   const plainPairs = plain.flatMap(({ pairs }) => pairs);
   return {
-    values: joinPairs(reading, plainPairs),
+    values: joinPairs(plainPairs),
     sets: kept.map((set) => ({
       id: set.id,
       score: rankOf(set),
       rule: set.rule,
-      values: joinPairs(reading, set.pairs),
+      values: joinPairs(set.pairs),
     })),
   };
 }
 
 /** The first value of a name wins; a different later one gets a note. */
-function joinPairs(reading: Reading, pairs: readonly Pair[]): NameValues {
+function joinPairs(pairs: readonly Pair[]): NameValues {
   const counting = new Map<string, Pair>();
   for (const pair of pairs) {
     const { name, value, element } = pair;
@@ -193,8 +163,8 @@ function joinPairs(reading: Reading, pairs: readonly Pair[]): NameValues {
     if (value === UNSET) counting.delete(name);
     else if (first === undefined) counting.set(name, pair);
     else if (first.value !== value) {
-      const other = `${subjectOf(first.element)} gives "${shownValue(name, first.value)}" first`;
-      noteDropped(reading, element, `${name}="${shownValue(name, value)}" is ignored: ${other}`);
+      const other = `${first.element.subject} gives "${shownValue(name, first.value)}" first`;
+      element.drop(`${name}="${shownValue(name, value)}" is ignored: ${other}`);
     }
   }
   return Object.fromEntries([...counting].map(([name, { value }]) => [name, value]));

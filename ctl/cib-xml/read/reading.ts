@@ -1,6 +1,6 @@
 /** State and helpers that all readers of a document share: notes, ids, references. */
 import { oneLine } from "../../../base/index.ts";
-import { attributeOf, childrenOf, type XmlElement } from "../xml-document.ts";
+import { attributeOf, type XmlElement } from "../xml-document.ts";
 import { readScoreText } from "./read-scalars.ts";
 
 /** Most characters of stray text that a note shows. */
@@ -21,62 +21,138 @@ export interface Note {
 }
 
 /** The state of one reading. Notes are added in the order in which elements are read. */
-export interface Reading {
+interface Reading {
   readonly notes: Note[];
-  readonly byId: ReadonlyMap<string, XmlElement>;
+  readonly byId: Map<string, CibElement>;
   /** True when the document was written for a schema before pacemaker-3.0, with its old names. */
   readonly isOldSchema: boolean;
 }
 
 /** Starts reading a document: indexes the ids that references may name. */
-export function beginReading(root: XmlElement): Reading {
-  const byId = new Map<string, XmlElement>();
-  for (const section of root.children) {
-    // The ids of the status section are not unique, and nothing refers to them.
-    if (section.name !== "status") indexIds(section, byId);
+export function beginReading(document: XmlElement): CibElement {
+  const schema = attributeOf(document, "validate-with");
+  const root = new CibElement(document, {
+    notes: [],
+    byId: new Map(),
+    isOldSchema: isOldSchema(schema),
+  });
+  // The ids of the status section are not unique, and nothing refers to them.
+  for (const section of root.children) if (section.name !== "status") indexIds(section);
+  noteTexts(root);
+  return root;
+}
+
+/** An element of a document that is being read, with the means to note what becomes of it. */
+export class CibElement implements XmlElement {
+  readonly name: string;
+  readonly attributes: XmlElement["attributes"];
+  readonly text: string;
+  readonly line: number;
+  readonly children: readonly CibElement[];
+  readonly reading: Reading;
+
+  constructor({ name, attributes, text, line, children }: XmlElement, reading: Reading) {
+    this.name = name;
+    this.attributes = attributes;
+    this.text = text;
+    this.line = line;
+    this.children = children.map((child) => new CibElement(child, reading));
+    this.reading = reading;
   }
-  const schema = attributeOf(root, "validate-with");
-  const reading: Reading = { notes: [], byId, isOldSchema: isOldSchema(schema) };
-  noteTexts(reading, root);
-  return reading;
+
+  /** "" when it has none. */
+  get id(): string {
+    return this.attribute("id") ?? "";
+  }
+
+  /** The score of a node or of a set of values; 0 when it is missing or invalid. */
+  get score(): number {
+    return readScoreText(this.attribute("score") ?? "0") ?? 0;
+  }
+
+  /** Element and id, as people find it in the document. */
+  get subject(): string {
+    const id = this.attribute("id") ?? this.attribute("uname");
+    return id === null ? this.name : `${this.name} ${id}`;
+  }
+
+  attribute(name: string): string | null {
+    return attributeOf(this, name);
+  }
+
+  /** The child elements of that name. */
+  all(name: string): readonly CibElement[] {
+    return this.children.filter((child) => child.name === name);
+  }
+
+  /** The child elements of that name, with references followed. */
+  resolved(name: string): readonly CibElement[] {
+    return this.all(name).flatMap((child) => child.resolve() ?? []);
+  }
+
+  /** The first child element of that name. */
+  child(name: string): CibElement | null {
+    return this.children.find((child) => child.name === name) ?? null;
+  }
+
+  /** The same for a child that means nothing but its contents: a missing one is empty. */
+  section(name: string): CibElement {
+    const empty = { name, attributes: {}, text: "", line: this.line, children: [] };
+    return this.child(name) ?? new CibElement(empty, this.reading);
+  }
+
+  /**
+   * Follows `id-ref`, if the element has one. The result has the attributes of both elements, and
+   * those of the referring one win. Null, with a note, when no such element has that id.
+   */
+  resolve(): CibElement | null {
+    const { "id-ref": reference, ...own } = this.attributes;
+    if (reference === undefined) return this;
+    const target = this.reading.byId.get(reference);
+    if (target?.name !== this.name) {
+      this.drop(`refers to "${reference}", which is not a known ${this.name}`);
+      return null;
+    }
+    const attributes = { ...target.attributes, ...own };
+    return new CibElement({ ...target, attributes }, this.reading);
+  }
+
+  /** Adds a note at the line of this element. Returns what a reader makes of a lost element. */
+  note(kind: Note["kind"], subject: string, text: string): readonly never[] {
+    this.reading.notes.push({ kind, subject, text, line: this.line });
+    return [];
+  }
+
+  drop(text: string): readonly never[] {
+    return this.note("dropped", this.subject, text);
+  }
+
+  change(text: string): void {
+    this.note("changed", this.subject, text);
+  }
+
+  /** Notes that the element belongs to a feature that lb-cluster does not have. */
+  outOfScope(text: string): readonly never[] {
+    return this.note("outOfScope", this.subject, text);
+  }
+
+  /** Notes every attribute and child element that the caller does not read. */
+  noteUnread(read: { attributes: readonly string[]; children?: readonly string[] }): void {
+    for (const [name, value] of Object.entries(this.attributes)) {
+      if (read.attributes.includes(name) || name.startsWith("xmlns")) continue;
+      this.drop(`${name}="${value}" has no equivalent in lb-cluster`);
+    }
+    for (const child of this.children) {
+      if (!read.children?.includes(child.name)) child.drop(`does not belong in ${this.subject}`);
+    }
+  }
 }
 
 /** Notes text between elements: a CIB can hold none, so its writer meant something else. */
-function noteTexts(reading: Reading, element: XmlElement): void {
+function noteTexts(element: CibElement): void {
   const shown = oneLine(element.text, TEXT_SHOWN_MAX);
-  if (shown !== "") {
-    noteDropped(reading, element, `holds the text "${shown}", which does not belong in a CIB`);
-  }
-  for (const child of element.children) noteTexts(reading, child);
-}
-
-/** Adds a note with a subject other than the element itself. */
-export function note(reading: Reading, element: XmlElement, what: Omit<Note, "line">): void {
-  const { kind, subject, text } = what;
-  reading.notes.push({ kind, subject, text, line: element.line });
-}
-
-export function noteDropped(reading: Reading, element: XmlElement, text: string): void {
-  note(reading, element, { kind: "dropped", subject: subjectOf(element), text });
-}
-
-export function noteChanged(reading: Reading, element: XmlElement, text: string): void {
-  note(reading, element, { kind: "changed", subject: subjectOf(element), text });
-}
-
-/** Notes that the element belongs to a feature that lb-cluster does not have. */
-export function noteOutOfScope(reading: Reading, element: XmlElement, text: string): void {
-  note(reading, element, { kind: "outOfScope", subject: subjectOf(element), text });
-}
-
-/** The id of an element; "" when it has none. */
-export function idOf(element: XmlElement): string {
-  return attributeOf(element, "id") ?? "";
-}
-
-/** The score of a node or of a set of values; 0 when it is missing or invalid. */
-export function scoreOf(element: XmlElement): number {
-  return readScoreText(attributeOf(element, "score") ?? "0") ?? 0;
+  if (shown !== "") element.drop(`holds the text "${shown}", which does not belong in a CIB`);
+  element.children.forEach(noteTexts);
 }
 
 /** The same members without the empty lists and records, which the model leaves out. */
@@ -86,70 +162,10 @@ export function withoutEmpty<All extends Record<string, object>>(members: All): 
   return kept;
 }
 
-/** Element and id, as people find it in the document. */
-export function subjectOf(element: XmlElement): string {
-  const id = attributeOf(element, "id") ?? attributeOf(element, "uname");
-  return id === null ? element.name : `${element.name} ${id}`;
-}
-
-/**
- * Follows `id-ref`, if the element has one. The result has the attributes of both elements, and
- * those of the referring one win. Null, with a note, when no such element has that id.
- */
-export function resolve(reading: Reading, element: XmlElement): XmlElement | null {
-  const reference = attributeOf(element, "id-ref");
-  if (reference === null) return element;
-  const target = reading.byId.get(reference);
-  if (target === undefined || target.name !== element.name) {
-    noteDropped(reading, element, `refers to "${reference}", which is not a known ${element.name}`);
-    return null;
-  }
-  const { "id-ref": _, ...own } = element.attributes;
-  return { ...target, attributes: { ...target.attributes, ...own } };
-}
-
-/** The child elements of that name, with references followed. */
-export function resolvedChildren(
-  reading: Reading,
-  element: XmlElement,
-  name: string,
-): readonly XmlElement[] {
-  return childrenOf(element, name).flatMap((child) => resolve(reading, child) ?? []);
-}
-
-/** Notes every attribute and child element that the caller does not read. */
-export function noteUnread(
-  reading: Reading,
-  element: XmlElement,
-  read: { readonly attributes: readonly string[]; readonly children?: readonly string[] },
-): void {
-  for (const [name, value] of Object.entries(element.attributes)) {
-    if (read.attributes.includes(name) || name.startsWith("xmlns")) continue;
-    noteDropped(reading, element, `${name}="${value}" has no equivalent in lb-cluster`);
-  }
-  for (const child of element.children) {
-    if (read.children?.includes(child.name)) continue;
-    noteDropped(reading, child, `does not belong in ${subjectOf(element)}`);
-  }
-}
-
-/** Notes attributes that name single resources in a constraint with sets: only the sets count. */
-export function noteBesideSets(
-  reading: Reading,
-  element: XmlElement,
-  names: readonly string[],
-): void {
-  for (const name of names) {
-    const value = attributeOf(element, name);
-    if (value === null) continue;
-    noteDropped(reading, element, `${name}="${value}" is overridden by the resource sets`);
-  }
-}
-
-function indexIds(element: XmlElement, byId: Map<string, XmlElement>): void {
-  const id = attributeOf(element, "id");
+function indexIds(element: CibElement): void {
+  const [id, { byId }] = [element.attribute("id"), element.reading];
   if (id !== null && !byId.has(id)) byId.set(id, element);
-  for (const child of element.children) indexIds(child, byId);
+  element.children.forEach(indexIds);
 }
 
 // Schemas are named pacemaker-MAJOR.MINOR; `none` or a missing name counts as a current schema.

@@ -1,10 +1,9 @@
 /** Generates ids for elements that have none in the model: unique, and stable between exports. */
 
-import { listResources } from "../../../agent/core/configuration/index.ts";
+import { listResources, rulesOf, setsOf } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type Condition,
-  type Constraint,
   listPrimitives,
   type Rule,
 } from "../../../agent/core/model/index.ts";
@@ -72,23 +71,13 @@ function idsOf(cib: Cib): readonly string[] {
     ...listResources(cib),
     ...(cib.templates ?? []),
     ...operations,
-    ...cib.constraints.flatMap((constraint) => [constraint, ...partsOf(constraint)]),
+    ...cib.constraints.flatMap((each) => [each, ...(setsOf(each) ?? [])]),
+    ...cib.constraints.flatMap(rulesOf).flatMap(({ rule }) => rulesIn(rule)),
     ...(cib.tags ?? []),
     ...(cib.fencingLevels ?? []),
     ...(cib.alerts ?? []).flatMap((alert) => [alert, ...alert.recipients]),
     ...valueSets.flatMap((set) => [set, ...rulesIn(set.rule)]),
   ].map(({ id }) => id);
-}
-
-/** The resource sets and rules of a constraint. */
-function partsOf(constraint: Constraint): readonly { readonly id: string }[] {
-  if ("sets" in constraint) return constraint.sets;
-  if (constraint.kind !== "locationRules") return [];
-  const { target, nodes } = constraint;
-  return [
-    ...(target.kind === "sets" ? target.sets : []),
-    ...(nodes.kind === "rules" ? nodes.rules.flatMap(({ rule }) => rulesIn(rule)) : []),
-  ];
 }
 
 function rulesIn(condition: Condition | null): readonly Rule[] {

@@ -6,9 +6,7 @@ import {
   type AlertRecipient,
   type Cib,
   type CibNode,
-  type Clone,
   type FencingLevel,
-  type Group,
   type NameValues,
   type OperationDefinition,
   type Primitive,
@@ -21,7 +19,7 @@ import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
 import { renderXml, type XmlText, type XmlTree, xml, xmlUnlessEmpty } from "../xml-text.ts";
 import { type IdPool, idPool } from "./id-pool.ts";
 import { checkWritable, writeConstraint } from "./write-constraints.ts";
-import { writeInterval, writeValues } from "./write-values.ts";
+import { valueWriter, writeInterval } from "./write-values.ts";
 
 /** The schema that documents are written for: that of Pacemaker 2.1.5. */
 const SCHEMA = "pacemaker-3.9";
@@ -57,34 +55,21 @@ export function writeCib(cib: Cib): XmlText {
 /** The sections by name; empty optional ones are left out. */
 export function writeSections(cib: Cib): Readonly<Record<string, XmlTree>> {
   const ids = idPool(cib);
-  const { templates = [], tags = [], fencingLevels = [], alerts = [] } = cib;
-  const defaults = (name: "rsc_defaults" | "op_defaults"): readonly XmlTree[] =>
-    writeValues(ids, {
-      name: "meta_attributes",
-      owner: name,
-      values: name === "rsc_defaults" ? cib.resourceDefaults : cib.operationDefaults,
-      sets: name === "rsc_defaults" ? cib.resourceDefaultSets : cib.operationDefaultSets,
-    });
+  const { tags = [], fencingLevels = [], alerts = [] } = cib;
+  const defaults = (owner: string, values: NameValues, sets?: readonly ValueSet[]) =>
+    valueWriter(ids, owner)("meta_attributes", values, sets);
   const hasSets = (cib.propertySets ?? []).length > 0;
+  // A set of that name would take precedence over the others.
+  const properties = valueWriter(ids, "cluster", hasSets ? undefined : ids.take(PROPERTY_SET));
   const sections: readonly (readonly [name: string, children: readonly XmlTree[]])[] = [
-    [
-      "crm_config",
-      writeValues(ids, {
-        name: "cluster_property_set",
-        owner: "cluster",
-        values: cib.properties,
-        sets: cib.propertySets,
-        // A set of that name would take precedence over the others.
-        ...(hasSets ? {} : { id: ids.take(PROPERTY_SET) }),
-      }),
-    ],
+    ["crm_config", properties("cluster_property_set", cib.properties, cib.propertySets)],
     ["nodes", cib.nodes.map((node, index) => writeNode(ids, node, index + 1))],
-    ["resources", writeResources(ids, templates, cib.resources)],
+    ["resources", writeResources(ids, cib)],
     ["constraints", cib.constraints.map((constraint) => writeConstraint(ids, constraint))],
     ["tags", tags.map(({ id, members }) => writeTag(ids.keep(id), members))],
     ["fencing-topology", fencingLevels.map((level) => writeFencingLevel(ids, level))],
-    ["rsc_defaults", defaults("rsc_defaults")],
-    ["op_defaults", defaults("op_defaults")],
+    ["rsc_defaults", defaults("rsc_defaults", cib.resourceDefaults, cib.resourceDefaultSets)],
+    ["op_defaults", defaults("op_defaults", cib.operationDefaults, cib.operationDefaultSets)],
     ["alerts", alerts.map((alert) => writeAlert(ids, alert))],
   ];
   return Object.fromEntries(
@@ -96,16 +81,11 @@ export function writeSections(cib: Cib): Readonly<Record<string, XmlTree>> {
 
 function writeNode(ids: IdPool, node: CibNode, number: number): XmlTree {
   const { name, attributes, attributeSets, utilization, utilizationSets, score } = node;
-  const owner = `nodes-${name}`;
+  const write = valueWriter(ids, `nodes-${name}`);
   const shownScore = score === undefined ? null : renderScore(score);
   return xml("node", { id: node.id ?? number, uname: name, score: shownScore }, [
-    ...writeValues(ids, {
-      name: "instance_attributes",
-      owner,
-      values: attributes,
-      sets: attributeSets,
-    }),
-    ...writeValues(ids, { name: "utilization", owner, values: utilization, sets: utilizationSets }),
+    ...write("instance_attributes", attributes, attributeSets),
+    ...write("utilization", utilization, utilizationSets),
   ]);
 }
 
@@ -146,34 +126,22 @@ function writeAlert(ids: IdPool, alert: Alert): XmlTree {
   ]);
 }
 
-function writeSettings(
-  ids: IdPool,
-  { id, options, meta }: Alert | AlertRecipient,
-): readonly XmlTree[] {
-  return [
-    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta }),
-    ...writeValues(ids, { name: "instance_attributes", owner: id, values: options }),
-  ];
+function writeSettings(ids: IdPool, { id, options, meta }: Alert | AlertRecipient): XmlTree[] {
+  const write = valueWriter(ids, id);
+  return [...write("meta_attributes", meta), ...write("instance_attributes", options)];
 }
 
 function writeSelect(ids: IdPool, { id, select = [], attributes = [] }: Alert): XmlTree {
   const children = select.map((subject) => {
     const names = subject === "attributes" ? attributes : [];
-    return xml(
-      `select_${subject}`,
-      {},
-      names.map((name) => xml("attribute", { id: ids.take(id, name), name })),
-    );
+    const named = names.map((name) => xml("attribute", { id: ids.take(id, name), name }));
+    return xml(`select_${subject}`, {}, named);
   });
   return xml("select", {}, children);
 }
 
 /** Templates first, then the resources in their configured order. */
-function writeResources(
-  ids: IdPool,
-  templates: readonly ResourceTemplate[],
-  resources: readonly Resource[],
-): readonly XmlTree[] {
+function writeResources(ids: IdPool, { templates = [], resources }: Cib): readonly XmlTree[] {
   return [
     ...templates.map((template) => writeTemplate(ids, template)),
     ...resources.map((resource) => writeResource(ids, resource)),
@@ -186,39 +154,22 @@ function writeTemplate(ids: IdPool, template: ResourceTemplate): XmlTree {
 }
 
 function writeResource(ids: IdPool, resource: Resource): XmlTree {
-  switch (resource.kind) {
-    case "primitive":
-      return writePrimitive(ids, resource);
-    case "group":
-      return writeCollective(ids, resource, resource.members);
-    case "clone":
-      return writeCollective(ids, resource, [resource.child]);
-  }
-}
-
-function writePrimitive(ids: IdPool, primitive: Primitive): XmlTree {
-  const { id, agent, template } = primitive;
-  const source = template === undefined ? attributesOf("agent", agent) : {};
-  const attributes = { id: ids.keep(id), ...source, ...attributesOf("primitive", primitive) };
-  return xml("primitive", attributes, writeBody(ids, primitive));
-}
-
-function writeCollective(
-  ids: IdPool,
-  resource: Group | Clone,
-  children: readonly Resource[],
-): XmlTree {
   const { kind, id, meta, metaSets, parameters } = resource;
-  return xml(kind, { id: ids.keep(id), ...attributesOf(kind, resource) }, [
-    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta, sets: metaSets }),
-    ...writeValues(ids, { name: "instance_attributes", owner: id, values: parameters }),
+  const isOwnAgent = kind === "primitive" && resource.template === undefined;
+  const agent = isOwnAgent ? attributesOf("agent", resource.agent) : {};
+  const attributes = { id: ids.keep(id), ...agent, ...attributesOf(kind, resource) };
+  if (kind === "primitive") return xml(kind, attributes, writeBody(ids, resource));
+  const write = valueWriter(ids, id);
+  const children = kind === "group" ? resource.members : [resource.child];
+  return xml(kind, attributes, [
+    ...write("meta_attributes", meta, metaSets),
+    ...write("instance_attributes", parameters),
     ...children.map((child) => writeResource(ids, child)),
   ]);
 }
 
 function writeBody(ids: IdPool, body: Primitive | ResourceTemplate): readonly XmlTree[] {
-  const write = (name: string, values?: NameValues, sets?: readonly ValueSet[]) =>
-    writeValues(ids, { name, owner: body.id, values, sets });
+  const write = valueWriter(ids, body.id);
   return [
     ...write("instance_attributes", body.parameters, body.parameterSets),
     ...write("meta_attributes", body.meta, body.metaSets),
@@ -248,8 +199,9 @@ function writeOperation(ids: IdPool, operation: OperationDefinition): XmlTree {
     ...(checkLevel === undefined ? {} : { [CHECK_LEVEL]: checkLevel }),
     ...parameters,
   };
+  const write = valueWriter(ids, id);
   return xml("op", { id, name, interval: writeInterval(intervalMs), ...attributes }, [
-    ...writeValues(ids, { name: "meta_attributes", owner: id, values: meta, sets: optionSets }),
-    ...writeValues(ids, { name: "instance_attributes", owner: id, values }),
+    ...write("meta_attributes", meta, optionSets),
+    ...write("instance_attributes", values),
   ]);
 }

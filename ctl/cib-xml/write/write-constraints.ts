@@ -1,11 +1,11 @@
-import { attributesOf } from "../../../agent/core/configuration/index.ts";
-import type {
-  Constraint,
-  LocationRules,
-  Problem,
-  ResourceSet,
+import { attributesOf, rulesOf, setsOf } from "../../../agent/core/configuration/index.ts";
+import {
+  type Constraint,
+  type LocationRules,
+  type Problem,
+  type ResourceSet,
+  renderScore,
 } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
 import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 import { writeRule } from "./write-values.ts";
@@ -37,12 +37,8 @@ export function writeConstraint(ids: IdPool, constraint: Constraint): XmlTree {
     ...attributesOf(constraint.kind, constraint),
     ...(isPlain ? { symmetrical: null } : {}),
   };
-  const sets = "sets" in constraint ? constraint.sets : [];
-  return xml(
-    TAGS[constraint.kind],
-    attributes,
-    sets.map((set) => writeSet(ids, set)),
-  );
+  const sets = setsOf(constraint)?.map((set) => writeSet(ids, set));
+  return xml(TAGS[constraint.kind], attributes, sets);
 }
 
 function writeLocationRules(ids: IdPool, id: string, constraint: LocationRules): XmlTree {
@@ -56,39 +52,27 @@ function writeLocationRules(ids: IdPool, id: string, constraint: LocationRules):
   const where = nodes.kind === "node" ? { node: nodes.node, score: renderScore(nodes.score) } : {};
   // With resource sets, the role is written on each set instead of on the constraint.
   const noRole = target.kind === "sets" ? { role: null } : {};
-  const attributes = {
-    id,
-    ...which,
-    ...attributesOf(constraint.kind, constraint),
-    ...noRole,
-    ...where,
-  };
-  return xml("rsc_location", attributes, [
-    ...(target.kind === "sets"
-      ? target.sets.map((set) => writeSet(ids, { ...set, role: set.role ?? role ?? null }))
-      : []),
-    ...(nodes.kind === "rules"
-      ? nodes.rules.map(({ rule, score, role: ruleRole }) =>
-          writeRule(ids, rule, {
-            ...(typeof score === "number"
-              ? { score: renderScore(score) }
-              : { "score-attribute": score.attribute }),
-            role: ruleRole,
-          }),
-        )
-      : []),
-  ]);
+  const own = { id, ...which, ...attributesOf(constraint.kind, constraint), ...noRole, ...where };
+  const sets = (setsOf(constraint) ?? []).map((set) =>
+    writeSet(ids, { ...set, role: set.role ?? role ?? null }),
+  );
+  const rules = rulesOf(constraint).map(({ rule, score, role }) => {
+    const scored =
+      typeof score === "number"
+        ? { score: renderScore(score) }
+        : { "score-attribute": score.attribute };
+    return writeRule(ids, rule, { ...scored, role });
+  });
+  return xml("rsc_location", own, [...sets, ...rules]);
 }
 
 function writeSet(ids: IdPool, set: ResourceSet): XmlTree {
-  return xml(
-    "resource_set",
-    {
-      id: ids.keep(set.id),
-      ...attributesOf("set", set),
-      sequential: set.isSequential && set.saysSequential === false ? null : set.isSequential,
-      "require-all": set.needsAll ? null : false,
-    },
-    set.resources.map((id) => xml("resource_ref", { id })),
-  );
+  const sequential = set.isSequential && set.saysSequential === false ? null : set.isSequential;
+  const own = {
+    ...attributesOf("set", set),
+    sequential,
+    "require-all": set.needsAll ? null : false,
+  };
+  const references = set.resources.map((id) => xml("resource_ref", { id }));
+  return xml("resource_set", { id: ids.keep(set.id), ...own }, references);
 }

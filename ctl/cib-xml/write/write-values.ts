@@ -1,37 +1,38 @@
 /** Writes sets of names and values, and the rules in them. */
 
-import type { Condition, NameValues, Rule, ValueSet } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
+import { renderDuration } from "../../../agent/core/configuration/index.ts";
+import {
+  type Condition,
+  type NameValues,
+  type Rule,
+  renderScore,
+  type ValueSet,
+} from "../../../agent/core/model/index.ts";
 import { type XmlTree, xml } from "../xml-text.ts";
 import type { IdPool } from "./id-pool.ts";
 
-/** Values of one owner under one element name. */
-export interface WrittenValues {
-  /** Name of the elements that hold the sets. */
-  readonly name: string;
-  /** The owner of the values; the ids of plain sets begin with it. */
-  readonly owner: string;
-  readonly values: NameValues | undefined;
-  readonly sets?: readonly ValueSet[] | undefined;
-  /** Id of the plain set; absent: made from owner and name. */
-  readonly id?: string;
-}
+/** One kind of values of one owner: the plain ones, and the sets with a score or a rule. */
+type Written = readonly [values: NameValues | undefined, sets?: readonly ValueSet[] | undefined];
 
-/** The sets in their order of precedence, with the plain values at their rank among them. */
-export function writeValues(ids: IdPool, written: WrittenValues): readonly XmlTree[] {
-  const { name, owner, values = {}, sets = [] } = written;
-  const before = sets.filter(({ score }) => score > 0);
-  const after = sets.filter(({ score }) => score <= 0);
-  const plain: XmlTree[] = [];
-  if (Object.keys(values).length > 0) {
-    const id = written.id ?? ids.take(owner, name);
-    plain.push(xml(name, { id }, writePairs(ids, id, values)));
-  }
-  return [
-    ...before.map((set) => writeSet(ids, name, set)),
-    ...plain,
-    ...after.map((set) => writeSet(ids, name, set)),
-  ];
+/**
+ * A writer for the values of one owner, with whom the ids of plain sets begin. It puts the sets of
+ * an element name in their order of precedence, with the plain values at their rank among them.
+ */
+export function valueWriter(ids: IdPool, owner: string, plainId?: string) {
+  return (name: string, ...[values = {}, sets = []]: Written): readonly XmlTree[] => {
+    const before = sets.filter(({ score }) => score > 0);
+    const after = sets.filter(({ score }) => score <= 0);
+    const plain: XmlTree[] = [];
+    if (Object.keys(values).length > 0) {
+      const id = plainId ?? ids.take(owner, name);
+      plain.push(xml(name, { id }, writePairs(ids, id, values)));
+    }
+    return [
+      ...before.map((set) => writeSet(ids, name, set)),
+      ...plain,
+      ...after.map((set) => writeSet(ids, name, set)),
+    ];
+  };
 }
 
 /**
@@ -42,17 +43,13 @@ export function writeRule(ids: IdPool, rule: Rule, more: XmlTree["attributes"] =
   const { id, combine, conditions } = rule;
   if (ids.isThere(id, { rule, more })) return xml("rule", { "id-ref": id });
   const own = ids.keep(id);
-  return xml(
-    "rule",
-    { id: own, "boolean-op": combine, ...more },
-    conditions.map((condition) => writeCondition(ids, own, condition)),
-  );
+  const children = conditions.map((condition) => writeCondition(ids, own, condition));
+  return xml("rule", { id: own, "boolean-op": combine, ...more }, children);
 }
 
 /** An interval as Pacemaker writes it: whole seconds if possible, else milliseconds. */
 export function writeInterval(milliseconds: number): string {
-  if (milliseconds === 0) return "0";
-  return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
+  return milliseconds === 0 ? "0" : renderDuration(milliseconds);
 }
 
 function writeSet(ids: IdPool, name: string, set: ValueSet): XmlTree {
@@ -85,17 +82,11 @@ function writeCondition(ids: IdPool, owner: string, condition: Condition): XmlTr
       });
     case "date": {
       const id = ids.take(owner, "date_expression");
-      const fields = [
-        ["duration", condition.duration],
-        ["date_spec", condition.spec],
-      ] as const;
-      return xml(
-        "date_expression",
-        { id, operation: condition.operation, start: condition.start, end: condition.end },
-        fields.flatMap(([name, values]) =>
-          values === null ? [] : [xml(name, { id: ids.take(id, name), ...values })],
-        ),
+      const { operation, start, end, duration, spec } = condition;
+      const fields = Object.entries({ duration, date_spec: spec }).flatMap(([name, values]) =>
+        values === null ? [] : [xml(name, { id: ids.take(id, name), ...values })],
       );
+      return xml("date_expression", { id, operation, start, end }, fields);
     }
     case "resource":
       return xml("rsc_expression", {

@@ -1,13 +1,9 @@
 /** `lbctl stonith create` and the other commands that make, change and show fence devices. */
 
-import {
-  type Cib,
-  type ClusterStatus,
-  type Resource,
-  withContents,
-} from "../../../agent/core/model/index.ts";
+import { type Cib, type ClusterStatus, withContents } from "../../../agent/core/model/index.ts";
 import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
 import { parseCreate, parseDisable, parseIds, parseUpdate } from "../../parse/parse-resource.ts";
+import { isFenceDevice } from "../../render/configuration/render-config.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
 import { inLines } from "../../shown-facts.ts";
@@ -108,7 +104,7 @@ export async function showDevices(call: Call, ids: readonly string[]): Promise<v
 
 async function showConfig(call: Call, ids: readonly string[]): Promise<void> {
   const cib = await call.getCib();
-  const devices = cib.resources.flatMap(withContents).filter(isDevice);
+  const devices = cib.resources.flatMap(withContents).filter(isFenceDevice);
   await call.showParameters(pickDevices(devices, ids, cib), (shown) =>
     shown.length === 0 ? NONE : renderResourcesConfig(shown).join("\n"),
   );
@@ -129,12 +125,8 @@ function pickDevices<Device extends { readonly id: string }>(
 function refuseOthers(cib: Cib, ids: readonly string[]): void {
   const others = cib.resources
     .flatMap(withContents)
-    .filter((each) => ids.includes(each.id) && !isDevice(each));
+    .filter((each) => ids.includes(each.id) && !isFenceDevice(each));
   refuseAll(
     others.map(({ id }) => `'${id}' is not a fence device; use 'lbctl resource delete ${id}'`),
   );
-}
-
-function isDevice(resource: Resource): boolean {
-  return resource.kind === "primitive" && resource.agent.standard === "stonith";
 }

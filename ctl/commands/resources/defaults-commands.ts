@@ -2,7 +2,7 @@
 
 import type { DefaultsOwner } from "../../../agent/core/model/index.ts";
 import { parseDefaults } from "../../parse/parse-defaults.ts";
-import { renderDefaults } from "../../render/configuration/render-config.ts";
+import { defaultsOf, renderDefaults } from "../../render/configuration/render-config.ts";
 import { inLines } from "../../shown-facts.ts";
 import type { Call } from "../call.ts";
 import { type CommandSpec, FORCE, FORMAT, WAIT } from "../command-kit.ts";
@@ -31,13 +31,10 @@ function showOrSet(call: Call, owner: DefaultsOwner, words: readonly string[]): 
     const wanted = parseDefaults(owner, words);
     if (wanted !== null) return call.apply(agent, [wanted]);
     const cib = await agent.getCib();
-    const isResource = owner === "resource";
-    const title = isResource ? "rsc_defaults-meta_attributes" : "op_defaults-meta_attributes";
-    const values = isResource ? cib.resourceDefaults : cib.operationDefaults;
-    const sets = isResource ? cib.resourceDefaultSets : cib.operationDefaultSets;
+    const { values, sets } = defaultsOf(cib, owner);
     const withIds = call.has("full");
     call.show(sets === undefined ? values : { values, sets }, () =>
-      renderDefaults(title, inLines(values), { sets: inLines(sets), withIds }).join("\n"),
+      renderDefaults(inLines(cib), owner, withIds).join("\n"),
     );
   });
 }

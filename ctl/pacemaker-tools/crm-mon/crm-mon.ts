@@ -171,7 +171,7 @@ async function showOnce(session: Session, view: MonView): Promise<number> {
   }
   if (format === "xml") {
     const { writeMon } = await import("./mon-xml.ts");
-    printXml(session, given, { parts: writeMon(view), code: STATUS.ok });
+    printXml(session, given, writeMon(view), STATUS.ok);
     return STATUS.ok;
   }
   const { renderMonText } = await import("./mon-text.ts");
@@ -187,18 +187,14 @@ function showNoAgent(session: Session, given: Given, lines: readonly string[]): 
     return NAGIOS.critical;
   }
   if (formatOf(given) === "xml" && !given.has("as-xml")) {
-    printXml(session, given, { parts: [], code: STATUS.unreachable });
+    printXml(session, given, [], STATUS.unreachable);
     session.terminal.err(`crm_mon: ${text}`);
     return STATUS.unreachable;
   }
   throw new CtlError(STATUS.unreachable, text);
 }
 
-function printXml(
-  session: Session,
-  given: Given,
-  { parts, code }: { readonly parts: readonly XmlTree[]; readonly code: number },
-): void {
+function printXml(session: Session, given: Given, parts: readonly XmlTree[], code: number): void {
   const message = code === STATUS.ok ? "OK" : "Not connected";
   const request = ["crm_mon", ...given.args].join(" ");
   const result = xml("status", { code, message });

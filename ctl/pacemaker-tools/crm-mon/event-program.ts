@@ -33,10 +33,11 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
     throw badUsage(`--external-agent ${file}: must be a program that can be run`);
   }
   const recipient = given.text("external-recipient");
-  const news = new NewEvents(startedAtMs());
+  const lastIds = new Map<string, string>();
+  const sinceMs = startedAtMs();
   return {
     async take(agent) {
-      for (const event of await news.read(agent)) {
+      for (const event of await readNews(agent, sinceMs, lastIds)) {
         const facts = factsOf(event, given.has("watch-fencing"));
         if (facts === null) continue;
         const values = { ...facts, ...(recipient === undefined ? {} : { recipient }) };
@@ -47,28 +48,16 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
   };
 }
 
-/** Events of both nodes since a moment, each read once. */
-class NewEvents {
-  readonly #sinceMs: number;
-  /** The id of the last event read from each node. */
-  readonly #lastIds = new Map<string, string>();
-
-  constructor(sinceMs: number) {
-    this.#sinceMs = sinceMs;
-  }
-
-  async read(agent: AgentClient): Promise<readonly ClusterEvent[]> {
-    const { nodes } = await agent.getStatus();
-    const lists = await Promise.all(
-      nodes.map(async ({ name: node }) => {
-        const after = this.#lastIds.get(node) ?? "";
-        const events = await readEvents(agent, { node, sinceMs: this.#sinceMs, after });
-        this.#lastIds.set(node, events.at(-1)?.id ?? after);
-        return events;
-      }),
-    );
-    return orderEvents(lists);
-  }
+/** Events of both nodes since a moment, each read once: `lastIds` has the last one of each node. */
+async function readNews(agent: AgentClient, sinceMs: number, lastIds: Map<string, string>) {
+  const { nodes } = await agent.getStatus();
+  const lists = nodes.map(async ({ name: node }) => {
+    const after = lastIds.get(node) ?? "";
+    const events = await readEvents(agent, { node, sinceMs, after });
+    lastIds.set(node, events.at(-1)?.id ?? after);
+    return events;
+  });
+  return orderEvents(await Promise.all(lists));
 }
 
 function factsOf(event: ClusterEvent, withFencing: boolean): NameValues | null {

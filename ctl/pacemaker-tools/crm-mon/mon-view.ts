@@ -64,9 +64,7 @@ export function chooseView(whole: ClusterStatus, cib: Cib, given: Given): MonVie
   for (const [option, value] of given.options) {
     const [verb, words] = AS_SECTIONS[option] ?? [option, value];
     if (verb !== "include" && verb !== "exclude") continue;
-    for (const word of words.split(",")) {
-      sections = changeSections(sections, { verb, word, fallback });
-    }
+    for (const word of words.split(",")) sections = changeSections(sections, verb, word, fallback);
   }
   const ban = /(?:^|,)bans:([^,]*)/.exec(given.text("include") ?? "")?.[1];
   return {
@@ -88,13 +86,10 @@ export function formatOf(given: Given): string {
 
 function changeSections(
   sections: ReadonlySet<Section>,
-  change: {
-    readonly verb: "include" | "exclude";
-    readonly word: string;
-    readonly fallback: ReadonlySet<Section>;
-  },
+  verb: "include" | "exclude",
+  word: string,
+  fallback: ReadonlySet<Section>,
 ): ReadonlySet<Section> {
-  const { verb, word, fallback } = change;
   if (word === "default") return fallback;
   if (word === "all" || word === "none") {
     return new Set((word === "all") === (verb === "include") ? SECTIONS : []);

@@ -4,13 +4,13 @@ import { readScore, renderLevelTarget } from "../../../agent/core/configuration/
 import {
   type Cib,
   type ClusterStatus,
+  type DefaultsOwner,
   type FencingLevel,
   INFINITY_SCORE,
   type NameValues,
   primitivesOf,
   type Resource,
   type Tag,
-  type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
 import { indent, renderPairsOf, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
@@ -35,15 +35,22 @@ export function renderProperties(properties: NameValues, facts: ClusterFacts): r
 
 /** Resource defaults, or operation defaults: the plain ones and those in sets. */
 export function renderDefaults(
-  title: string,
-  values: NameValues,
-  { sets, withIds }: { readonly sets?: readonly ValueSet[] | undefined; readonly withIds: boolean },
+  cib: Cib,
+  owner: DefaultsOwner,
+  withIds: boolean,
 ): readonly string[] {
+  const { values, sets } = defaultsOf(cib, owner);
+  const title = `${owner === "resource" ? "rsc" : "op"}_defaults-meta_attributes`;
   const lines = [
     ...renderValues(`Meta Attrs: ${title}`, values),
     ...renderSets("Meta Attrs", sets, withIds),
   ];
   return lines.length === 0 ? ["No defaults set"] : lines;
+}
+
+export function defaultsOf(cib: Cib, owner: DefaultsOwner) {
+  if (owner === "resource") return { values: cib.resourceDefaults, sets: cib.resourceDefaultSets };
+  return { values: cib.operationDefaults, sets: cib.operationDefaultSets };
 }
 
 /** Node attributes as `pcs node attribute` prints them. */
@@ -104,19 +111,9 @@ export function renderConfig(cib: Cib, facts: ClusterFacts): string {
     ...(cib.alerts === undefined ? [] : ["", ...renderAlerts(cib.alerts)]),
     "",
     "Resources Defaults:",
-    ...indent(
-      renderDefaults("rsc_defaults-meta_attributes", cib.resourceDefaults, {
-        sets: cib.resourceDefaultSets,
-        withIds: true,
-      }),
-    ),
+    ...indent(renderDefaults(cib, "resource", true)),
     "Operations Defaults:",
-    ...indent(
-      renderDefaults("op_defaults-meta_attributes", cib.operationDefaults, {
-        sets: cib.operationDefaultSets,
-        withIds: true,
-      }),
-    ),
+    ...indent(renderDefaults(cib, "operation", true)),
     "",
     ...renderProperties(cib.properties, facts),
     ...renderSets("Cluster Properties", cib.propertySets, true),
@@ -144,17 +141,11 @@ export function thresholdsOf(cib: Cib): ReadonlyMap<string, number> {
 
 /** Meta attributes of the groups and clones around a resource's primitives, from the inside out. */
 function outerMetas(resource: Resource): readonly NameValues[] {
-  switch (resource.kind) {
-    case "primitive":
-      return [];
-    case "group":
-      return [resource.meta];
-    case "clone":
-      return [...outerMetas(resource.child), resource.meta];
-  }
+  if (resource.kind === "primitive") return [];
+  return [...(resource.kind === "clone" ? outerMetas(resource.child) : []), resource.meta];
 }
 
-function isFenceDevice(resource: Resource): boolean {
+export function isFenceDevice(resource: Resource): boolean {
   return resource.kind === "primitive" && resource.agent.standard === "stonith";
 }
 

@@ -1,6 +1,6 @@
 /** Constraints as `pcs constraint` prints them; `withIds` as with `--full`. */
 
-import { optionWords, resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
+import { optionWords, resourcesNamedIn, rulesOf } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type ColocationConstraint,
@@ -71,11 +71,6 @@ function renderLocated(
   withIds: boolean,
 ): readonly string[] {
   const onNodes = locations.flatMap((each) => scoredNodeOf(each) ?? []);
-  const ruled = locations.flatMap((each) =>
-    each.kind === "locationRules" && each.nodes.kind === "rules"
-      ? [{ ...each, rules: each.nodes.rules }]
-      : [],
-  );
   const lines = (scored: readonly ScoredNode[]) =>
     scored.map((each) => renderScoredNode(each, withIds));
   const enabled = lines(onNodes.filter(({ score }) => score >= 0));
@@ -84,15 +79,16 @@ function renderLocated(
     title,
     ...titled("  Enabled on:", enabled),
     ...titled("  Disabled on:", disabled),
-    ...ruled.flatMap(({ rules, ...location }) => [
-      `  Constraint${markOf(rules)}: ${location.id}${renderPlacement(location)}`,
-      ...rules.flatMap((rule) => renderLocationRule(rule, withIds).map((line) => `    ${line}`)),
-    ]),
+    ...locations.flatMap((location) => {
+      const rules = rulesOf(location);
+      if (scoredNodeOf(location) !== null) return [];
+      const expired = areExpired(rules) ? " (expired)" : "";
+      return [
+        `  Constraint${expired}: ${location.id}${renderPlacement(location)}`,
+        ...rules.flatMap((rule) => renderLocationRule(rule, withIds).map((line) => `    ${line}`)),
+      ];
+    }),
   ];
-}
-
-function markOf(rules: readonly LocationRule[]): string {
-  return areExpired(rules) ? " (expired)" : "";
 }
 
 /** True when there are rules and all of them have expired. */

@@ -18,7 +18,7 @@ export function renderRuleLines(
   const combine = rule.conditions.length > 1 ? [`boolean-op=${rule.combine}`] : [];
   const own = ["Rule:", ...combine, ...words];
   return [
-    `${own.join(" ")}${idOf(rule.id, withIds)}`,
+    `${own.join(" ")}${withIds && rule.id !== "" ? ` (id:${rule.id})` : ""}`,
     ...rule.conditions.flatMap((condition) =>
       renderConditionLines(condition, withIds).map((line) => `  ${line}`),
     ),
@@ -64,8 +64,4 @@ function renderConditionLines(condition: Condition, withIds: boolean): readonly 
   const words = renderCondition({ ...condition, duration: null });
   const to = condition.end === null ? " to duration" : "";
   return [`Expression: ${words}${to}`, `  Duration: ${renderFields(condition.duration).join(" ")}`];
-}
-
-function idOf(id: string, withIds: boolean): string {
-  return withIds && id !== "" ? ` (id:${id})` : "";
 }

@@ -64,18 +64,9 @@ export function mergeSplit(
     return isClear ? { change, isClear } : { change: one, isClear };
   });
   // A later change of this side may undo the other side's changes that were appended above.
-  const changes = withoutOutdated(
-    inForce,
-    replayed.map(({ change }) => change),
-    nodes,
-  );
+  const all = replayed.map(({ change }) => change);
+  const changes = withoutOutdated(inForce, all, nodes);
   const merged = replayed.map((one, index) => ({ ...one, change: changes[index] ?? one.change }));
-  const missing = new Set(
-    listMissing(
-      inForce,
-      merged.map(({ change }) => change),
-      nodes,
-    ),
-  );
+  const missing = new Set(listMissing(inForce, changes, nodes));
   return merged.filter(({ change }) => missing.has(change));
 }

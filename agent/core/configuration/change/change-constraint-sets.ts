@@ -9,20 +9,11 @@ import {
   type ResourceSetInput,
   SET_ORDERINGS,
 } from "../../model/index.ts";
-import { freeId, type IdMaker, idMaker } from "../listed-ids.ts";
+import { freeId, idMaker } from "../listed-ids.ts";
 import { quote, renderNearNames } from "../near-names.ts";
+import { readText } from "../value-types.ts";
 import { addUnlessRefused } from "./change-constraints.ts";
-import {
-  checkGivenId,
-  checkOutsideClones,
-  readActionWord,
-  readFlagWord,
-  readOptions,
-  readRoleWord,
-  readScoreWord,
-  readStrength,
-  readWord,
-} from "./constraint-words.ts";
+import { checkGivenId, checkOutsideClones, wordReader } from "./constraint-words.ts";
 import type { Edit } from "./edit.ts";
 
 const SET_OPTIONS = ["sequential", "require-all", "action", "role", "score", "ordering", "kind"];
@@ -31,22 +22,12 @@ const SET_OPTIONS = ["sequential", "require-all", "action", "role", "score", "or
 export function addColocationSets(cib: Cib, change: ChangeOf<"addColocationSets">): Edit {
   const path = "colocation of sets";
   const id = change.id ?? freeId(cib, wantedId("colocation", change.sets));
-  const score = readScoreWord(path, change.score);
-  const read = readSets(cib, change.sets, { path, id });
-  const options = readOptions(path, CONSTRAINT_OPTIONS.colocationSets, change);
-  const constraint: ColocationSets = {
-    kind: "colocationSets",
-    id,
-    score: score.value,
-    ...options.value,
-    sets: read.sets,
-  };
-  const problems = [
-    ...checkGivenId(cib, path, change.id),
-    ...score.problems,
-    ...options.problems,
-    ...read.problems,
-  ];
+  const problems = [...checkGivenId(cib, path, change.id)];
+  const read = wordReader(path, problems);
+  const score = read.score(change.score);
+  const options = read.options(CONSTRAINT_OPTIONS.colocationSets, change);
+  const sets = readSets(cib, change.sets, { path, id, problems });
+  const constraint: ColocationSets = { kind: "colocationSets", id, score, ...options, sets };
   return addUnlessRefused(cib, problems, constraint, []);
 }
 
@@ -54,17 +35,11 @@ export function addColocationSets(cib: Cib, change: ChangeOf<"addColocationSets"
 export function addOrderSets(cib: Cib, change: ChangeOf<"addOrderSets">): Edit {
   const path = "order of sets";
   const id = change.id ?? freeId(cib, wantedId("order", change.sets));
-  const strength = readStrength(path, change.strength);
-  const read = readSets(cib, change.sets, { path, id });
+  const problems = [...checkGivenId(cib, path, change.id)];
+  const strength = wordReader(path, problems).strength(change.strength);
+  const sets = readSets(cib, change.sets, { path, id, problems });
   const { isSymmetrical } = change;
-  const constraint: OrderSets = {
-    kind: "orderSets",
-    id,
-    strength: strength.value,
-    isSymmetrical,
-    sets: read.sets,
-  };
-  const problems = [...checkGivenId(cib, path, change.id), ...strength.problems, ...read.problems];
+  const constraint: OrderSets = { kind: "orderSets", id, strength, isSymmetrical, sets };
   return addUnlessRefused(cib, problems, constraint, []);
 }
 
@@ -76,70 +51,43 @@ function wantedId(kind: string, sets: readonly ResourceSetInput[]): string {
   return `${kind}_set_${letters.join("")}`;
 }
 
-interface ReadSets {
-  readonly sets: readonly ResourceSet[];
-  readonly problems: readonly Problem[];
-}
-
 function readSets(
   cib: Cib,
   inputs: readonly ResourceSetInput[],
-  { path, id }: { readonly path: string; readonly id: string },
-): ReadSets {
-  const make = idMaker(cib);
-  const read = inputs.map((input) => readSet(input, { path, id: `${id}_set`, make }));
+  { path, id, problems }: { path: string; id: string; problems: Problem[] },
+): readonly ResourceSet[] {
   const named = inputs.flatMap(({ resources }) => resources);
-  const few: readonly Problem[] =
-    named.length > 1
-      ? []
-      : [{ code: "no-members", path, found: "", expected: "needs at least two resources" }];
-  return {
-    sets: read.map(({ set }) => set),
-    problems: [
-      ...few,
-      ...checkOutsideClones(cib, named),
-      ...read.flatMap(({ problems }) => problems),
-    ],
-  };
+  const expected = "needs at least two resources";
+  if (named.length < 2) problems.push({ code: "no-members", path, found: "", expected });
+  problems.push(...checkOutsideClones(cib, named));
+  const make = idMaker(cib);
+  return inputs.map((input) => ({ id: make(`${id}_set`), ...readSet(input, path, problems) }));
 }
 
-function readSet(
-  { resources, options }: ResourceSetInput,
-  { path, id, make }: { readonly path: string; readonly id: string; readonly make: IdMaker },
-): { readonly set: ResourceSet; readonly problems: readonly Problem[] } {
+function readSet({ resources, options }: ResourceSetInput, path: string, problems: Problem[]) {
   const at = `${path} set ${quote(resources.join(" "))}`;
-  const problems: Problem[] = Object.keys(options)
-    .filter((name) => !SET_OPTIONS.includes(name))
-    .map((name) => {
-      const expected = `is not a set option; known: ${renderNearNames(name, SET_OPTIONS)}`;
-      return { code: "unknown-name", path: `${at} ${quote(name)}`, found: "", expected };
-    });
-  const option = <Value>(
-    name: string,
-    read: (path: string, text: string) => { value: Value; problems: readonly Problem[] },
-  ): Value | null => {
-    const text = Object.hasOwn(options, name) ? options[name] : undefined;
-    if (text === undefined) return null;
-    const word = read(at, text);
-    problems.push(...word.problems);
-    return word.value;
+  for (const name of Object.keys(options).filter((each) => !SET_OPTIONS.includes(each))) {
+    const expected = `is not a set option; known: ${renderNearNames(name, SET_OPTIONS)}`;
+    problems.push({ code: "unknown-name", path: `${at} ${quote(name)}`, found: "", expected });
+  }
+  const read = wordReader(at, problems);
+  const option = <Value>(name: string, parse: (text: string) => Value): Value | null => {
+    const text = readText(options, name);
+    return text === null ? null : parse(text);
   };
-  const flag = (name: string): boolean | null =>
-    option(name, (_, text) => readFlagWord(`${at} ${name}`, text));
+  const flag = (name: string) => option(name, (text) => read.flag(name, text));
   const sequential = flag("sequential");
-  const set: ResourceSet = {
-    id: make(id),
+  return {
     resources,
     isSequential: sequential ?? true,
     // The option was not given: an order between two such sets then binds all of one with all of
     // the other.
     ...(sequential === null ? { saysSequential: false } : {}),
     needsAll: flag("require-all") ?? true,
-    action: option("action", readActionWord),
-    role: option("role", readRoleWord),
-    score: option("score", readScoreWord),
-    ordering: option("ordering", (_, text) => readWord(`${at} ordering`, text, SET_ORDERINGS)),
-    strength: option("kind", readStrength),
+    action: option("action", read.action),
+    role: option("role", read.role),
+    score: option("score", read.score),
+    ordering: option("ordering", (text) => read.choice("ordering", text, SET_ORDERINGS)),
+    strength: option("kind", read.strength),
   };
-  return { set, problems };
 }

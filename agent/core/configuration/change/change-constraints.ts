@@ -19,11 +19,8 @@ import {
   checkOutsideClones,
   isPromotableAction,
   isPromotableRole,
-  readOptions,
-  readRoleWord,
-  readScoreWord,
-  readStrength,
   warnOfPromotion,
+  wordReader,
 } from "./constraint-words.ts";
 import { type Edit, edited, missingId, namesResource, refuse, removeConstraints } from "./edit.ts";
 import { forgetInTags, shrinkSets } from "./forget-mentions.ts";
@@ -39,30 +36,26 @@ export const COMMAND_PREFIX = "cli-";
 export function addLocation(cib: Cib, change: ChangeOf<"addLocation">): Edit {
   const { resource, node, isPattern = false } = change;
   const path = `location of ${quote(resource)} on ${quote(node)}`;
-  const score = readScoreWord(path, change.score);
-  const options = readOptions(path, CONSTRAINT_OPTIONS.location, change);
-  const isReplaced = (constraint: Constraint): boolean =>
-    isSameLocation(constraint, { resource, node, isPattern });
+  const problems: Problem[] = [];
+  const read = wordReader(path, problems);
+  const score = read.score(change.score);
+  const options = read.options(CONSTRAINT_OPTIONS.location, change);
+  const isReplaced = (constraint: Constraint): boolean => isSameLocation(constraint, change);
   const old = cib.constraints.filter(isReplaced);
   const constraints = cib.constraints.filter((constraint) => !isReplaced(constraint));
   const free: Cib = { ...cib, constraints };
-  const problems = [
-    ...score.problems,
-    ...options.problems,
-    ...checkGivenId(free, path, change.id),
-    ...(isPattern ? [] : checkOutsideClones(cib, [resource])),
-  ];
-  const wanted = `location-${resource}-${node}-${renderScore(score.value)}`;
-  const id = change.id ?? freeId(free, wanted);
+  problems.push(...checkGivenId(free, path, change.id));
+  if (!isPattern) problems.push(...checkOutsideClones(cib, [resource]));
+  const id = change.id ?? freeId(free, `location-${resource}-${node}-${renderScore(score)}`);
   const constraint: LocationConstraint | LocationRules = isPattern
     ? {
         kind: "locationRules",
         id,
         target: { kind: "pattern", pattern: resource, isInverted: false },
-        nodes: { kind: "node", node, score: score.value },
-        ...options.value,
+        nodes: { kind: "node", node, score },
+        ...options,
       }
-    : { kind: "location", id, resource, node, score: score.value, ...options.value };
+    : { kind: "location", id, resource, node, score, ...options };
   const [same] = old;
   if (old.length === 1 && JSON.stringify(same) === JSON.stringify(constraint)) {
     return { ...edited(cib), problems };
@@ -78,38 +71,31 @@ export function addLocation(cib: Cib, change: ChangeOf<"addLocation">): Edit {
 export function addColocation(cib: Cib, change: ChangeOf<"addColocation">): Edit {
   const { resource, withResource } = change;
   const path = `colocation of ${quote(resource)} with ${quote(withResource)}`;
-  const score = readScoreWord(path, change.score);
-  const role = change.role === undefined ? null : readRoleWord(path, change.role);
-  const withRole = change.withRole === undefined ? null : readRoleWord(path, change.withRole);
-  const options = readOptions(path, CONSTRAINT_OPTIONS.colocation, change);
-  const wanted = `colocation-${resource}-${withResource}-${renderScore(score.value)}`;
+  const problems: Problem[] = [];
+  const read = wordReader(path, problems);
+  const score = read.score(change.score);
+  const wanted = `colocation-${resource}-${withResource}-${renderScore(score)}`;
   const constraint: ColocationConstraint = {
     kind: "colocation",
     id: change.id ?? freeId(cib, wanted),
     resource,
     withResource,
-    score: score.value,
-    ...(role === null ? {} : { role: role.value }),
-    ...(withRole === null ? {} : { withRole: withRole.value }),
-    ...options.value,
+    score,
+    ...(change.role === undefined ? {} : { role: read.role(change.role) }),
+    ...(change.withRole === undefined ? {} : { withRole: read.role(change.withRole) }),
+    ...read.options(CONSTRAINT_OPTIONS.colocation, change),
   };
   const existing = cib.constraints
     .filter((other) => other.kind === "colocation")
     .find((other) => isSameColocation(other, constraint));
-  const problems = [
-    ...score.problems,
-    ...(role?.problems ?? []),
-    ...(withRole?.problems ?? []),
-    ...options.problems,
-    ...checkGivenId(cib, path, change.id),
-    ...checkOutsideClones(cib, [resource, withResource]),
-    ...(existing === undefined
-      ? []
-      : [duplicate(path, `${existing.id} (score ${renderScore(existing.score)})`)]),
-  ];
+  problems.push(...checkGivenId(cib, path, change.id));
+  problems.push(...checkOutsideClones(cib, [resource, withResource]));
+  if (existing !== undefined) {
+    problems.push(duplicate(path, `${existing.id} (score ${renderScore(existing.score)})`));
+  }
   const notes = [
-    ...warnOfPromotion(cib, resource, isPromotableRole(role?.value)),
-    ...warnOfPromotion(cib, withResource, isPromotableRole(withRole?.value)),
+    ...warnOfPromotion(cib, resource, isPromotableRole(constraint.role)),
+    ...warnOfPromotion(cib, withResource, isPromotableRole(constraint.withRole)),
   ];
   return addUnlessRefused(cib, problems, constraint, notes);
 }
@@ -121,8 +107,10 @@ export function addColocation(cib: Cib, change: ChangeOf<"addColocation">): Edit
 export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
   const { first, firstAction, then, thenAction, isSymmetrical } = change;
   const path = `order of ${quote(first)} then ${quote(then)}`;
-  const strength = readStrength(path, change.strength);
-  const options = readOptions(path, CONSTRAINT_OPTIONS.order, change);
+  const problems: Problem[] = [];
+  const read = wordReader(path, problems);
+  const strength = read.strength(change.strength);
+  const options = read.options(CONSTRAINT_OPTIONS.order, change);
   const existing = cib.constraints.find(
     (other): other is OrderConstraint =>
       other.kind === "order" &&
@@ -131,15 +119,10 @@ export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
       other.firstAction === firstAction &&
       other.thenAction === thenAction,
   );
-  const problems = [
-    ...strength.problems,
-    ...options.problems,
-    ...checkGivenId(cib, path, change.id),
-    ...checkOutsideClones(cib, [first, then]),
-    ...(existing === undefined ? [] : [duplicate(path, `${existing.id} (${existing.strength})`)]),
-  ];
+  problems.push(...checkGivenId(cib, path, change.id), ...checkOutsideClones(cib, [first, then]));
+  if (existing) problems.push(duplicate(path, `${existing.id} (${existing.strength})`));
   // The same ids as those of pcs, which scripts name: only the default is in lower case.
-  const kind = strength.value === "Mandatory" ? "mandatory" : strength.value;
+  const kind = strength === "Mandatory" ? "mandatory" : strength;
   const id = change.id ?? freeId(cib, `order-${first}-${then}-${kind}`);
   const constraint: OrderConstraint = {
     kind: "order",
@@ -148,14 +131,14 @@ export function addOrder(cib: Cib, change: ChangeOf<"addOrder">): Edit {
     firstAction,
     then,
     thenAction,
-    strength: strength.value,
+    strength,
     isSymmetrical,
-    ...options.value,
+    ...options,
   };
   const symmetry = isSymmetrical ? "" : " symmetrical=false";
   const more = optionWords(constraint).map((word) => ` ${word}`);
   const note =
-    `Adding ${first} ${then} (kind: ${strength.value}) ` +
+    `Adding ${first} ${then} (kind: ${strength}) ` +
     `(Options: first-action=${firstAction} then-action=${thenAction}${symmetry}${more.join("")})`;
   const warnings = [
     ...warnOfPromotion(cib, first, isPromotableAction(firstAction)),
@@ -229,20 +212,14 @@ export function addUnlessRefused(
 }
 
 export function missingConstraint(cib: Cib, id: string): Problem {
-  const problem = missingId(
-    { code: "no-such-constraint", noun: "constraint" },
-    id,
-    cib.constraints,
-  );
+  const sought = { code: "no-such-constraint", noun: "constraint" };
+  const problem = missingId(sought, id, cib.constraints);
   if (findResource(cib, id) === null) return problem;
   return { ...problem, expected: "is a resource, and no constraint names it" };
 }
 
-function isSameLocation(
-  constraint: Constraint,
-  wanted: { readonly resource: string; readonly node: string; readonly isPattern: boolean },
-): boolean {
-  const { resource, node, isPattern } = wanted;
+function isSameLocation(constraint: Constraint, change: ChangeOf<"addLocation">): boolean {
+  const { resource, node, isPattern = false } = change;
   if (constraint.kind === "locationRules") {
     const { target, nodes } = constraint;
     const isSamePattern =

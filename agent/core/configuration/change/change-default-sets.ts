@@ -5,7 +5,7 @@ import { TABLES } from "../value-tables.ts";
 import type { ValueTable } from "../value-types.ts";
 import { withRuleIds } from "./change-location-rules.ts";
 import { assign, DEFAULTS_WARNING } from "./change-values.ts";
-import { checkGivenId, readScoreWord } from "./constraint-words.ts";
+import { checkGivenId, wordReader } from "./constraint-words.ts";
 import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "./edit.ts";
 import { forgetInTags } from "./forget-mentions.ts";
 
@@ -38,21 +38,18 @@ export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">)
   // Reserve the plain id: the plain defaults get it when they are exported to Pacemaker.
   if (change.id === null) make(wanted);
   const id = change.id ?? make(wanted);
-  const score = change.score === null ? null : readScoreWord(path, change.score);
+  const taken = checkGivenId(cib, path, change.id);
+  const problems = [...taken];
   const values = assign({ path: `${path} set ${quote(id)}`, current: {}, table }, change.values);
   const set: ValueSet = {
     id,
-    score: score?.value ?? 0,
+    score: change.score === null ? 0 : wordReader(path, problems).score(change.score),
     rule: change.rule === null ? null : withRuleIds(change.rule, `${id}-rule`, make),
     values: values.values,
   };
-  const taken = checkGivenId(cib, path, change.id);
   const sets = taken.length > 0 ? (cib[member] ?? []) : [...(cib[member] ?? []), set];
-  return {
-    cib: { ...cib, [member]: sets },
-    notes: [DEFAULTS_WARNING],
-    problems: [...taken, ...(score?.problems ?? []), ...values.problems],
-  };
+  problems.push(...values.problems);
+  return { cib: { ...cib, [member]: sets }, notes: [DEFAULTS_WARNING], problems };
 }
 
 export function updateDefaultSet(cib: Cib, change: ChangeOf<"updateDefaultSet">): Edit {

@@ -44,13 +44,11 @@ export function groupResources(cib: Cib, change: ChangeOf<"groupResources">): Ed
   const target = findGroup(cib, group);
   const isPlaced = change.before !== null || change.after !== null;
   const moving = members.filter((id) => isPlaced || target === null || !isMember(target, id));
-  const primitives = moving.flatMap((id): readonly Primitive[] => {
-    const resource = findResource(cib, id);
-    return resource?.kind === "primitive" ? [resource] : [];
-  });
+  const found = moving.map((id) => findResource(cib, id));
+  const primitives = found.filter((resource) => resource?.kind === "primitive");
   if (primitives.length === 0) return edited(cib);
   const without = takeOut(cib, moving, group);
-  return { ...without, cib: putIntoGroup(without.cib, { group, primitives }, change) };
+  return { ...without, cib: putIntoGroup(without.cib, group, primitives, change) };
 }
 
 /**
@@ -93,10 +91,10 @@ function dissolveInClone(cib: Cib, clone: Clone, group: Group): Edit {
 /** Adds primitives at a place of a group; makes the group, last in the list, when it is missing. */
 export function putIntoGroup(
   cib: Cib,
-  put: { readonly group: ResourceId; readonly primitives: readonly Primitive[] },
+  id: ResourceId,
+  primitives: readonly Primitive[],
   place: Place,
 ): Cib {
-  const { group: id, primitives } = put;
   if (findGroup(cib, id) === null) {
     const group: Group = { kind: "group", id, meta: {}, members: primitives };
     return { ...cib, resources: [...cib.resources, group] };

@@ -16,10 +16,8 @@ import {
   checkGivenId,
   checkOutsideClones,
   isPromotableRole,
-  readOptions,
-  readRoleWord,
-  readScoreWord,
   warnOfPromotion,
+  wordReader,
 } from "./constraint-words.ts";
 import { type Edit, edited, refuse } from "./edit.ts";
 
@@ -28,24 +26,19 @@ export function addLocationRule(cib: Cib, change: ChangeOf<"addLocationRule">): 
   const { resource, isPattern } = change;
   const path = `location of ${quote(resource)}`;
   const id = change.id ?? freeId(cib, `location-${resource}`);
-  const read = readRuleInput(cib, change.rule, { path, base: `${id}-rule` });
-  const options = readOptions(path, CONSTRAINT_OPTIONS.locationRules, change);
-  const problems = [
-    ...checkGivenId(cib, path, change.id),
-    ...(isPattern ? [] : checkOutsideClones(cib, [resource])),
-    ...read.problems,
-    ...options.problems,
-  ];
+  const problems = [...checkGivenId(cib, path, change.id)];
+  if (!isPattern) problems.push(...checkOutsideClones(cib, [resource]));
+  const rule = readRuleInput(cib, change.rule, { path, base: `${id}-rule`, problems });
   const constraint: LocationRules = {
     kind: "locationRules",
     id,
     target: isPattern
       ? { kind: "pattern", pattern: resource, isInverted: false }
       : { kind: "resource", resource },
-    nodes: { kind: "rules", rules: [read.rule] },
-    ...options.value,
+    nodes: { kind: "rules", rules: [rule] },
+    ...wordReader(path, problems).options(CONSTRAINT_OPTIONS.locationRules, change),
   };
-  const isAsked = !isPattern && isPromotableRole(read.rule.role);
+  const isAsked = !isPattern && isPromotableRole(rule.role);
   return addUnlessRefused(cib, problems, constraint, warnOfPromotion(cib, resource, isAsked));
 }
 
@@ -58,9 +51,10 @@ export function addRule(cib: Cib, change: ChangeOf<"addRule">): Edit {
     return refuse(cib, { code: "bad-rule", path, found: "", expected });
   }
   const base = freeId(cib, `${found.id}-rule`);
-  const read = readRuleInput(cib, change.rule, { path, base });
-  if (read.problems.length > 0) return refuse(cib, ...read.problems);
-  const nodes = { kind: "rules", rules: [...found.nodes.rules, read.rule] } as const;
+  const problems: Problem[] = [];
+  const rule = readRuleInput(cib, change.rule, { path, base, problems });
+  if (problems.length > 0) return refuse(cib, ...problems);
+  const nodes = { kind: "rules", rules: [...found.nodes.rules, rule] } as const;
   const constraints = cib.constraints.map((each) => (each === found ? { ...found, nodes } : each));
   return edited({ ...cib, constraints });
 }
@@ -77,26 +71,17 @@ export function withRuleIds(rule: Rule, base: string, make: IdMaker): Rule {
 function readRuleInput(
   cib: Cib,
   input: LocationRuleInput,
-  { path, base }: { readonly path: string; readonly base: string },
-): { readonly rule: LocationRule; readonly problems: readonly Problem[] } {
-  const score = input.score === null ? null : readScoreWord(path, input.score);
-  const role = input.role === null ? null : readRoleWord(path, input.role);
+  { path, base, problems }: { path: string; base: string; problems: Problem[] },
+): LocationRule {
+  if (input.rule.id !== "") problems.push(...checkGivenId(cib, path, input.rule.id));
+  const read = wordReader(path, problems);
+  const plain = input.score === null ? INFINITY_SCORE : read.score(input.score);
+  const role = input.role === null ? null : read.role(input.role);
+  const { scoreAttribute: attribute } = input;
+  if (input.score !== null && attribute !== null) {
+    const expected = "either score or score-attribute may be given, not both";
+    problems.push({ code: "bad-score", path, found: "", expected });
+  }
   const rule = withRuleIds(input.rule, base, idMaker(cib));
-  const plain = score?.value ?? INFINITY_SCORE;
-  const { scoreAttribute } = input;
-  const hasBoth = score !== null && scoreAttribute !== null;
-  const expected = "either score or score-attribute may be given, not both";
-  return {
-    rule: {
-      rule,
-      score: scoreAttribute === null ? plain : { attribute: scoreAttribute },
-      role: role?.value ?? null,
-    },
-    problems: [
-      ...(input.rule.id === "" ? [] : checkGivenId(cib, path, input.rule.id)),
-      ...(score?.problems ?? []),
-      ...(role?.problems ?? []),
-      ...(hasBoth ? [{ code: "bad-score", path, found: "", expected }] : []),
-    ],
-  };
+  return { rule, score: attribute === null ? plain : { attribute }, role };
 }

@@ -44,10 +44,8 @@ export function moveResource(
   const cleared = removeConstraints(cib, (constraint) =>
     isCommanded(constraint, id, constraint.id.startsWith("cli-ban-") ? node : null),
   );
-  const added = addCommanded(cleared.cib, `cli-prefer-${id}`, {
-    change,
-    location: { resource: id, node, score: INFINITY_SCORE, ...roleOf(change) },
-  });
+  const location = { resource: id, node, score: INFINITY_SCORE, ...roleOf(change) };
+  const added = addCommanded(cleared.cib, `cli-prefer-${id}`, location, change.until);
   const isRole = change.isPromoted === true;
   const wish = isRole ? `It will prefer to be promoted on ${node}` : `It will prefer ${node}`;
   const where = isRole ? `${id} promoted on ${node}` : `${id} on ${node}`;
@@ -107,10 +105,8 @@ function ban(cib: Cib, change: Placement, nodes: readonly NodeName[]): Edit {
     const state = role === undefined ? `kept off ${node}` : `never promoted on ${node}`;
     return edited(cleared.cib, [...cleared.notes, `Resource ${id} is already ${state}`]);
   }
-  const added = addCommanded(cleared.cib, `cli-ban-${id}-on-${node}`, {
-    change,
-    location: { resource: id, node, score: -INFINITY_SCORE, ...roleOf(change) },
-  });
+  const location = { resource: id, node, score: -INFINITY_SCORE, ...roleOf(change) };
+  const added = addCommanded(cleared.cib, `cli-ban-${id}-on-${node}`, location, change.until);
   const never = role === undefined ? "never on" : "never promoted on";
   const effect = role === undefined ? `stay off ${node}` : `not be promoted on ${node}`;
   return edited(added.cib, [
@@ -148,29 +144,19 @@ function endOf({ id, until }: Placement): string {
     : `${until}; it is then listed as expired, and lbctl resource clear ${id} removes it`;
 }
 
-interface Commanded {
-  readonly change: Placement;
-  readonly location: Omit<LocationConstraint, "kind" | "id">;
-}
+type Location = Omit<LocationConstraint, "kind" | "id">;
 
-function addCommanded(
-  cib: Cib,
-  wantedId: string,
-  { change: { until }, location }: Commanded,
-): { readonly cib: Cib; readonly id: string } {
+function addCommanded(cib: Cib, wantedId: string, location: Location, until: string | undefined) {
   const id = freeId(cib, wantedId);
   const constraint: Constraint =
     until === undefined
       ? { kind: "location", id, ...location }
-      : untilThen(freeId(cib, `${id}-rule`), { id, until, location });
+      : untilThen(until, id, freeId(cib, `${id}-rule`), location);
   return { cib: { ...cib, constraints: [...cib.constraints, constraint] }, id };
 }
 
 /** The same constraint with an expiry time: a rule in the form that Pacemaker's tools use too. */
-function untilThen(
-  ruleId: string,
-  { id, until, location }: { id: string; until: string; location: Commanded["location"] },
-): LocationRules {
+function untilThen(until: string, id: string, ruleId: string, location: Location): LocationRules {
   const { resource, node, score, role } = location;
   const onNode = { attribute: "#uname", operation: "eq", value: node, type: "string" } as const;
   const before = { operation: "lt", start: null, end: until, duration: null, spec: null } as const;

@@ -64,7 +64,7 @@ export function createResource(cib: Cib, change: ChangeOf<"createResource">): Ed
   };
   const isGrouped = group !== null && checkGroupName(cib, group).length === 0;
   const grouped = isGrouped
-    ? putIntoGroup(cib, { group, primitives: [primitive] }, change)
+    ? putIntoGroup(cib, group, [primitive], change)
     : { ...cib, resources: [...cib.resources, primitive] };
   if (change.clone === undefined) return { cib: grouped, notes: [], problems };
   if (group !== null) return { cib: grouped, notes: [], problems: [...problems, notBoth(id)] };
@@ -187,11 +187,7 @@ export function removeOperation(cib: Cib, change: ChangeOf<"removeOperation">): 
   return edited(next, [`Removing operation: ${match.id}`]);
 }
 
-function assignMeta(
-  id: ResourceId,
-  current: NameValues,
-  values: Assignments,
-): ReturnType<typeof assign> {
+function assignMeta(id: ResourceId, current: NameValues, values: Assignments) {
   const path = `resource ${quote(id)} meta`;
   return assign({ path, current, table: TABLES.meta }, values);
 }

@@ -11,90 +11,67 @@ import {
   ORDER_ACTIONS,
   ORDER_STRENGTHS,
   type OrderAction,
-  type OrderConstraint,
   type Problem,
   type ResourceId,
 } from "../../model/index.ts";
 import { listIds } from "../listed-ids.ts";
-import { parseOptions, textsOf } from "../named-members.ts";
+import { parseOptions, textsOf, type WrongOption } from "../named-members.ts";
 import { quote } from "../near-names.ts";
 import { findCloneOf, findResource, isPromotable } from "../resource-tree.ts";
 import { parseScore, renderValueType } from "../value-types.ts";
-
-/** The value of a word, with its problem if the word is invalid. */
-export interface Word<Value> {
-  readonly value: Value;
-  readonly problems: readonly Problem[];
-}
 
 const OLD_ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
   ["master", "Promoted"],
   ["slave", "Unpromoted"],
 ]);
 
-/** A score; 0 stands in for an invalid one. */
-export function readScoreWord(path: string, text: string): Word<number> {
-  const value = parseScore(text);
-  if (value !== null) return { value, problems: [] };
-  const expected = `must be ${renderValueType({ kind: "score" })}`;
-  const problem = { code: "bad-score", path: `${path} score`, found: quote(text), expected };
-  return { value: 0, problems: [problem] };
-}
-
-export function readStrength(path: string, text: string): Word<OrderConstraint["strength"]> {
-  return readWord(`${path} kind`, text, ORDER_STRENGTHS);
-}
-
-/** A role, by its current name or by its name before Pacemaker 2.1. */
-export function readRoleWord(path: string, text: string): Word<ConstraintRole> {
-  const old = OLD_ROLES.get(text.toLowerCase());
-  return old === undefined
-    ? readWord(`${path} role`, text, CONSTRAINT_ROLES)
-    : { value: old, problems: [] };
-}
-
-/** The options of a constraint as a change gives them; wrong ones are left out. */
-export function readOptions<All extends Members>(
-  path: string,
-  options: All,
-  change: Change,
-): Word<ObjectOf<All>> {
-  const given = textsOf(options, change);
-  const problems: Problem[] = [];
-  const value = parseOptions(
-    options,
-    (name) => given[name],
-    ({ name, text, expected: type }) => {
-      const expected = `must be ${type}`;
-      problems.push({ code: "bad-value", path: `${path} ${name}`, found: quote(text), expected });
+/**
+ * Reads the words of one constraint, whose place in messages is `path`. An invalid word adds its
+ * problem to `problems`, and another value stands in for it.
+ */
+export function wordReader(path: string, problems: Problem[]) {
+  const wrong = (name: string, text: string, type: string, code = "bad-value"): void => {
+    problems.push({
+      code,
+      path: `${path} ${name}`,
+      found: quote(text),
+      expected: `must be ${type}`,
+    });
+  };
+  /** One of a few words, in any case. */
+  const choice = <Choice extends string>(
+    name: string,
+    text: string,
+    choices: readonly [Choice, ...Choice[]],
+  ): Choice => {
+    const value = choices.find((each) => each.toLowerCase() === text.toLowerCase());
+    if (value === undefined) wrong(name, text, `one of ${choices.join(", ")}`);
+    return value ?? choices[0];
+  };
+  return {
+    choice,
+    strength: (text: string) => choice("kind", text, ORDER_STRENGTHS),
+    action: (text: string) => choice("action", text, ORDER_ACTIONS),
+    /** A role, by its current name or by its name before Pacemaker 2.1. */
+    role: (text: string): ConstraintRole =>
+      OLD_ROLES.get(text.toLowerCase()) ?? choice("role", text, CONSTRAINT_ROLES),
+    score(text: string): number {
+      const value = parseScore(text);
+      if (value === null) wrong("score", text, renderValueType({ kind: "score" }), "bad-score");
+      return value ?? 0;
     },
-  );
-  return { value, problems };
-}
-
-export function readActionWord(path: string, text: string): Word<OrderAction> {
-  return readWord(`${path} action`, text, ORDER_ACTIONS);
-}
-
-/** True or false. */
-export function readFlagWord(path: string, text: string): Word<boolean> {
-  const value = parseBoolean(text);
-  if (value !== null) return { value, problems: [] };
-  const expected = `must be ${renderValueType({ kind: "boolean" })}`;
-  return { value: false, problems: [{ code: "bad-value", path, found: quote(text), expected }] };
-}
-
-/** One of a few words, in any case; the first stands in for an unknown one. */
-export function readWord<Choice extends string>(
-  path: string,
-  text: string,
-  choices: readonly [Choice, ...Choice[]],
-): Word<Choice> {
-  const value = choices.find((choice) => choice.toLowerCase() === text.toLowerCase());
-  if (value !== undefined) return { value, problems: [] };
-  const expected = `must be one of ${choices.join(", ")}`;
-  const problem = { code: "bad-value", path, found: quote(text), expected };
-  return { value: choices[0], problems: [problem] };
+    flag(name: string, text: string): boolean {
+      const value = parseBoolean(text);
+      if (value === null) wrong(name, text, renderValueType({ kind: "boolean" }));
+      return value ?? false;
+    },
+    /** The options of a constraint as a change gives them; wrong ones are left out. */
+    options<All extends Members>(options: All, change: Change): ObjectOf<All> {
+      const given = textsOf(options, change);
+      const refuse = ({ name, text, expected }: WrongOption) => wrong(name, text, expected);
+      return parseOptions(options, (name) => given[name], refuse);
+    },
+  };
 }
 
 export function checkGivenId(cib: Cib, path: string, id: string | null): readonly Problem[] {

@@ -116,25 +116,13 @@ function renameIn(constraint: Constraint, rename: (id: ResourceId) => ResourceId
     case "order":
       // biome-ignore lint/suspicious/noThenProperty: the word of the constraint; never awaited.
       return { ...constraint, first: rename(constraint.first), then: rename(constraint.then) };
-    case "locationRules":
-      if (constraint.target.kind === "resource") {
-        const resource = rename(constraint.target.resource);
-        return { ...constraint, target: { kind: "resource", resource } };
-      }
-      return renameInSets(constraint, rename);
-    case "colocationSets":
-    case "orderSets":
-      return renameInSets(constraint, rename);
   }
-}
-
-function renameInSets(constraint: Constraint, rename: (id: ResourceId) => ResourceId): Constraint {
-  const sets = setsOf(constraint);
-  if (sets === null) return constraint;
-  return withSets(
-    constraint,
-    sets.map((set) => ({ ...set, resources: set.resources.map(rename) })),
-  );
+  if (constraint.kind === "locationRules" && constraint.target.kind === "resource") {
+    const resource = rename(constraint.target.resource);
+    return { ...constraint, target: { kind: "resource", resource } };
+  }
+  const sets = setsOf(constraint)?.map((set) => ({ ...set, resources: set.resources.map(rename) }));
+  return withSets(constraint, sets ?? []);
 }
 
 function forgetDevices(cib: Cib, ids: readonly ResourceId[]): Edit {

@@ -69,7 +69,7 @@ function checkSettings(cib: Cib): readonly Problem[] {
   ] as const;
   return parts.flatMap(([path, plain, sets, table, scope]) => {
     const check = (at: string, values: NameValues) => checkValues(at, values, table);
-    return [...check(path, plain), ...checkValueSets(path, sets, { check, scope })];
+    return [...check(path, plain), ...checkValueSets(path, sets, check, scope)];
   });
 }
 
@@ -83,9 +83,9 @@ function checkNodes(cib: Cib, nodes: readonly NodeName[]): readonly Problem[] {
       ...(nodes.includes(name) ? [] : [missingNode(nodes, name)]),
       ...(isRepeated ? [{ code: "duplicate-node", path, found: "", expected }] : []),
       ...checkAttributes(`${path} attribute`, attributes),
-      ...checkValueSets(`${path} attribute`, attributeSets, { check: checkAttributes }),
+      ...checkValueSets(`${path} attribute`, attributeSets, checkAttributes),
       ...checkUtilization(`${path} utilization`, utilization),
-      ...checkValueSets(`${path} utilization`, utilizationSets, { check: checkUtilization }),
+      ...checkValueSets(`${path} utilization`, utilizationSets, checkUtilization),
       ...(score === undefined ? [] : checkScore(path, score)),
     ];
   });

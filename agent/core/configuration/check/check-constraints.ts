@@ -9,7 +9,7 @@ import {
   withContents,
 } from "../../model/index.ts";
 import { missingNode, missingResource, namedTwice } from "../change/edit.ts";
-import { resourcesNamedIn, setsOf } from "../change/named-in-constraint.ts";
+import { nodeOf, resourcesNamedIn, setsOf } from "../change/named-in-constraint.ts";
 import { checkAttributeName } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource, listResources, outermostId } from "../resource-tree.ts";
@@ -65,12 +65,6 @@ function checkReferences(
   const node = nodeOf(constraint);
   if (node === null || nodes.includes(node)) return problems;
   return [...problems, missingNode(nodes, node, clause)];
-}
-
-function nodeOf(constraint: Constraint): NodeName | null {
-  if (constraint.kind === "location") return constraint.node;
-  const isOfNode = constraint.kind === "locationRules" && constraint.nodes.kind === "node";
-  return isOfNode ? constraint.nodes.node : null;
 }
 
 function checkSelf(cib: Cib, constraint: Constraint): readonly Problem[] {

@@ -70,7 +70,7 @@ function checkMeta(
   sets: readonly ValueSet[] | undefined,
 ): readonly Problem[] {
   const check = (at: string, values: NameValues) => checkValues(at, values, TABLES.meta);
-  return [...check(`${path} meta`, meta), ...checkValueSets(`${path} meta`, sets, { check })];
+  return [...check(`${path} meta`, meta), ...checkValueSets(`${path} meta`, sets, check)];
 }
 
 // Without `clone-max` there are as many instances as nodes, which only the cluster knows.
@@ -109,10 +109,10 @@ function checkRunnable(path: string, runnable: Primitive | ResourceTemplate): re
   return [
     ...checkResourceAgent(path, agent),
     ...checkFreeValues(`${path} parameter`, parameters),
-    ...checkValueSets(`${path} parameter`, parameterSets, { check: checkFreeValues }),
+    ...checkValueSets(`${path} parameter`, parameterSets, checkFreeValues),
     ...checkMeta(path, meta, metaSets),
     ...checkUtilization(`${path} utilization`, utilization),
-    ...checkValueSets(`${path} utilization`, utilizationSets, { check: checkUtilization }),
+    ...checkValueSets(`${path} utilization`, utilizationSets, checkUtilization),
     ...checkCount(`${path} operations`, operations.length, OPERATIONS_MAX),
     ...operations.flatMap((operation) => checkOperation(path, operation)),
     ...checkIntervals(path, operations),
@@ -170,9 +170,7 @@ function checkOperation(bearer: string, operation: OperationDefinition): readonl
   return [
     ...problems,
     ...checkValues(path, options, TABLES.operationOption),
-    ...checkValueSets(path, optionSets, {
-      check: (at, values) => checkValues(at, values, TABLES.operationDefault),
-    }),
+    ...checkValueSets(path, optionSets, (at, all) => checkValues(at, all, TABLES.operationDefault)),
     ...(parameters === undefined ? [] : checkFreeValues(`${path} parameter`, parameters)),
   ];
 }

@@ -66,13 +66,8 @@ const RANGE = /^(\d{1,9})?(-)?(\d{1,9})?$/;
 export function checkValueSets(
   path: string,
   sets: readonly ValueSet[] | undefined,
-  {
-    check,
-    scope = "other",
-  }: {
-    readonly check: (path: string, values: NameValues) => readonly Problem[];
-    readonly scope?: RuleScope;
-  },
+  check: (path: string, values: NameValues) => readonly Problem[],
+  scope: RuleScope = "other",
 ): readonly Problem[] {
   if (sets === undefined) return [];
   const problems = sets.flatMap((set) => {
@@ -86,37 +81,30 @@ export function checkValueSets(
   return [...checkCount(`${path} sets`, sets.length, VALUE_SETS_MAX), ...problems];
 }
 
-export function checkRule(path: string, rule: Rule, scope: RuleScope): readonly Problem[] {
-  return checkRuleAt(path, rule, { scope, depth: 1 });
-}
-
-interface RulePlace {
-  readonly scope: RuleScope;
-  readonly depth: number;
-}
-
-function checkRuleAt(path: string, rule: Rule, place: RulePlace): readonly Problem[] {
+/** `depth` is 1 for a rule that no other rule contains. */
+export function checkRule(
+  path: string,
+  rule: Rule,
+  scope: RuleScope,
+  depth = 1,
+): readonly Problem[] {
   const at = `${path} rule ${quote(rule.id)}`;
   const count = rule.conditions.length;
-  if (count === 0) {
-    return [badRule(at, "", "has no condition; name at least one")];
-  }
+  if (count === 0) return [badRule(at, "", "has no condition; name at least one")];
   if (count > CONDITIONS_MAX) return checkCount(at, count, CONDITIONS_MAX);
-  if (place.depth > RULE_DEPTH_MAX) {
+  if (depth > RULE_DEPTH_MAX) {
     const expected = `at most ${RULE_DEPTH_MAX} rules may be nested`;
-    return [{ code: "too-many", path: at, found: String(place.depth), expected }];
+    return [{ code: "too-many", path: at, found: String(depth), expected }];
   }
-  return rule.conditions.flatMap((condition) => checkCondition(path, condition, { ...place, at }));
+  return rule.conditions.flatMap((each) =>
+    each.kind === "rule"
+      ? checkRule(path, each, scope, depth + 1)
+      : checkCondition(at, each, scope),
+  );
 }
 
-function checkCondition(
-  path: string,
-  condition: Condition,
-  { at, scope, depth }: RulePlace & { readonly at: string },
-): readonly Problem[] {
+function checkCondition(at: string, condition: Exclude<Condition, Rule>, scope: RuleScope) {
   switch (condition.kind) {
-    case "rule":
-      return checkRuleAt(path, condition, { scope, depth: depth + 1 });
     case "attribute":
       return checkAttribute(at, condition);
     case "date":
@@ -158,7 +146,7 @@ const TYPE_WORDS = {
 } as const;
 
 function checkDateCondition(path: string, condition: DateCondition): readonly Problem[] {
-  const { operation, start, end, duration, spec } = condition;
+  const { operation, start, end, spec } = condition;
   const at = `${path} date ${operation}`;
   switch (operation) {
     case "gt":
@@ -166,7 +154,7 @@ function checkDateCondition(path: string, condition: DateCondition): readonly Pr
     case "lt":
       return end === null ? [badRule(at, "", "needs a date")] : checkDate(at, end);
     case "in_range":
-      return checkRange(at, { start, end, duration });
+      return checkRange(at, condition);
     case "date_spec":
       return spec === null
         ? [badRule(at, "", "needs at least one field of a date")]
@@ -174,10 +162,7 @@ function checkDateCondition(path: string, condition: DateCondition): readonly Pr
   }
 }
 
-function checkRange(
-  path: string,
-  { start, end, duration }: Pick<DateCondition, "start" | "end" | "duration">,
-): readonly Problem[] {
+function checkRange(path: string, { start, end, duration }: DateCondition): readonly Problem[] {
   const problems = [
     ...(start === null ? [] : checkDate(path, start)),
     ...(end === null ? [] : checkDate(path, end)),

@@ -72,10 +72,8 @@ function findLoops(search: Search, key: string): void {
     search.path.push({ key, edge });
     const from = search.path.findIndex((step) => step.key === edge.to.key);
     if (from >= 0) {
-      keepLoop(
-        search,
-        search.path.slice(from).map((step) => step.edge),
-      );
+      const loop = search.path.slice(from).map((step) => step.edge);
+      keepLoop(search, loop);
     } else if (!search.done.has(edge.to.key)) {
       findLoops(search, edge.to.key);
     }
@@ -189,15 +187,11 @@ function addPair(graph: Graph, cib: Cib, pair: Pair): void {
     for (const then of thens) {
       // A tag may hold the very resource that it is ordered with, which does not wait for itself.
       if (then === first) continue;
-      addEdge(graph, lastMoment(cib, firstAction, first), {
-        to: firstMoment(thenAction, then),
-        ...says,
-      });
+      const to = firstMoment(thenAction, then);
+      addEdge(graph, lastMoment(cib, firstAction, first), { to, ...says });
       if (!isSymmetrical) continue;
-      addEdge(graph, lastMoment(cib, INVERSE[thenAction], then), {
-        to: firstMoment(INVERSE[firstAction], first),
-        ...says,
-      });
+      const back = firstMoment(INVERSE[firstAction], first);
+      addEdge(graph, lastMoment(cib, INVERSE[thenAction], then), { to: back, ...says });
     }
   }
 }
