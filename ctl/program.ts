@@ -20,6 +20,7 @@ import {
   isFormatIdle,
   printHelp,
   unknownCommand,
+  withPlan,
 } from "./commands/command-kit.ts";
 import { refuseForFile } from "./commands/configuration/file-agent.ts";
 import { DRILL_COMMAND } from "./commands/drill/drill-commands.ts";
@@ -80,14 +81,22 @@ const COMMANDS: readonly CommandSpec[] = [
   },
 ];
 
+/** The long options, of any command, that need a value. */
+export const OPTIONS_WITH_VALUE = COMMANDS.flatMap(optionsWithValue);
+
+function optionsWithValue({ options = [], commands = [] }: CommandSpec): readonly string[] {
+  const own = withPlan(options).flatMap(([flags]) => /--[\w-]+(?= <)/.exec(flags) ?? []);
+  return [...own, ...commands.flatMap(optionsWithValue)];
+}
+
 /** Runs one command line, without the program's name, and returns the exit code. */
 export async function runProgram(args: readonly string[], given: Session): Promise<number> {
   const session = withoutGivenSecrets(given, args);
   try {
     const { file, others } = takeFile(args);
     refuseElsewhere(others);
-    const words = arrangeWords(modernWords(others));
-    await buildProgram({ ...session, ...file }, words[0]).parseAsync([...words], { from: "user" });
+    const words = arrangeWords(modernWords(others), OPTIONS_WITH_VALUE);
+    await buildProgram({ ...session, file }, words[0]).parseAsync([...words], { from: "user" });
     return EXIT.done;
   } catch (error) {
     return report(error, session);

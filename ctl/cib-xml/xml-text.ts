@@ -36,16 +36,13 @@ export function xmlUnlessEmpty(name: string, children: readonly XmlTree[]): read
 export function renderXml(root: XmlTree): XmlText {
   const lines: string[] = [];
   const problems: Problem[] = [];
-  write(root, "", { lines, problems });
+  write(root, "", lines, problems);
   if (problems.length > 0) return { kind: "refused", problems };
   return { kind: "text", text: `${lines.join("\n")}\n` };
 }
 
-function write(
-  { name, attributes, children }: XmlTree,
-  indent: string,
-  out: { readonly lines: string[]; readonly problems: Problem[] },
-): void {
+function write(element: XmlTree, indent: string, lines: string[], problems: Problem[]): void {
+  const { name, attributes, children } = element;
   const written = Object.entries(attributes).flatMap(([attribute, value]) => {
     if (value === null || value === undefined) return [];
     const text = String(value);
@@ -53,18 +50,14 @@ function write(
       const path = `${name} ${attributes["id"] ?? ""} ${attribute}`;
       const found = JSON.stringify(text.slice(0, 80));
       const expected = "contains a character that XML cannot represent";
-      out.problems.push({ code: "not-in-xml", path, found, expected });
+      problems.push({ code: "not-in-xml", path, found, expected });
     }
     // A parser turns tabs and line ends in an attribute into spaces unless they are escaped.
     const escaped = escapeXml(text).replace(/[\t\n\r]/g, (each) => `&#${each.charCodeAt(0)};`);
     return [` ${attribute}="${escaped}"`];
   });
   const open = `${indent}<${name}${written.join("")}`;
-  if (children.length === 0) {
-    out.lines.push(`${open}/>`);
-    return;
-  }
-  out.lines.push(`${open}>`);
-  for (const child of children) write(child, `${indent}  `, out);
-  out.lines.push(`${indent}</${name}>`);
+  lines.push(children.length === 0 ? `${open}/>` : `${open}>`);
+  for (const child of children) write(child, `${indent}  `, lines, problems);
+  if (children.length > 0) lines.push(`${indent}</${name}>`);
 }

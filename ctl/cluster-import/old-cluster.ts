@@ -87,3 +87,14 @@ export function showPair(name: string, value: string): string {
   const shown = value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}...` : value;
   return `${name}="${shown}"`;
 }
+
+/** The defaults of `cluster setup`, for an import in which no file describes the cluster. */
+export const NOTHING_KNOWN: OldCluster = {
+  clusterName: null,
+  nodes: [],
+  transport: "udpu",
+  multicastGroup: null,
+  port: null,
+  tokenTimeoutMs: null,
+  quorum: { isTwoNode: true, votesExpected: null, waitsForAll: false },
+};

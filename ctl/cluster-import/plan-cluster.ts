@@ -14,6 +14,7 @@ import {
 } from "../../agent/wire/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import { badOldConfig, type ImportLines, type OldCluster, type OldNode } from "./old-cluster.ts";
+import type { OldFiles } from "./read-old-files.ts";
 
 /** A node with its new name, and an address or host name for each link. */
 export interface PlannedNode {
@@ -38,11 +39,7 @@ const NAMES_SHOWN = 8;
 const ID_LAST = 2 ** 32;
 
 /** Names the two nodes and orders them by their old ids, or returns the problems. */
-export function nameNodes(
-  old: readonly OldNode[],
-  hints: NodeHints,
-  lines: ImportLines,
-): { readonly nodes: readonly PlannedNode[]; readonly problems: readonly Problem[] } {
+export function nameNodes(old: readonly OldNode[], hints: NodeHints, lines: ImportLines) {
   const known = old.length > 0 ? old : nodesOfHints(hints);
   const named = known.map((node) => ({ ...node, name: nameOf(node, hints) }));
   const names = named.map(({ name, id }) => name ?? `node ${id ?? "?"}`);
@@ -54,7 +51,7 @@ export function nameNodes(
   const problems = [...unnamed(named), ...checkOptions(names, hints)];
   if (problems.length > 0) return { nodes: [], problems };
   const sorted = named.toSorted((a, b) => (a.id ?? ID_LAST) - (b.id ?? ID_LAST));
-  const nodes = sorted.map((node, index) => {
+  const nodes = sorted.map((node, index): PlannedNode => {
     const id = index + 1;
     const oldName = node.name ?? "";
     const name = hints.map.get(oldName) ?? oldName;
@@ -72,42 +69,28 @@ export function nameNodes(
 
 /** The checked cluster.yaml. Each setting that gets a default or is adjusted gets a line. */
 export function planCluster(
-  old: OldCluster,
-  about: {
-    readonly nodes: readonly PlannedNode[];
-    readonly cibName: string | null;
-    /** Null: the default. */
-    readonly aloneAfterMs: number | null;
-  },
+  files: Pick<OldFiles, "cluster" | "cib" | "aloneAfterMs">,
+  nodes: readonly PlannedNode[],
   lines: ImportLines,
 ): ClusterFile {
-  const clusterName = planName(old.clusterName ?? about.cibName, lines);
+  const { cluster: old, cib, aloneAfterMs } = files;
+  const cibName = cib?.document.input.cib.properties["cluster-name"] ?? null;
+  const clusterName = planName(old.clusterName ?? cibName, lines);
   const tokenTimeoutMs = planToken(old.tokenTimeoutMs, lines);
   if (old.transport === "udp" && old.multicastGroup === null) {
     lines.change("multicast_group", "not given: derived from the name of the cluster", null);
   }
   return parseClusterFile({
     name: clusterName,
-    nodes: about.nodes,
+    nodes,
     transport: old.transport,
     ...(old.multicastGroup === null ? {} : { multicast_group: old.multicastGroup }),
     port: old.port ?? CLUSTER_LIMITS.port,
     profile: profileOf(tokenTimeoutMs),
     token_timeout_ms: tokenTimeoutMs,
-    quorum: planQuorum(old.quorum, about.aloneAfterMs, tokenTimeoutMs, lines),
+    quorum: planQuorum(old.quorum, aloneAfterMs, tokenTimeoutMs, lines),
   });
 }
-
-/** The defaults of `cluster setup`, for an import in which no file describes the cluster. */
-export const NOTHING_KNOWN: OldCluster = {
-  clusterName: null,
-  nodes: [],
-  transport: "udpu",
-  multicastGroup: null,
-  port: null,
-  tokenTimeoutMs: null,
-  quorum: { isTwoNode: true, votesExpected: null, waitsForAll: false },
-};
 
 function showNames(names: readonly string[]): string {
   if (names.length === 0) return "none";

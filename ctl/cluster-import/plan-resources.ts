@@ -20,15 +20,13 @@ export interface ResourcePlan {
  */
 export function planResources(
   { cib, services, cluster }: Pick<OldFiles, "cib" | "services" | "cluster">,
-  target: {
-    readonly nodes: readonly NodeName[] | null;
-    readonly map: ReadonlyMap<NodeName, NodeName>;
-  },
+  nodes: readonly NodeName[] | null,
+  map: ReadonlyMap<NodeName, NodeName>,
 ): ResourcePlan {
   if (cib !== null) {
     // If another file lists the nodes, `--map` may name nodes that only that file has.
-    const map = cluster.nodes.length === 0 ? target.map : mapOf(cib.document, target.map);
-    const plan = planImport(cib.document, { ...target, map });
+    const known = cluster.nodes.length === 0 ? map : mapOf(cib.document, map);
+    const plan = planImport(cib.document, { nodes, map: known });
     const own = new ImportLines();
     if (services !== null && childOf(services.rm, "service") !== null) {
       const text = `the resources come from ${cib.file}`;
@@ -46,17 +44,12 @@ export function planResources(
     return { cib: null, part: null, problems: [problem] };
   }
   const lines = new ImportLines();
-  const nodes = target.nodes ?? [];
-  const made = readServices({
-    rm: services.rm,
-    lines,
-    nodes,
-    rename: (name) => target.map.get(name) ?? name,
-  });
+  const rename = (name: NodeName): NodeName => map.get(name) ?? name;
+  const made = readServices({ rm: services.rm, lines, nodes: nodes ?? [], rename });
   const part = { file: services.file, what: "services of rgmanager", lines: lines.lines };
   // Without a resource there is nothing to replace a configuration with.
   if (made.resources.length === 0) return { cib: null, part, problems: [] };
-  return { cib: made, part, problems: inFile(services.file, checkCib(made, nodes)) };
+  return { cib: made, part, problems: inFile(services.file, checkCib(made, nodes ?? [])) };
 }
 
 /** The entries of the map for nodes that the document has. */

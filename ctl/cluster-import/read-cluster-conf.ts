@@ -123,10 +123,7 @@ function dropFenceDevices({ lines }: FileReading, section: XmlElement | null): v
   }
 }
 
-function readCman(
-  reading: FileReading,
-  cman: XmlElement | null,
-): Pick<OldCluster, "transport" | "multicastGroup" | "port" | "quorum"> {
+function readCman(reading: FileReading, cman: XmlElement | null) {
   const { lines } = reading;
   const line = cman?.line ?? null;
   const twoNode = attributeOf(cman, "two_node");

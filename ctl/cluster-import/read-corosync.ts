@@ -68,10 +68,7 @@ function carrier({ lines }: FileReading, section: CorosyncSection) {
   };
 }
 
-function readTotem(
-  reading: FileReading,
-  totem: CorosyncSection,
-): Pick<OldCluster, "clusterName" | "tokenTimeoutMs"> {
+function readTotem(reading: FileReading, totem: CorosyncSection) {
   const { lines } = reading;
   const clusterName = last(reading, totem, "cluster_name");
   const token = last(reading, totem, "token");
@@ -120,11 +117,7 @@ function readTransport(reading: FileReading, totem: CorosyncSection): Transport 
   }
 }
 
-function readInterfaces(
-  reading: FileReading,
-  totem: CorosyncSection,
-  transport: Transport,
-): Pick<OldCluster, "multicastGroup" | "port"> {
+function readInterfaces(reading: FileReading, totem: CorosyncSection, transport: Transport) {
   const interfaces = totem.sections.filter(({ name }) => name === "interface");
   for (const { name, line } of totem.sections) {
     if (name !== "interface") reading.lines.drop(`totem.${name}`, UNKNOWN, line);
@@ -143,13 +136,7 @@ function readInterfaces(
   };
 }
 
-interface Interface {
-  readonly link: number;
-  readonly multicastGroup: CorosyncEntry | null;
-  readonly port: number | null;
-}
-
-function readInterface(reading: FileReading, section: CorosyncSection, index: number): Interface {
+function readInterface(reading: FileReading, section: CorosyncSection, index: number) {
   const { lines } = reading;
   const numbered = section.entries.find(({ name }) => /^(?:ring|link)number$/.test(name));
   const link = numbered === undefined ? index : (readCount(reading, numbered, "number") ?? index);

@@ -46,12 +46,7 @@ function planned(
       /^[\d.]+$/.test(address) ? address : `192.0.${link}.${node.id}`,
     ),
   }));
-  const cibName = files.cib?.document.input.cib.properties["cluster-name"] ?? null;
-  const file = planCluster(
-    files.cluster,
-    { nodes: addressed, cibName, aloneAfterMs: files.aloneAfterMs },
-    lines,
-  );
+  const file = planCluster(files, addressed, lines);
   assert.ok(file.kind === "config", JSON.stringify(file));
   return {
     config: file.config,
@@ -107,7 +102,7 @@ suite("the guide's own cluster of cman", () => {
   });
 
   test("the resources are those of the CIB, and may become the configuration", () => {
-    const { cib, problems } = planResources(files, { nodes: NODES, map: NO_MAP });
+    const { cib, problems } = planResources(files, NODES, NO_MAP);
     assert.deepEqual(problems, []);
     assert.deepEqual(
       cib?.resources.map(({ id }) => id),
@@ -136,7 +131,7 @@ suite("the guide's own cluster of cman", () => {
         ["web-b", ["web-b"]],
       ],
     );
-    const { problems } = planResources(files, { nodes: ["web-a", "web-b"], map });
+    const { problems } = planResources(files, ["web-a", "web-b"], map);
     assert.deepEqual(problems, []);
   });
 });
@@ -310,7 +305,7 @@ suite("which file is which", () => {
 
 suite("services of rgmanager", () => {
   const files = read(example("rgmanager/cluster.conf"));
-  const { cib, part, problems } = planResources(files, { nodes: NODES, map: NO_MAP });
+  const { cib, part, problems } = planResources(files, NODES, NO_MAP);
   const lines = part?.lines ?? [];
   const group = (id: string) => {
     const found = cib?.resources.find((resource) => resource.id === id);
@@ -391,7 +386,7 @@ suite("services of rgmanager", () => {
 
   test("do not count beside a CIB", () => {
     const both = read(example("rgmanager/cluster.conf"), example("corosync/cib.xml"));
-    const plan = planResources(both, { nodes: NODES, map: NO_MAP });
+    const plan = planResources(both, NODES, NO_MAP);
     assert.deepEqual(
       plan.cib?.resources.map(({ id }) => id),
       ["virtual_ip", "webserver"],
@@ -402,7 +397,7 @@ suite("services of rgmanager", () => {
   test("services without an equivalent are no configuration, and each has its line", () => {
     const text =
       '<cluster name="c"><rm><service name="db"><mysql name="m"/></service></rm></cluster>';
-    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const plan = planResources(read(text), NODES, NO_MAP);
     assert.equal(plan.cib, null);
     has(plan.part?.lines ?? [], "dropped", ["service db", /nothing in it has an equivalent/]);
   });
@@ -411,7 +406,7 @@ suite("services of rgmanager", () => {
     const text =
       '<cluster name="c"><rm><failoverdomains><failoverdomain name="d"/></failoverdomains>' +
       '<resources><script name="x" file="/etc/init.d/x"/></resources></rm></cluster>';
-    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const plan = planResources(read(text), NODES, NO_MAP);
     assert.equal(plan.cib, null);
     has(plan.part?.lines ?? [], "dropped", ["script x", /not part of any service/]);
     has(plan.part?.lines ?? [], "dropped", ["failoverdomain d", /not used by any service/]);
@@ -419,7 +414,7 @@ suite("services of rgmanager", () => {
 
   test("more elements than a configuration has room for are refused", () => {
     const text = `<cluster name="c"><rm>${"<service/>".repeat(5001)}</rm></cluster>`;
-    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const plan = planResources(read(text), NODES, NO_MAP);
     assert.equal(plan.cib, null);
     assert.match(plan.problems[0]?.expected ?? "", /at most 5000 elements/);
   });
@@ -428,7 +423,7 @@ suite("services of rgmanager", () => {
     const text =
       '<cluster name="c"><rm><service name="x"><ip address="192.0.2.1">' +
       '<action name="status" interval="2m"/></ip></service></rm></cluster>';
-    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const plan = planResources(read(text), NODES, NO_MAP);
     const [address] = (plan.cib?.resources ?? []).flatMap(primitivesOf);
     assert.equal(address?.operations[0]?.intervalMs, 120_000);
   });
@@ -438,7 +433,7 @@ suite("services of rgmanager", () => {
       '<cluster name="c"><rm><service name="x"><script name="x" file="/etc/init.d/x"/>' +
       '<script name="9 x" file="/etc/init.d/y"/></service><service name="x">' +
       '<ip address="fd33::1"/></service></rm></cluster>';
-    const plan = planResources(read(text), { nodes: NODES, map: NO_MAP });
+    const plan = planResources(read(text), NODES, NO_MAP);
     assert.deepEqual(plan.problems, []);
     const ids = (plan.cib?.resources ?? []).flatMap((each) => [
       each.id,

@@ -7,8 +7,13 @@ import {
   readCibDocument,
   type XmlElement,
 } from "../cib-xml/index.ts";
-import { badOldConfig, type FileReading, ImportLines, type OldCluster } from "./old-cluster.ts";
-import { NOTHING_KNOWN } from "./plan-cluster.ts";
+import {
+  badOldConfig,
+  type FileReading,
+  ImportLines,
+  NOTHING_KNOWN,
+  type OldCluster,
+} from "./old-cluster.ts";
 import { readClusterConf } from "./read-cluster-conf.ts";
 import { readCorosync } from "./read-corosync.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";

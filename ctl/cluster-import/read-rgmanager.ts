@@ -3,7 +3,6 @@ import {
   type Cib,
   emptyCib,
   type Group,
-  type LocationConstraint,
   type OperationDefinition,
   type Primitive,
   renderResourceAgentName,
@@ -95,10 +94,7 @@ function referencesIn(element: XmlElement): readonly string[] {
   });
 }
 
-function readService(
-  reading: ServiceReading,
-  service: XmlElement,
-): { readonly group: Group | null; readonly constraints: readonly LocationConstraint[] } {
+function readService(reading: ServiceReading, service: XmlElement) {
   const { lines, takeId } = reading;
   const name = nameOf(service);
   const subject = `service ${name}`;
@@ -125,7 +121,8 @@ function readService(
     ...place.meta,
     ...(isWhole ? {} : { "target-role": "Stopped" }),
   };
-  return { group: { kind: "group", id: groupId, meta, members }, constraints: place.constraints };
+  const group: Group = { kind: "group", id: groupId, meta, members };
+  return { group, constraints: place.constraints };
 }
 
 interface Found {

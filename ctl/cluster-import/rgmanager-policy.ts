@@ -99,11 +99,7 @@ export function readSeconds(text: string | null): number | null {
 }
 
 /** Constraints for the service's failover domain, and the stickiness for its failback. */
-export function readDomain(
-  reading: ServiceReading,
-  service: XmlElement,
-  groupId: string,
-): { readonly constraints: readonly LocationConstraint[]; readonly meta: NameValues } {
+export function readDomain(reading: ServiceReading, service: XmlElement, groupId: string) {
   const { rm, lines } = reading;
   const name = attributeOf(service, "domain");
   const stays = { "resource-stickiness": STAYS };
@@ -132,10 +128,7 @@ export function readDomain(
 }
 
 /** Scores of nodes: above 0 is preferred, -INFINITY is banned. Neutral nodes are left out. */
-function scoreNodes(
-  { nodes, rename, lines }: ServiceReading,
-  domain: XmlElement,
-): readonly { readonly node: string; readonly score: number }[] {
+function scoreNodes({ nodes, rename, lines }: ServiceReading, domain: XmlElement) {
   const members = childrenOf(domain, "failoverdomainnode").flatMap((each) => {
     const node = rename(attributeOf(each, "name") ?? "");
     if (!nodes.includes(node)) {

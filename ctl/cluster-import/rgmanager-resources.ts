@@ -144,10 +144,7 @@ function translateApache({ name, attributes }: OldResource): Translation {
   };
 }
 
-function leftOut(
-  attributes: NameValues,
-  known: readonly string[],
-): readonly (readonly [string, string])[] {
+function leftOut(attributes: NameValues, known: readonly string[]) {
   return Object.entries(attributes)
     .filter(([name]) => name !== "ref" && !known.includes(name))
     .map(([name, value]) => [showPair(name, value), reasonOf(name)] as const);

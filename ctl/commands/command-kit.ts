@@ -6,6 +6,7 @@ import type { NameValues } from "../../agent/core/model/index.ts";
 import { refused } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
 import { unguard } from "../parse/arrange-words.ts";
+import type { Place } from "../parse/parse-resource.ts";
 import type { Call, Options } from "./call.ts";
 
 /** The action of a command. */
@@ -115,7 +116,7 @@ function onlyOnce(flags: string): (value: string, former: unknown) => string {
 type OptionList = NonNullable<CommandSpec["options"]>;
 
 /** Adds the options of a plan to commands that can be waited for: these can be planned too. */
-function withPlan(options: OptionList): OptionList {
+export function withPlan(options: OptionList): OptionList {
   if (!options.includes(WAIT)) return options;
   return [
     ...options,
@@ -183,7 +184,7 @@ export function isFormatIdle(command: Command, call: Call): boolean {
 }
 
 /** The values of `--before` and `--after`; those not given are left out. */
-export function optionPlace(call: Call): { readonly before?: string; readonly after?: string } {
+export function optionPlace(call: Call): Place {
   const [before, after] = [call.text("before"), call.text("after")];
   return { ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
 }

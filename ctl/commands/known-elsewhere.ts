@@ -85,9 +85,7 @@ export function refuseElsewhere(args: readonly string[]): void {
 }
 
 /** The alternative to a command that does not exist here, and the words that name that command. */
-export function findElsewhere(
-  args: readonly string[],
-): { readonly words: string; readonly instead: string } | null {
+export function findElsewhere(args: readonly string[]): { words: string; instead: string } | null {
   const named = firstWords(args, 3);
   for (const count of [3, 2, 1]) {
     const words = named.slice(0, count).join(" ");

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, failed, orError, refused } from "../ctl-error.ts";
+import { onSignals } from "../host/own-process.ts";
 import { tellHappened } from "../render/transition/render-happened.ts";
 import type { Terminal } from "../session.ts";
 import { askKeepers } from "./ask-keepers.ts";
@@ -47,14 +48,11 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
   }
 }
 
-/** The status at the end of a wait; `late` names the work that was left at the time limit. */
-interface Settled {
-  readonly status: ClusterStatus;
-  readonly late: CtlError | null;
-}
-
-/** Like `waitUntilStable`, for callers that need the status even after a timeout. */
-export async function waitForStatus(agent: AgentClient, limitMs: number): Promise<Settled> {
+/**
+ * Like `waitUntilStable`, for callers that need the status even after a timeout. `late` names the
+ * work that was left at the time limit.
+ */
+export async function waitForStatus(agent: AgentClient, limitMs: number) {
   const result = await orError(waitUntilStable(agent, limitMs));
   if (result instanceof CtlError) return { status: await agent.getStatus(), late: result };
   return { status: result, late: null };
@@ -68,16 +66,11 @@ export async function untilInterrupted<Result>(
   work: Promise<Result>,
   left: string,
 ): Promise<Result> {
-  let onSignal = (): void => {};
+  let forget = (): void => {};
   const interrupted = new Promise<never>((_resolve, reject) => {
-    onSignal = () => reject(failed(`interrupted: ${left}`));
+    forget = onSignals(INTERRUPTS, () => reject(failed(`interrupted: ${left}`)));
   });
-  for (const signal of INTERRUPTS) process.once(signal, onSignal);
-  try {
-    return await Promise.race([work, interrupted]);
-  } finally {
-    for (const signal of INTERRUPTS) process.off(signal, onSignal);
-  }
+  return Promise.race([work, interrupted]).finally(forget);
 }
 
 /** Work in progress. If the peer is the DC, its actions show only as pending operations. */

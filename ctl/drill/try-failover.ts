@@ -1,9 +1,11 @@
 /** `lbctl drill run`: checks the cluster, shows the plan, asks for confirmation, and runs it. */
+
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { readHistory } from "../agent-client/read-history.ts";
 import { failed, refused } from "../ctl-error.ts";
+import { ENDING_SIGNALS, onSignals } from "../host/own-process.ts";
 import { type Session, whoAsks } from "../session.ts";
 import { type DrillPlan, firstPage, planDrill } from "./plan-drill.ts";
 import { renderPlan } from "./render-drill.ts";
@@ -80,13 +82,11 @@ export async function tryFailover(
     if (!(await terminal.ask("Begin? [y/N] "))) throw failed("not started");
   }
   const stop = new AbortController();
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  const onSignal = (): void => stop.abort();
-  for (const signal of signals) process.once(signal, onSignal);
+  const forget = onSignals(ENDING_SIGNALS, () => stop.abort());
   try {
     return await runDrill(agent, { plan, url, by: whoAsks(), tell, stop: stop.signal });
   } finally {
-    for (const signal of signals) process.off(signal, onSignal);
+    forget();
   }
 }
 

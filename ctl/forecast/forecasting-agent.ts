@@ -52,7 +52,7 @@ export function forecastingAgent(agent: AgentClient, audience: Audience): AgentC
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
-      return announceThenApply(agent, { changes, how }, audience);
+      return announceThenApply(agent, changes, how, audience);
     },
     runCommand: async (command) => {
       await announceCommand(agent, command, audience);
@@ -61,14 +61,10 @@ export function forecastingAgent(agent: AgentClient, audience: Audience): AgentC
   };
 }
 
-interface Request {
-  readonly changes: readonly Change[];
-  readonly how: ApplyOptions;
-}
-
 async function announceThenApply(
   agent: AgentClient,
-  { changes, how }: Request,
+  changes: readonly Change[],
+  how: ApplyOptions,
   audience: Audience,
 ): Promise<Applied> {
   const isAsked = audience.terminal.ask !== undefined && !audience.isAgreed;

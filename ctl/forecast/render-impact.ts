@@ -1,6 +1,7 @@
 /** A line or two about the effect of a command on running resources. */
 
 import type { Absence } from "../../agent/core/model/index.ts";
+import { groupBy } from "../../base/index.ts";
 import { listWords } from "../list-words.ts";
 import { renderSeconds } from "../render/transition/render-transition-plan.ts";
 import type { Disruption, Impact } from "./judge-impact.ts";
@@ -40,11 +41,7 @@ export function renderSideEffects({ disruptions, absence }: Impact): string {
 
 /** `moves virtual_ip and webserver from ip1 to ip2; stops proxy on ip1`. */
 function renderDisruptions(disruptions: readonly Disruption[]): string {
-  const groups = new Map<string, Disruption[]>();
-  for (const disruption of disruptions) {
-    const key = [disruption.what, disruption.from, disruption.to].join(" ");
-    groups.set(key, [...(groups.get(key) ?? []), disruption]);
-  }
+  const groups = groupBy(disruptions, ({ what, from, to }) => [what, from, to].join(" "));
   return [...groups.values()].map(renderGroup).join("; ");
 }
 

@@ -13,7 +13,7 @@ import { wordsOf } from "../help/help-layout.ts";
 import { arrangeWords, unguard } from "../parse/arrange-words.ts";
 import { modernWords } from "../parse/old-words.ts";
 import { takeFile } from "../parse/take-file.ts";
-import { buildProgram, report } from "../program.ts";
+import { buildProgram, OPTIONS_WITH_VALUE, report } from "../program.ts";
 import type { Session } from "../session.ts";
 
 /** Options and words of the help that stand for a file or a folder of this host. */
@@ -60,11 +60,11 @@ function refuseFiles(program: Command, { host, words }: ThereLine): void {
   // Each tool of Pacemaker has options of its own for files.
   if (words[0] === "as")
     throw refused(`as: call the tool itself there, such as ssh ${host} crm_mon`);
-  const { file: changed } = takeFile(words).file;
+  const { file: changed } = takeFile(words);
   if (changed !== undefined) {
     throw refused(`-f ${changed}: would be a file on ${host}; run the command there`);
   }
-  const arranged = arrangeWords(modernWords(words));
+  const arranged = arrangeWords(modernWords(words), OPTIONS_WITH_VALUE);
   const firstOption = arranged.findIndex((word) => word.startsWith("-") && word !== "-");
   const [given, options] =
     firstOption === -1

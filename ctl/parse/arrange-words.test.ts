@@ -17,14 +17,17 @@ suite("order of words and options", () => {
   for (const [line, expected] of rows) {
     test(line, () => {
       const words = typeof expected === "string" ? expected.split(" ") : expected;
-      assert.deepEqual(arrangeWords(line.split(" ")), words);
+      assert.deepEqual(arrangeWords(line.split(" "), ["--group"]), words);
     });
   }
 
   const scores = ["-INFINITY", "-infinity", "-100"];
   for (const score of scores) {
     test(`${score} is a word, not an option`, () => {
-      const [, , , guarded = "", option] = arrangeWords(["a", "b", "c", score, "--force"]);
+      const [, , , guarded = "", option] = arrangeWords(
+        ["a", "b", "c", score, "--force"],
+        ["--group"],
+      );
       assert.equal(guarded.startsWith("-"), false);
       assert.equal(unguard(guarded), score);
       assert.equal(option, "--force");
@@ -32,7 +35,7 @@ suite("order of words and options", () => {
   }
 
   test("everything after -- is a word", () => {
-    const arranged = arrangeWords(["resource", "create", "--force", "--", "x", "--y"]);
+    const arranged = arrangeWords(["resource", "create", "--force", "--", "x", "--y"], ["--group"]);
     assert.deepEqual(arranged.map(unguard), ["resource", "create", "x", "--y", "--force"]);
   });
 });

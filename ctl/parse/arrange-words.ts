@@ -5,45 +5,6 @@
 
 import { refused } from "../ctl-error.ts";
 
-/** Options that take the next word when it is not given with `=`. */
-const WITH_VALUE = [
-  "--output-format",
-  "--format",
-  "--from",
-  "--map",
-  "--addr",
-  "--to",
-  "--confirm-within",
-  "--name",
-  "--node",
-  "--file",
-  "--node-down",
-  "--node-lost",
-  "--node-up",
-  "--standby",
-  "--fail",
-  "--quorum",
-  "--at",
-  "--since",
-  "--until",
-  "--group",
-  "--before",
-  "--after",
-  "--transport",
-  "--token",
-  "--profile",
-  "--port",
-  "--quorum-timeout",
-  "--peer",
-  "--address",
-  "--timeout",
-  "--interval",
-  "--for",
-  "--url",
-  "--reset",
-  "--against",
-];
-
 /** Options that take the next word when it is 0 or 1. */
 const WITH_FLAG = ["--wait-for-all"];
 
@@ -52,8 +13,11 @@ const GUARD = "\u0000";
 
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;
 
-/** The arguments with all words first, then all options. Words like -INFINITY are guarded. */
-export function arrangeWords(args: readonly string[]): readonly string[] {
+/**
+ * The arguments with all words first, then all options. Words like -INFINITY are guarded. Options
+ * in `withValue` take the next word when it is not given with `=`.
+ */
+export function arrangeWords(args: readonly string[], withValue: readonly string[]): string[] {
   const words: string[] = [];
   const options: string[] = [];
   const isMonitor = args.find((arg) => !arg.startsWith("-")) === "mon";
@@ -74,7 +38,7 @@ export function arrangeWords(args: readonly string[]): readonly string[] {
       );
     }
     options.push(arg);
-    if (next !== undefined && takesNext(arg, next)) {
+    if (next !== undefined && (withValue.includes(arg) || isFlagValue(arg, next))) {
       // One argument, so that a value that begins with `-` stays a value.
       options[options.length - 1] = `${arg}=${next}`;
       index += 1;
@@ -92,6 +56,6 @@ function guard(word: string): string {
   return word.startsWith("-") && word !== "-" ? `${GUARD}${word}` : word;
 }
 
-function takesNext(option: string, next: string): boolean {
-  return WITH_VALUE.includes(option) || (WITH_FLAG.includes(option) && /^[01]$/.test(next));
+function isFlagValue(option: string, next: string): boolean {
+  return WITH_FLAG.includes(option) && /^[01]$/.test(next);
 }

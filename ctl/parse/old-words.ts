@@ -24,28 +24,17 @@ const FORMS: Readonly<Record<string, Form>> = {
   "cluster unstandby": (rest) => ["node", "unstandby", ...rest],
   "cluster verify": (rest) => ["verify", ...rest.filter((word) => word !== "--full")],
   "config checkpoint": checkpointWords,
-  "constraint colocation": (rest) => [
-    "constraint",
-    "colocation",
-    ...sideWords(rest, "with", ["rsc-role", "with-rsc-role"]),
-  ],
-  "constraint order": (rest) => [
-    "constraint",
-    "order",
-    ...sideWords(rest, "then", ["first-action", "then-action"]),
-  ],
+  "constraint colocation": (rest) =>
+    sideWords("colocation", rest, "with", ["rsc-role", "with-rsc-role"]),
+  "constraint order": (rest) => sideWords("order", rest, "then", ["first-action", "then-action"]),
   "property set": (rest) => propertyWords("set", rest),
   "property unset": (rest) => propertyWords("unset", rest),
-  "resource ban": (rest) => ["resource", "ban", ...rest.map(promotedOption)],
-  "resource clear": (rest) => ["resource", "clear", ...rest.map(promotedOption)],
+  "resource ban": placeWords("ban"),
+  "resource clear": placeWords("clear"),
   "resource create": (rest) => ["resource", "create", ...createWords(rest)],
   "resource master": (rest) => ["resource", "promotable", ...masterWords(rest)],
-  "resource move": (rest) => ["resource", "move", ...rest.map(promotedOption)],
-  "resource move-with-constraint": (rest) => [
-    "resource",
-    "move-with-constraint",
-    ...rest.map(promotedOption),
-  ],
+  "resource move": placeWords("move"),
+  "resource move-with-constraint": placeWords("move-with-constraint"),
   "resource show": showWords,
   "resource ungroup": (rest) => ["resource", "group", "remove", ...rest],
   "status groups": (rest) => ["resource", "group", "list", ...rest],
@@ -129,8 +118,9 @@ function yesOption(word: string): string {
   return word === "--force" ? "--yes" : word;
 }
 
-function promotedOption(word: string): string {
-  return word === "--master" ? "--promoted" : word;
+function placeWords(verb: string): Form {
+  const modern = (word: string): string => (word === "--master" ? "--promoted" : word);
+  return (rest) => ["resource", verb, ...rest.map(modern)];
 }
 
 /** pcs 0.12 takes `group ID [before ID | after ID]`, and `meta` after `clone` as the clone's. */
@@ -160,6 +150,7 @@ function groupOptions(words: readonly string[]): readonly string[] {
 
 /** Turns options such as `with-rsc-role=Master` into a role or action before the resource. */
 function sideWords(
+  kind: string,
   rest: readonly string[],
   between: string,
   names: readonly [string, string],
@@ -167,13 +158,15 @@ function sideWords(
   const optionsOf = (name: string): readonly string[] =>
     rest.filter((word) => word.startsWith(`${name}=`));
   const [first, second] = [optionsOf(names[0]), optionsOf(names[1])];
-  if (first.length + second.length === 0) return rest;
+  if (first.length + second.length === 0) return ["constraint", kind, ...rest];
   const textOf = (option: string): string => option.slice(option.indexOf("=") + 1);
   const others = rest.filter((word) => !first.includes(word) && !second.includes(word));
   // The oldest form has no word between the two resources.
   const start = others.findIndex((word) => word !== "add" && !word.startsWith("-"));
   const at = others.includes(between) ? others.indexOf(between) : start + 1;
   return [
+    "constraint",
+    kind,
     ...others.slice(0, at - 1),
     ...first.map(textOf),
     ...others.slice(at - 1, at),

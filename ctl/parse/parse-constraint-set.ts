@@ -30,10 +30,7 @@ export function parseOrderSets(words: readonly string[]): Change {
 }
 
 /** The words after the first `set`. */
-function parseSets(
-  kind: "colocation" | "order",
-  words: readonly string[],
-): { readonly sets: readonly ResourceSetInput[]; readonly setOptions: readonly string[] } {
+function parseSets(kind: "colocation" | "order", words: readonly string[]) {
   const end = words.indexOf("setoptions");
   const setOptions = end < 0 ? [] : words.slice(end + 1);
   const parts: string[][] = [[]];

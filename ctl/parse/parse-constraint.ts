@@ -7,12 +7,10 @@ import {
 import {
   type Change,
   CONSTRAINT_OPTIONS,
-  type LocationRuleInput,
   type Members,
   type NameValues,
   type ObjectOf,
   ORDER_ACTIONS,
-  type OrderAction,
 } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
 import { parseRule } from "./parse-rule.ts";
@@ -100,10 +98,7 @@ export function parseRuleAdd(words: readonly string[]): Change {
   return { kind: "addRule", constraint, rule: parseRuleWords(rest, RULE_OPTIONS).rule };
 }
 
-function parseRuleWords(
-  words: readonly string[],
-  known: readonly string[],
-): { readonly options: NameValues; readonly rule: LocationRuleInput } {
+function parseRuleWords(words: readonly string[], known: readonly string[]) {
   const isOption = (word: string): boolean => known.some((name) => word.startsWith(`${name}=`));
   const start = words.findIndex((word) => !isOption(word));
   const options = parseFilledValues(start < 0 ? words : words.slice(0, start));
@@ -115,14 +110,10 @@ function parseRuleWords(
     throw refused("only one of 'score' and 'score-attribute' can be given");
   }
   const rule = parseRule(start < 0 ? [] : words.slice(start));
+  const [score, scoreAttribute] = [options["score"] ?? null, options["score-attribute"] ?? null];
   return {
     options,
-    rule: {
-      rule: { ...rule, id: options["id"] ?? "" },
-      score: options["score"] ?? null,
-      scoreAttribute: options["score-attribute"] ?? null,
-      role,
-    },
+    rule: { rule: { ...rule, id: options["id"] ?? "" }, score, scoreAttribute, role },
   };
 }
 
@@ -134,10 +125,7 @@ function parseTarget(text: string): { readonly resource: string; readonly isPatt
 }
 
 /** Separates the options of a location constraint from its other words. */
-function splitOptions(words: readonly string[]): {
-  readonly plain: readonly string[];
-  readonly options: ObjectOf<typeof CONSTRAINT_OPTIONS.location>;
-} {
+function splitOptions(words: readonly string[]) {
   const isOption = (word: string): boolean =>
     optionNames("location").some((name) => word.startsWith(`${name}=`));
   const given = parseFilledValues(words.filter(isOption));
@@ -213,10 +201,7 @@ export function parseOrder(words: readonly string[]): Change {
 }
 
 /** The kind of an order, and whether it also applies in reverse for stopping. */
-export function parseStrength(options: NameValues): {
-  readonly strength: string;
-  readonly isSymmetrical: boolean;
-} {
+export function parseStrength(options: NameValues): { strength: string; isSymmetrical: boolean } {
   const { kind, score, symmetrical } = options;
   const strength = kind ?? (score === "0" ? "Optional" : "Mandatory");
   const isSymmetrical =
@@ -226,16 +211,10 @@ export function parseStrength(options: NameValues): {
   return { strength, isSymmetrical };
 }
 
-interface OrderSide {
-  readonly id: string;
-  readonly action: OrderAction;
-  readonly isGiven: boolean;
-}
-
-function parseOrderSide(words: readonly string[]): OrderSide {
+function parseOrderSide(words: readonly string[]) {
   const [first, second] = words;
   if (first === undefined || words.length > 2) throw badUsage(ORDER);
-  if (second === undefined) return { id: first, action: "start", isGiven: false };
+  if (second === undefined) return { id: first, action: "start", isGiven: false } as const;
   const action = ORDER_ACTIONS.find((each) => each === first);
   if (action === undefined) {
     const allowed = ORDER_ACTIONS.map((each) => `'${each}'`).join(", ");
@@ -245,10 +224,7 @@ function parseOrderSide(words: readonly string[]): OrderSide {
 }
 
 /** A role in front of a resource; without one, `Started` counts. */
-function takeRole(words: readonly string[]): {
-  readonly words: readonly string[];
-  readonly role?: string;
-} {
+function takeRole(words: readonly string[]): { words: readonly string[]; role?: string } {
   const [first = "", ...rest] = words;
   const role = ROLES.find((each) => each.toLowerCase() === first.toLowerCase());
   if (role === undefined || rest.length === 0) return { words };

@@ -10,11 +10,12 @@ import type {
 import { badUsage, refused } from "../ctl-error.ts";
 import { expectWords, oneWord, parseFilledValues, parseValues, someWords } from "./parse-values.ts";
 
+/** The values of `--before` and `--after`. */
+export type Place = Partial<Readonly<Record<"before" | "after", string>>>;
+
 /** Options of `resource create` that are given as flags. */
-export interface CreateOptions {
+export interface CreateOptions extends Place {
   readonly group?: string;
-  readonly before?: string;
-  readonly after?: string;
   readonly isDisabled?: boolean;
 }
 
@@ -148,20 +149,12 @@ export function parseGroup(
     throw badUsage(`resource group ${verb} GROUP ID...`);
   }
   if (verb === "remove") return { kind: "ungroupResources", group, members };
-  return {
-    kind: "groupResources",
-    group,
-    members,
-    before: options.before ?? null,
-    after: options.after ?? null,
-  };
+  const { before = null, after = null } = options;
+  return { kind: "groupResources", group, members, before, after };
 }
 
 /** `resource move`, `ban` and `clear`: the resource and perhaps a node. */
-export function parsePlacement(
-  verb: string,
-  words: readonly string[],
-): { readonly id: string; readonly node: string | null; readonly lifetimeMs: number | null } {
+export function parsePlacement(verb: string, words: readonly string[]) {
   const plain = words.filter((word) => !word.startsWith(LIFETIME));
   const given = words.filter((word) => word.startsWith(LIFETIME));
   const usage = `resource ${verb} ID [NODE]${verb === "clear" ? "" : " [lifetime=LIFETIME]"}`;
@@ -193,14 +186,7 @@ export function parseResourceAgentName(text: string): ResourceAgentName {
   return { standard, provider, type };
 }
 
-interface Sections {
-  readonly parameters: readonly string[];
-  readonly operations: readonly OperationInput[];
-  readonly meta: readonly string[];
-  readonly clone: CloneInput | null;
-}
-
-function parseSections(words: readonly string[], cloneSections: readonly string[] = []): Sections {
+function parseSections(words: readonly string[], cloneSections: readonly string[] = []) {
   const parameters: string[] = [];
   const meta: string[] = [];
   const clone: string[] = [];

@@ -7,7 +7,6 @@ const NODES = [
   { name: "ip1", addresses: ["192.168.33.18"] },
   { name: "ip2", addresses: ["192.168.33.19"] },
 ];
-const SETUP = { clusterName: "webcluster", nodes: NODES };
 
 suite("words of lbctl cluster setup", () => {
   test("names alone, and names with addresses", () => {
@@ -27,7 +26,7 @@ suite("words of lbctl cluster setup", () => {
   });
 
   test("the defaults are unicast, the lan profile and a bounded wait for the peer", () => {
-    assert.deepEqual(makeClusterConfig(SETUP, { waitsForAll: false }), {
+    assert.deepEqual(makeClusterConfig("webcluster", NODES, { waitsForAll: false }), {
       clusterName: "webcluster",
       nodes: NODES.map((node, index) => ({ id: index + 1, ...node })),
       transport: "udpu",
@@ -47,13 +46,16 @@ suite("words of lbctl cluster setup", () => {
   ] as const;
   for (const [options, aloneAfterMs] of quorums) {
     test(`${JSON.stringify(options)}: a lone node starts after ${aloneAfterMs} ms`, () => {
-      assert.equal(makeClusterConfig(SETUP, options).quorum.aloneAfterMs, aloneAfterMs);
+      assert.equal(
+        makeClusterConfig("webcluster", NODES, options).quorum.aloneAfterMs,
+        aloneAfterMs,
+      );
     });
   }
 
   test("multicast gets a group of its own for each cluster name", () => {
     const udp = (clusterName: string) =>
-      makeClusterConfig({ ...SETUP, clusterName }, { waitsForAll: false, transport: "udp" });
+      makeClusterConfig(clusterName, NODES, { waitsForAll: false, transport: "udp" });
     assert.match(udp("a").multicastGroup ?? "", /^239\.192\.\d+\.\d+$/);
     assert.notEqual(udp("a").multicastGroup, udp("b").multicastGroup);
   });
@@ -82,24 +84,25 @@ suite("words of lbctl cluster setup", () => {
     ["an address first", () => parseSetup("c addr=1.1.1.1 a b".split(" ")), /^usage/],
     [
       "a bad profile",
-      () => makeClusterConfig(SETUP, { waitsForAll: false, profile: "turbo" }),
+      () => makeClusterConfig("webcluster", NODES, { waitsForAll: false, profile: "turbo" }),
       /'turbo' is not a valid profile/,
     ],
     [
       "a short token",
-      () => makeClusterConfig(SETUP, { waitsForAll: false, token: "5" }),
+      () => makeClusterConfig("webcluster", NODES, { waitsForAll: false, token: "5" }),
       /from 100 to 60000/,
     ],
     [
       "both ways to wait",
-      () => makeClusterConfig(SETUP, { waitsForAll: true, quorumTimeout: "5" }),
+      () => makeClusterConfig("webcluster", NODES, { waitsForAll: true, quorumTimeout: "5" }),
       /are mutually exclusive/,
     ],
     [
       "one address twice",
       () =>
         makeClusterConfig(
-          { clusterName: "c", nodes: NODES.map(({ name }) => ({ name, addresses: ["10.0.0.1"] })) },
+          "c",
+          NODES.map(({ name }) => ({ name, addresses: ["10.0.0.1"] })),
           { waitsForAll: false },
         ),
       /10\.0\.0\.1: is used twice/,

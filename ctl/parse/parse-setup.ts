@@ -36,11 +36,7 @@ const USAGE =
 const SECTIONS = ["transport", "totem", "quorum"];
 
 /** The cluster's name, its two nodes, and the options that follow them. */
-export function parseSetup(words: readonly string[]): {
-  readonly clusterName: string;
-  readonly nodes: readonly NamedNode[];
-  readonly options: Partial<SetupOptions>;
-} {
+export function parseSetup(words: readonly string[]) {
   const [clusterName, ...rest] = words;
   const nodes: { name: string; addresses: string[] }[] = [];
   for (const [index, word] of rest.entries()) {
@@ -90,7 +86,8 @@ function readSections(words: readonly string[]): Partial<SetupOptions> {
 
 /** The checked configuration. All nodes have their addresses. Throws with every problem. */
 export function makeClusterConfig(
-  setup: { readonly clusterName: string; readonly nodes: readonly NamedNode[] },
+  clusterName: string,
+  nodes: readonly NamedNode[],
   options: SetupOptions,
 ): ClusterConfig {
   const profile = parseChoice("profile", options.profile ?? "lan", ["fast", "lan", "vm"] as const);
@@ -100,7 +97,7 @@ export function makeClusterConfig(
     options.token === undefined
       ? PROFILE_TOKEN_MS[profile]
       : parseWhole("token timeout in ms", options.token, [tokenMinMs, tokenMaxMs]);
-  const family = addressFamily(setup.nodes[0]?.addresses[0] ?? "") ?? 4;
+  const family = addressFamily(nodes[0]?.addresses[0] ?? "") ?? 4;
   if (options.waitsForAll && options.quorumTimeout !== undefined) {
     throw refused("--wait-for-all and --quorum-timeout are mutually exclusive");
   }
@@ -109,12 +106,10 @@ export function makeClusterConfig(
       ? quorumTimeoutDefaultMs(tokenMs)
       : parseWhole("quorum timeout in ms", options.quorumTimeout, [0, quorumTimeoutMaxMs]);
   const file = parseClusterFile({
-    name: setup.clusterName,
-    nodes: setup.nodes.map((node, index) => ({ id: index + 1, ...node })),
+    name: clusterName,
+    nodes: nodes.map((node, index) => ({ id: index + 1, ...node })),
     transport,
-    ...(transport === "udp"
-      ? { multicast_group: multicastGroupOf(setup.clusterName, family) }
-      : {}),
+    ...(transport === "udp" ? { multicast_group: multicastGroupOf(clusterName, family) } : {}),
     port:
       options.port === undefined
         ? CLUSTER_LIMITS.port

@@ -1,6 +1,8 @@
 /** Parses `lbctl tag …` and `lbctl stonith level …` into changes. Pure; throws `CtlError`. */
+
 import type { Change, FencingLevel } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
+import type { Place } from "./parse-resource.ts";
 
 const UPDATE = "tag update TAG [add ID... [--before ID | --after ID]] [remove ID...]";
 
@@ -11,10 +13,7 @@ export function parseTagCreate(words: readonly string[]): Change {
   return { kind: "createTag", id, members };
 }
 
-export function parseTagUpdate(
-  words: readonly string[],
-  place: { readonly before?: string; readonly after?: string },
-): Change {
+export function parseTagUpdate(words: readonly string[], place: Place): Change {
   const [id, ...rest] = words;
   const add: string[] = [];
   const remove: string[] = [];
@@ -29,14 +28,8 @@ export function parseTagUpdate(
   if (add.length === 0 && (place.before ?? place.after) !== undefined) {
     throw refused("--before and --after need ids to add");
   }
-  return {
-    kind: "updateTag",
-    id,
-    add,
-    remove,
-    before: place.before ?? null,
-    after: place.after ?? null,
-  };
+  const { before = null, after = null } = place;
+  return { kind: "updateTag", id, add, remove, before, after };
 }
 
 /** `stonith level add LEVEL TARGET DEVICE...`. */
@@ -85,17 +78,9 @@ function parseLevelFilter(
 /** `NODE`, `%NODE`, `node%NODE`, `regexp%PATTERN` or `attrib%NAME=VALUE`. */
 function parseLevelTarget(text: string): FencingLevel["target"] {
   const [, kind, rest = ""] = /^(|node|regexp|attrib)%(.*)$/.exec(text) ?? [];
-  switch (kind) {
-    case undefined:
-      return { kind: "node", node: text };
-    case "regexp":
-      return { kind: "pattern", pattern: rest };
-    case "attrib": {
-      const at = rest.indexOf("=");
-      if (at < 1) throw refused(`'${text}' is not a valid target, expected attrib%NAME=VALUE`);
-      return { kind: "attribute", attribute: rest.slice(0, at), value: rest.slice(at + 1) };
-    }
-    default:
-      return { kind: "node", node: rest };
-  }
+  if (kind === "regexp") return { kind: "pattern", pattern: rest };
+  if (kind !== "attrib") return { kind: "node", node: kind === undefined ? text : rest };
+  const at = rest.indexOf("=");
+  if (at < 1) throw refused(`'${text}' is not a valid target, expected attrib%NAME=VALUE`);
+  return { kind: "attribute", attribute: rest.slice(0, at), value: rest.slice(at + 1) };
 }

@@ -14,7 +14,7 @@ suite("-f FILE on the command line", () => {
   for (const [line, file, words] of rows) {
     test(`${line}: ${words}${file === undefined ? "" : `, changing ${file}`}`, () => {
       const taken = takeFile(line.split(" "));
-      assert.deepEqual([taken.file.file, taken.others], [file, words.split(" ")]);
+      assert.deepEqual([taken.file, taken.others], [file, words.split(" ")]);
     });
   }
 });

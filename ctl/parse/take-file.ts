@@ -8,17 +8,14 @@ const MONITOR = "mon";
 const READERS = ["verify", "cluster verify", "simulate"];
 
 /** Takes `-f FILE` out of a command line; as with pcs, it may stand before or after the command. */
-export function takeFile(args: readonly string[]): {
-  readonly file: { readonly file?: string };
-  readonly others: readonly string[];
-} {
+export function takeFile(args: readonly string[]): { file?: string; others: readonly string[] } {
   const at = args.indexOf(OPTION);
   const isOther = at < 0 || (at > 0 && firstWords(args, 1)[0] === MONITOR);
-  if (isOther) return { file: {}, others: args };
+  if (isOther) return { others: args };
   const file = args[at + 1];
   const others = [...args.slice(0, at), ...args.slice(at + 2)];
   if (file === undefined || others.length === 0) throw badUsage("-f FILE COMMAND");
   const [family = "", command = ""] = firstWords(others, 2);
   const isRead = READERS.includes(family) || READERS.includes(`${family} ${command}`);
-  return isRead ? { file: {}, others: [...others, file] } : { file: { file }, others };
+  return isRead ? { others: [...others, file] } : { file, others };
 }

@@ -2,7 +2,6 @@
 
 import { estimateTimes, isTimed, usualTimeMs } from "../../agent/core/history/index.ts";
 import {
-  type Absence,
   type Decision,
   type NodeHistory,
   type NodeName,
@@ -60,14 +59,7 @@ export function planEffects(present: SchedulerInput, changed: SchedulerInput): P
 }
 
 /** The same, with the simulation of the change and the downtime in it. */
-export function simulateChange(
-  present: SchedulerInput,
-  changed: SchedulerInput,
-): {
-  readonly planned: PlannedEffects;
-  readonly after: Simulation;
-  readonly absence: Absence | null;
-} {
+export function simulateChange(present: SchedulerInput, changed: SchedulerInput) {
   const without = runSteps(present, { stepsMax: STEPS_MAX });
   const found = whatRuns(without);
   const after = runSteps(changed, { stepsMax: STEPS_MAX, found });
@@ -82,7 +74,7 @@ export function simulateChange(
   );
   const plans = after.steps.map(({ transition }) => transition);
   const { totalMs, absence } = estimateTimes(plans, changed.histories);
-  const planned = {
+  const planned: PlannedEffects = {
     effects: effects.filter((effect) => !withoutChange.has(keyOf(effect))),
     anyway: effects.filter((effect) => withoutChange.has(keyOf(effect))),
     averted: otherwise.filter((effect) => !withChange.has(keyOf(effect))),

@@ -5,7 +5,6 @@ import {
   listPrimitives,
   type OnFail,
   type OperationRecord,
-  type ResourceId,
   type SchedulerInput,
   type Transition,
   withoutNumber,
@@ -47,11 +46,6 @@ export interface SimulationOptions extends Course {
   readonly stepsMax: number;
 }
 
-export interface Injected {
-  readonly input: SchedulerInput;
-  readonly faults: ReadonlySet<Fault>;
-}
-
 /**
  * Simulates until nothing is left to do, or for `stepsMax` steps. A fault of a recurring operation
  * happens once, because recovery may fix the resource. Any other faulty operation fails every time.
@@ -85,7 +79,7 @@ export function hasWork({ actions }: Transition): boolean {
 }
 
 /** Applies each fault whose recurring operation is running according to the histories. */
-function injectFaults(input: SchedulerInput, faults: readonly Fault[]): Injected {
+function injectFaults(input: SchedulerInput, faults: readonly Fault[]) {
   const injected = new Set<Fault>();
   let world = input;
   for (const fault of faults) {
@@ -126,10 +120,7 @@ function injectFault(input: SchedulerInput, fault: Fault): SchedulerInput | null
 }
 
 /** The operation's own `on-fail`; only `ignore` makes a difference to the count of failures. */
-function readOnFail(
-  { cib }: SchedulerInput,
-  about: { readonly resource: ResourceId; readonly operation: string; readonly intervalMs: number },
-): OnFail {
+function readOnFail({ cib }: SchedulerInput, about: Fault): OnFail {
   const definition = listPrimitives(cib)
     .find(({ id }) => id === withoutNumber(about.resource))
     ?.operations.find(

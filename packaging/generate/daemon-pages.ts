@@ -7,9 +7,10 @@ import {
   entry,
   escapeText,
   pageHead,
-  paragraphs,
   section,
   seeAlso,
+  termSection,
+  textSection,
   verbatim,
 } from "./roff.ts";
 
@@ -25,63 +26,47 @@ export function renderAgentDaemonPage(about: Edition): string {
       ".B lb-agent replay",
       ".I FILE",
     ]),
-    ...section(
+    ...textSection(
       "DESCRIPTION",
-      paragraphs(
-        "lb-agent runs on both nodes of a cluster. It decides with the other node which of " +
-          "them holds the virtual address and the server, supervises both through resource " +
-          "agents, and answers lbctl. It starts lb-heartbeat, a process that does nothing but " +
-          "send and receive tokens. It must run as root.",
-        "Usually systemd runs it, as lb-agent.service. Stopping the unit is a planned stop: " +
-          "resources move to the other node first. If the agent exits otherwise, it leaves its " +
-          "servers running; after a restart it finds them by probes and carries on.",
-      ),
+      "lb-agent runs on both nodes of a cluster. It decides with the other node which of " +
+        "them holds the virtual address and the server, supervises both through resource " +
+        "agents, and answers lbctl. It starts lb-heartbeat, a process that does nothing but " +
+        "send and receive tokens. It must run as root.",
+      "Usually systemd runs it, as lb-agent.service. Stopping the unit is a planned stop: " +
+        "resources move to the other node first. If the agent exits otherwise, it leaves its " +
+        "servers running; after a restart it finds them by probes and carries on.",
     ),
-    ...section("OPTIONS", [
-      ...entry("--version", "Print the release and exit."),
-      ...entry(
-        "replay FILE",
+    ...termSection("OPTIONS", {
+      "--version": "Print the release and exit.",
+      "replay FILE":
         "Repeat all decisions of a recording with this release, and name the first that differs. " +
-          "Status 0: none does. 1: one does, or the file is cut or damaged. Needs no root.",
-      ),
-    ]),
-    ...section(
-      "SIGNALS",
-      entry(
-        "SIGTERM, SIGINT",
+        "Status 0: none does. 1: one does, or the file is cut or damaged. Needs no root.",
+    }),
+    ...termSection("SIGNALS", {
+      "SIGTERM, SIGINT":
         "Move the resources, leave the cluster and exit. If systemd restarts it, nothing moves.",
-      ),
-    ),
-    ...section('"EXIT STATUS"', [
-      ...entry("0", "Left cleanly."),
-      ...entry("1", "Failed; systemd starts it again."),
-      ...entry("2", "The files of the cluster were refused; each line names one problem."),
-      ...entry("3", "Not root, or the host cannot be used: a port is taken, another agent runs."),
-    ]),
-    ...section("ENVIRONMENT", [
-      ...entry(
-        "NOTIFY_SOCKET, WATCHDOG_USEC",
-        "Set by systemd: the agent tells it that it is well.",
-      ),
-      ...entry(
-        "LB_CLUSTER_ETC, LB_CLUSTER_LIB, LB_CLUSTER_RUN, LB_CLUSTER_LOG",
+    }),
+    ...termSection('"EXIT STATUS"', {
+      "0": "Left cleanly.",
+      "1": "Failed; systemd starts it again.",
+      "2": "The files of the cluster were refused; each line names one problem.",
+      "3": "Not root, or the host cannot be used: a port is taken, another agent runs.",
+    }),
+    ...termSection("ENVIRONMENT", {
+      "NOTIFY_SOCKET, WATCHDOG_USEC": "Set by systemd: the agent tells it that it is well.",
+      "LB_CLUSTER_ETC, LB_CLUSTER_LIB, LB_CLUSTER_RUN, LB_CLUSTER_LOG":
         "Folders to use in place of those below FILES.",
-      ),
-    ]),
-    ...section("FILES", [
-      ...entry("/etc/lb-cluster/", "cluster.yaml and the secret, authkey (mode 0400)."),
-      ...entry("/var/lib/lb-cluster/", "The configuration with older generations."),
-      ...entry("/run/lb-cluster/", "The socket, the process id, state files of resources."),
-      ...entry(
-        "/var/log/lb-cluster/agent.log",
+    }),
+    ...termSection("FILES", {
+      "/etc/lb-cluster/": "cluster.yaml and the secret, authkey (mode 0400).",
+      "/var/lib/lb-cluster/": "The configuration with older generations.",
+      "/run/lb-cluster/": "The socket, the process id, state files of resources.",
+      "/var/log/lb-cluster/agent.log":
         "One line of JSON per event. The agent rotates it at 8 MiB, and keeps four. Under " +
-          "systemd the same lines are in the journal.",
-      ),
-      ...entry(
-        "/var/log/lb-cluster/recording-*.rec",
+        "systemd the same lines are in the journal.",
+      "/var/log/lb-cluster/recording-*.rec":
         "What the agent was told and decided, without passwords, for lb-agent replay.",
-      ),
-    ]),
+    }),
     ...seeAlso(["lbctl", 8], ["lb-cluster.yaml", 5], ["systemctl", 1]),
     "",
   ].join("\n");
@@ -93,14 +78,12 @@ export function renderClusterFilePage(about: Edition): string {
   return [
     ...pageHead({ name: "lb-cluster.yaml", section: 5, summary, ...about }),
     ...section("SYNOPSIS", [".I /etc/lb-cluster/cluster.yaml"]),
-    ...section(
+    ...textSection(
       "DESCRIPTION",
-      paragraphs(
-        "The settings that two nodes need to talk to each other. lbctl cluster setup and lbctl " +
-          "cluster join write the file; it must be identical, byte for byte, on both hosts. " +
-          "After an edit, copy it to the other host and restart lb-agent on both. Resources and " +
-          "properties are not in this file: configure them with lbctl.",
-      ),
+      "The settings that two nodes need to talk to each other. lbctl cluster setup and lbctl " +
+        "cluster join write the file; it must be identical, byte for byte, on both hosts. " +
+        "After an edit, copy it to the other host and restart lb-agent on both. Resources and " +
+        "properties are not in this file: configure them with lbctl.",
     ),
     ...listClusterFileFields().flatMap(({ of, fields }) =>
       section(
@@ -120,12 +103,10 @@ export function renderPropertiesPage(about: Edition): string {
   return [
     ...pageHead({ name: "lb-properties", section: 7, summary, ...about }),
     ...section("SYNOPSIS", ["\\fBlbctl property set\\fR \\fINAME\\fR=[\\fIVALUE\\fR]..."]),
-    ...section(
+    ...textSection(
       "DESCRIPTION",
-      paragraphs(
-        "Properties apply to both nodes and all resources. Their names, types and defaults are " +
-          "those of Pacemaker. An empty value removes one, so that its default applies again.",
-      ),
+      "Properties apply to both nodes and all resources. Their names, types and defaults are " +
+        "those of Pacemaker. An empty value removes one, so that its default applies again.",
     ),
     ...section(
       "PROPERTIES",

@@ -1,7 +1,18 @@
 /** lbctl(8), from the tree of commands. */
+
 import { EXIT } from "../../ctl/ctl-error.ts";
 import type { TreeCommand, TreeOption } from "./command-tree.ts";
-import { type Edition, entry, escapeText, pageHead, paragraphs, section, seeAlso } from "./roff.ts";
+import {
+  type Edition,
+  entry,
+  escapeText,
+  pageHead,
+  paragraphs,
+  section,
+  seeAlso,
+  termSection,
+  textSection,
+} from "./roff.ts";
 
 const EXIT_TEXTS: Readonly<Record<keyof typeof EXIT, string>> = {
   done: "Done.",
@@ -26,15 +37,13 @@ export function renderLbctlPage(tree: TreeCommand, about: Edition): string {
       ".B lbctl",
       escapeText("--version | --help | COMMAND --help"),
     ]),
-    ...section(
+    ...textSection(
       "DESCRIPTION",
-      paragraphs(
-        "lbctl shows and changes a cluster of two nodes that lb-agent runs. Its commands and " +
-          "their syntax are those of pcs. It talks to the local agent, whichever node that " +
-          "is; a change is done when it is on both nodes.",
-        "Options may appear anywhere. With --plan a command says what it would stop, start and " +
-          "move, and changes nothing; with --wait it returns when the cluster has done it.",
-      ),
+      "lbctl shows and changes a cluster of two nodes that lb-agent runs. Its commands and " +
+        "their syntax are those of pcs. It talks to the local agent, whichever node that " +
+        "is; a change is done when it is on both nodes.",
+      "Options may appear anywhere. With --plan a command says what it would stop, start and " +
+        "move, and changes nothing; with --wait it returns when the cluster has done it.",
     ),
     ...section("OPTIONS", tree.options.flatMap(renderOption)),
     ...section("COMMANDS", tree.commands.flatMap(renderFamily)),
@@ -44,21 +53,17 @@ export function renderLbctlPage(tree: TreeCommand, about: Edition): string {
         entry(String(code), exitTexts.get(name) ?? ""),
       ),
     ),
-    ...section("ENVIRONMENT", [
-      ...entry(
-        "LB_CLUSTER_ETC, LB_CLUSTER_LIB, LB_CLUSTER_RUN, LB_CLUSTER_LOG",
+    ...termSection("ENVIRONMENT", {
+      "LB_CLUSTER_ETC, LB_CLUSTER_LIB, LB_CLUSTER_RUN, LB_CLUSTER_LOG":
         "Folders to use in place of those below FILES.",
-      ),
-    ]),
-    ...section("FILES", [
-      ...entry(
-        "/run/lb-cluster/agent.sock",
+    }),
+    ...termSection("FILES", {
+      "/run/lb-cluster/agent.sock":
         "The socket for root and the group haadmin. Access to it is equivalent to root.",
-      ),
-      ...entry("/run/lb-cluster/read.sock", "The read-only socket for the group haclient."),
-      ...entry("/etc/lb-cluster/cluster.yaml", "The nodes: see lb-cluster.yaml(5)."),
-      ...entry("/etc/lb-cluster/authkey", "The secret that both nodes share."),
-    ]),
+      "/run/lb-cluster/read.sock": "The read-only socket for the group haclient.",
+      "/etc/lb-cluster/cluster.yaml": "The nodes: see lb-cluster.yaml(5).",
+      "/etc/lb-cluster/authkey": "The secret that both nodes share.",
+    }),
     ...seeAlso(["lb-agent", 8], ["lb-cluster.yaml", 5], ["lb-IPaddr2", 7], ["lb-apache", 7]),
     "",
   ].join("\n");

@@ -64,3 +64,13 @@ export function escapeText(text: string): string {
     .replace(/^([.'])/gm, "\\&$1")
     .trim();
 }
+
+export function textSection(title: string, ...texts: readonly string[]): readonly string[] {
+  return section(title, paragraphs(...texts));
+}
+
+/** A section of terms, each with its text. */
+export function termSection(title: string, texts: Record<string, string>): readonly string[] {
+  const entries = Object.entries(texts).flatMap(([term, text]) => entry(term, text));
+  return section(title, entries);
+}

@@ -50,7 +50,7 @@ export async function loadExternalResourceAgent(
   if (standard === "lsb" && isScriptName(rest)) {
     return loadLsbScript(rest, { folder: initFolder, standard });
   }
-  if (standard === "service" && isUnitName(rest)) return loadService(rest, { run, initFolder });
+  if (standard === "service" && isUnitName(rest)) return loadService(rest, run, initFolder);
   if (standard === "stonith") {
     const agent = await findFenceAgent(rest, run, folders.fenceFolder);
     return typeof agent === "string"
@@ -83,7 +83,8 @@ export async function describeExternalResourceAgent(
 
 async function loadService(
   name: string,
-  { run, initFolder }: { readonly run: RunResourceAgentCommand; readonly initFolder: string },
+  run: RunResourceAgentCommand,
+  initFolder: string,
 ): Promise<ExternalResourceAgent> {
   if (existsSync(SYSTEMD_RUNS)) {
     const state = await showUnit({ run }, unitOf(name));

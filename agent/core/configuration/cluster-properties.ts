@@ -1,9 +1,8 @@
-import type { ValueDefinition, ValueType } from "./value-types.ts";
+import { duration, flag, score, type ValueDefinition, type ValueType } from "./value-types.ts";
 
 const BOOLEAN: ValueType = { kind: "boolean" };
 const DURATION: ValueType = { kind: "duration" };
 const PERCENTAGE: ValueType = { kind: "percentage" };
-const SCORE: ValueType = { kind: "score" };
 const WATCHDOG: ValueType = { kind: "durationOrAuto" };
 
 /**
@@ -11,49 +10,39 @@ const WATCHDOG: ValueType = { kind: "durationOrAuto" };
  * 3.0), in code-unit order. `lbctl property config --all` shows them all.
  */
 export const PROPERTIES: readonly ValueDefinition[] = [
-  {
-    name: "auto-recovery",
-    type: BOOLEAN,
-    default: "false",
-    description: "retry after failures, and leave a copy that keeps ending; true in new clusters",
-  },
+  flag(
+    "auto-recovery",
+    false,
+    "retry after failures, and leave a copy that keeps ending; true in new clusters",
+  ),
   {
     name: "batch-limit",
     type: integer(0),
     default: "0",
     description: "actions that may run at once in the cluster; 0 leaves it to the cluster",
   },
-  {
-    name: "cluster-delay",
-    type: DURATION,
-    default: "60s",
-    description: "longest time that an action may take to travel between the nodes",
-  },
+  duration(
+    "cluster-delay",
+    "60s",
+    "longest time that an action may take to travel between the nodes",
+  ),
   {
     name: "cluster-ipc-limit",
     type: integer(1),
     default: "500",
     description: "requests that may wait for one client before it is cut off",
   },
-  {
-    name: "cluster-recheck-interval",
-    type: DURATION,
-    default: "15min",
-    description:
-      "accepted as with Pacemaker: time-based rules are checked whenever they may change",
-  },
-  {
-    name: "concurrent-fencing",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether several nodes may be fenced at the same time",
-  },
-  {
-    name: "dc-deadtime",
-    type: DURATION,
-    default: "20s",
-    description: "how long a starting node waits for an answer before it acts alone",
-  },
+  duration(
+    "cluster-recheck-interval",
+    "15min",
+    "accepted as with Pacemaker: time-based rules are checked whenever they may change",
+  ),
+  flag("concurrent-fencing", true, "whether several nodes may be fenced at the same time"),
+  duration(
+    "dc-deadtime",
+    "20s",
+    "how long a starting node waits for an answer before it acts alone",
+  ),
   {
     name: "drift-ignore",
     type: { kind: "text" },
@@ -61,24 +50,9 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description:
       "what may differ between the nodes: names, separated by blanks; * matches anything",
   },
-  {
-    name: "election-timeout",
-    type: DURATION,
-    default: "2min",
-    description: "longest time for the nodes to agree on a DC",
-  },
-  {
-    name: "enable-acl",
-    type: BOOLEAN,
-    default: "false",
-    description: "whether access lists limit what users may change",
-  },
-  {
-    name: "enable-startup-probes",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether to probe resources when a node starts",
-  },
+  duration("election-timeout", "2min", "longest time for the nodes to agree on a DC"),
+  flag("enable-acl", false, "whether access lists limit what users may change"),
+  flag("enable-startup-probes", true, "whether to probe resources when a node starts"),
   {
     name: "fence-reaction",
     otherNames: ["fencing-reaction"],
@@ -86,36 +60,16 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     default: "stop",
     description: "what a node does when it learns that it was fenced",
   },
-  {
-    name: "have-watchdog",
-    type: BOOLEAN,
-    default: "false",
-    description: "whether the nodes have a watchdog",
-  },
-  {
-    name: "join-finalization-timeout",
-    type: DURATION,
-    default: "30min",
-    description: "longest time for the last step of joining",
-  },
-  {
-    name: "join-integration-timeout",
-    type: DURATION,
-    default: "3min",
-    description: "longest time for the first step of joining",
-  },
+  flag("have-watchdog", false, "whether the nodes have a watchdog"),
+  duration("join-finalization-timeout", "30min", "longest time for the last step of joining"),
+  duration("join-integration-timeout", "3min", "longest time for the first step of joining"),
   {
     name: "load-threshold",
     type: PERCENTAGE,
     default: "80%",
     description: "load above which fewer actions run at once",
   },
-  {
-    name: "maintenance-mode",
-    type: BOOLEAN,
-    default: "false",
-    description: "start, stop and monitor nothing on any node",
-  },
+  flag("maintenance-mode", false, "start, stop and monitor nothing on any node"),
   {
     name: "migration-limit",
     type: integer(-1),
@@ -134,42 +88,21 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     default: "0",
     description: "actions at once on one node; 0 leaves it to the cluster",
   },
-  {
-    name: "node-health-base",
-    type: SCORE,
-    default: "0",
-    description: "base score of every node, before its health is added",
-  },
-  {
-    name: "node-health-green",
-    type: SCORE,
-    default: "0",
-    description: "score for a health attribute that is green",
-  },
-  {
-    name: "node-health-red",
-    type: SCORE,
-    default: "-INFINITY",
-    description: "score for a health attribute that is red",
-  },
+  score("node-health-base", "0", "base score of every node, before its health is added"),
+  score("node-health-green", "0", "score for a health attribute that is green"),
+  score("node-health-red", "-INFINITY", "score for a health attribute that is red"),
   {
     name: "node-health-strategy",
     type: choice("none", "migrate-on-red", "only-green", "progressive", "custom"),
     default: "none",
     description: "how node health moves resources",
   },
-  {
-    name: "node-health-yellow",
-    type: SCORE,
-    default: "0",
-    description: "score for a health attribute that is yellow",
-  },
-  {
-    name: "node-pending-timeout",
-    type: DURATION,
-    default: "0",
-    description: "how long a node may take to join before it is fenced; 0 means forever",
-  },
+  score("node-health-yellow", "0", "score for a health attribute that is yellow"),
+  duration(
+    "node-pending-timeout",
+    "0",
+    "how long a node may take to join before it is fenced; 0 means forever",
+  ),
   {
     name: "pe-error-series-max",
     type: integer(-1),
@@ -194,18 +127,16 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     default: "default",
     description: "how node capacity decides where resources go",
   },
-  {
-    name: "priority-fencing-delay",
-    type: DURATION,
-    default: "0",
-    description: "head start in fencing for the node with the more important resources",
-  },
-  {
-    name: "remove-after-stop",
-    type: BOOLEAN,
-    default: "false",
-    description: "whether to forget a resource once it has stopped; leave it false",
-  },
+  duration(
+    "priority-fencing-delay",
+    "0",
+    "head start in fencing for the node with the more important resources",
+  ),
+  flag(
+    "remove-after-stop",
+    false,
+    "whether to forget a resource once it has stopped; leave it false",
+  ),
   {
     name: "service-watch",
     type: choice("move", "warn", "off"),
@@ -220,36 +151,15 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description:
       "paths that the service watch asks for, separated by blanks; none: the proxied ones",
   },
-  {
-    name: "shutdown-escalation",
-    type: DURATION,
-    default: "20min",
-    description: "how long a node may take to stop before it is forced to",
-  },
-  {
-    name: "shutdown-lock",
-    type: BOOLEAN,
-    default: "false",
-    description: "whether resources wait for a node that was stopped cleanly",
-  },
-  {
-    name: "shutdown-lock-limit",
-    type: DURATION,
-    default: "0",
-    description: "how long they wait; 0 means forever",
-  },
-  {
-    name: "start-failure-is-fatal",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether one failed start keeps the resource off that node",
-  },
-  {
-    name: "startup-fencing",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether nodes that were never seen are fenced; leave it true",
-  },
+  duration(
+    "shutdown-escalation",
+    "20min",
+    "how long a node may take to stop before it is forced to",
+  ),
+  flag("shutdown-lock", false, "whether resources wait for a node that was stopped cleanly"),
+  duration("shutdown-lock-limit", "0", "how long they wait; 0 means forever"),
+  flag("start-failure-is-fatal", true, "whether one failed start keeps the resource off that node"),
+  flag("startup-fencing", true, "whether nodes that were never seen are fenced; leave it true"),
   {
     name: "stonith-action",
     otherNames: ["fencing-action"],
@@ -286,12 +196,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description:
       "time after which a lost node has reset itself; 0: no watchdog, -1: as the watchdog says",
   },
-  {
-    name: "stop-all-resources",
-    type: BOOLEAN,
-    default: "false",
-    description: "stop every resource in the cluster",
-  },
+  flag("stop-all-resources", false, "stop every resource in the cluster"),
   {
     name: "stop-orphan-actions",
     otherNames: ["stop-removed-actions", "cancel-removed-actions"],
@@ -306,18 +211,12 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     default: "true",
     description: "whether to stop resources that are no longer configured",
   },
-  {
-    name: "symmetric-cluster",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether resources may run where no constraint names them",
-  },
-  {
-    name: "transition-delay",
-    type: DURATION,
-    default: "0s",
-    description: "delay before a transition, so that events close in time are handled together",
-  },
+  flag("symmetric-cluster", true, "whether resources may run where no constraint names them"),
+  duration(
+    "transition-delay",
+    "0s",
+    "delay before a transition, so that events close in time are handled together",
+  ),
 ];
 
 function integer(min: number): ValueType {

@@ -2,7 +2,6 @@ import type {
   NameValues,
   OperationDefinition,
   OperationInput,
-  Problem,
   ResourceId,
 } from "../model/index.ts";
 import { idText } from "./listed-ids.ts";
@@ -18,12 +17,6 @@ export const MONITOR_INTERVAL_DEFAULT_MS = 60_000;
 
 const TIMED: readonly string[] = ["interval", "timeout", "id"];
 
-/** An operation with the problems of its input; wrong values are left at their defaults. */
-export interface DefinedOperation {
-  readonly operation: OperationDefinition;
-  readonly problems: readonly Problem[];
-}
-
 /** The id that an operation gets unless one is given: `web-monitor-interval-30s`. */
 export function operationId(resource: ResourceId, name: string, intervalMs: number): string {
   return idText(`${resource}-${name}-interval-${renderDuration(intervalMs)}`);
@@ -33,8 +26,11 @@ export function operationPath(resource: ResourceId, name: string): string {
   return `resource ${quote(resource)} operation ${quote(name)}`;
 }
 
-/** Makes a definition from what a person wrote. Options with an empty value count as not given. */
-export function defineOperation(resource: ResourceId, input: OperationInput): DefinedOperation {
+/**
+ * Makes a definition from what a person wrote. Options with an empty value count as not given;
+ * wrong values are problems, and are left at their defaults.
+ */
+export function defineOperation(resource: ResourceId, input: OperationInput) {
   const path = operationPath(resource, input.name);
   const interval = readDurationOption(path, input.options, "interval");
   const timeout = readDurationOption(path, input.options, "timeout");
@@ -130,11 +126,7 @@ function isTaken(
   return operations.some((other) => other.name === name && other.intervalMs === intervalMs);
 }
 
-function readDurationOption(
-  path: string,
-  options: NameValues,
-  name: string,
-): { readonly value: number | null; readonly problems: readonly Problem[] } {
+function readDurationOption(path: string, options: NameValues, name: string) {
   const text = readText(options, name) ?? "";
   if (text === "") return { value: null, problems: [] };
   const value = parseDuration(text);

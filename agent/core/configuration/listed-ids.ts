@@ -79,7 +79,7 @@ function idsOfRule(rule: Rule, bearer: string): readonly UsedId[] {
 function idsOfConstraint(constraint: Constraint): readonly UsedId[] {
   const { id } = constraint;
   return [
-    { id, bearer: `a constraint (${CONSTRAINT_WORDS[constraint.kind]})` },
+    { id, bearer: `a constraint (${constraint.kind.replace(/Rules|Sets/, "")})` },
     ...rulesOf(constraint).flatMap(({ rule }) => idsOfRule(rule, `a rule of constraint ${id}`)),
     ...(setsOf(constraint) ?? []).map((set) => ({
       id: set.id,
@@ -87,15 +87,6 @@ function idsOfConstraint(constraint: Constraint): readonly UsedId[] {
     })),
   ];
 }
-
-const CONSTRAINT_WORDS = {
-  location: "location",
-  locationRules: "location",
-  colocation: "colocation",
-  colocationSets: "colocation",
-  order: "order",
-  orderSets: "order",
-} as const;
 
 /**
  * An id made from `wanted` that is not in use yet: invalid characters become `-`, and `-1`, `-2`

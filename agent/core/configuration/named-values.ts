@@ -171,10 +171,6 @@ function namedTwice(path: string, name: string, stored: string): Problem {
 
 function unknownName(path: string, name: string, table: ValueTable): Problem {
   const names = table.definitions.map((definition) => definition.name);
-  return {
-    code: "unknown-name",
-    path: `${path} ${quote(name)}`,
-    found: "",
-    expected: `is not a known ${table.noun}; known: ${renderNearNames(name, names)}`,
-  };
+  const expected = `is not a known ${table.noun}; known: ${renderNearNames(name, names)}`;
+  return { code: "unknown-name", path: `${path} ${quote(name)}`, found: "", expected };
 }

@@ -1,11 +1,16 @@
 import { CLONE_INSTANCES_MAX } from "../model/index.ts";
 import { PROPERTIES } from "./cluster-properties.ts";
-import type { ValueDefinition, ValueTable, ValueType } from "./value-types.ts";
+import {
+  duration,
+  flag,
+  score,
+  type ValueDefinition,
+  type ValueTable,
+  type ValueType,
+} from "./value-types.ts";
 
-const BOOLEAN: ValueType = { kind: "boolean" };
 const COUNT: ValueType = { kind: "count" };
 const DURATION: ValueType = { kind: "duration" };
-const SCORE: ValueType = { kind: "score" };
 const TEXT: ValueType = { kind: "text" };
 const WHOLE: ValueType = { kind: "integer", min: 0, max: 1_000_000 };
 const INSTANCES: ValueType = { kind: "integer", min: 0, max: CLONE_INSTANCES_MAX };
@@ -17,12 +22,7 @@ const ROLE: ValueType = {
 
 /** Meta attributes that only clones use. */
 const CLONE_ATTRIBUTES: readonly ValueDefinition[] = [
-  {
-    name: "promotable",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: whether some instances take the role Promoted",
-  },
+  flag("promotable", false, "of a clone: whether some instances take the role Promoted"),
   {
     name: "clone-max",
     type: INSTANCES,
@@ -55,30 +55,18 @@ const CLONE_ATTRIBUTES: readonly ValueDefinition[] = [
     default: "1",
     description: "of a promotable clone: how many instances may be promoted on one node",
   },
-  {
-    name: "globally-unique",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: whether each instance does something different",
-  },
-  {
-    name: "interleave",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: wait for the other clone's instance on the same node only",
-  },
-  {
-    name: "ordered",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: start the instances one after the other",
-  },
-  {
-    name: "notify",
-    type: BOOLEAN,
-    default: "false",
-    description: "of a clone: tell all instances before and after one is started or stopped",
-  },
+  flag("globally-unique", false, "of a clone: whether each instance does something different"),
+  flag(
+    "interleave",
+    false,
+    "of a clone: wait for the other clone's instance on the same node only",
+  ),
+  flag("ordered", false, "of a clone: start the instances one after the other"),
+  flag(
+    "notify",
+    false,
+    "of a clone: tell all instances before and after one is started or stopped",
+  ),
 ];
 
 /** Meta attributes of resources, groups, clones and resource defaults, with Pacemaker's meaning. */
@@ -89,30 +77,15 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     default: "Started",
     description: "the state in which the cluster keeps the resource; Stopped disables it",
   },
-  {
-    name: "is-managed",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether the cluster may start and stop the resource",
-  },
-  {
-    name: "resource-stickiness",
-    type: SCORE,
-    default: "0",
-    description: "how strongly the resource prefers to stay where it is",
-  },
+  flag("is-managed", true, "whether the cluster may start and stop the resource"),
+  score("resource-stickiness", "0", "how strongly the resource prefers to stay where it is"),
   {
     name: "migration-threshold",
     type: COUNT,
     default: "INFINITY",
     description: "failures on a node after which the resource leaves it; 0 means never",
   },
-  {
-    name: "failure-timeout",
-    type: DURATION,
-    default: "0",
-    description: "time after which failures are forgotten; 0 means never",
-  },
+  duration("failure-timeout", "0", "time after which failures are forgotten; 0 means never"),
   {
     // A busy server may exceed it: then its monitor is called once in 5 s for nothing. A higher
     // value avoids that, but a server that hangs is replaced later by as much; a lower one gains
@@ -129,18 +102,8 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     default: "stop_start",
     description: "what to do when the resource is found active on both nodes",
   },
-  {
-    name: "priority",
-    type: SCORE,
-    default: "0",
-    description: "resources of lower priority are given up first",
-  },
-  {
-    name: "maintenance",
-    type: BOOLEAN,
-    default: "false",
-    description: "leave the resource as it is: no start, no stop, no monitor",
-  },
+  score("priority", "0", "resources of lower priority are given up first"),
+  flag("maintenance", false, "leave the resource as it is: no start, no stop, no monitor"),
   {
     name: "requires",
     type: { kind: "choice", choices: ["nothing", "quorum", "fencing", "unfencing"] },
@@ -153,24 +116,17 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     default: "",
     description: "of a fence device: nodes must be unfenced by it before resources start there",
   },
-  {
-    name: "critical",
-    type: BOOLEAN,
-    default: "true",
-    description: "whether the resources that it is colocated with move along when it has to move",
-  },
-  {
-    name: "allow-migrate",
-    type: BOOLEAN,
-    default: "false",
-    description: "move by migrate_to and migrate_from instead of stop and start",
-  },
-  {
-    name: "allow-unhealthy-nodes",
-    type: BOOLEAN,
-    default: "false",
-    description: "whether the resource may run on a node whose health is bad",
-  },
+  flag(
+    "critical",
+    true,
+    "whether the resources that it is colocated with move along when it has to move",
+  ),
+  flag("allow-migrate", false, "move by migrate_to and migrate_from instead of stop and start"),
+  flag(
+    "allow-unhealthy-nodes",
+    false,
+    "whether the resource may run on a node whose health is bad",
+  ),
   ...CLONE_ATTRIBUTES,
 ];
 
@@ -191,24 +147,9 @@ export const OPERATION_OPTIONS: readonly ValueDefinition[] = [
     default: "Started",
     description: "run the operation only while the resource has this role",
   },
-  {
-    name: "enabled",
-    type: BOOLEAN,
-    default: "true",
-    description: "false keeps the operation in the configuration without running it",
-  },
-  {
-    name: "record-pending",
-    type: BOOLEAN,
-    default: "true",
-    description: "show the operation in the status while it runs",
-  },
-  {
-    name: "start-delay",
-    type: DURATION,
-    default: "0",
-    description: "delay before the first run",
-  },
+  flag("enabled", true, "false keeps the operation in the configuration without running it"),
+  flag("record-pending", true, "show the operation in the status while it runs"),
+  duration("start-delay", "0", "delay before the first run"),
   {
     name: "interval-origin",
     type: TEXT,
@@ -226,24 +167,14 @@ export const OPERATION_OPTIONS: readonly ValueDefinition[] = [
 
 /** Names that `op defaults` takes: the options of an operation, and its timeout. */
 export const OPERATION_DEFAULTS: readonly ValueDefinition[] = [
-  {
-    name: "timeout",
-    type: DURATION,
-    default: "20s",
-    description: "how long an operation may take before it counts as failed",
-  },
+  duration("timeout", "20s", "how long an operation may take before it counts as failed"),
   ...OPERATION_OPTIONS.filter(({ name }) => name !== "description"),
 ];
 
 /** Meta attributes of alerts and their recipients. */
 export const ALERT_META: readonly ValueDefinition[] = [
-  { name: "enabled", type: BOOLEAN, default: "true", description: "false keeps it silent" },
-  {
-    name: "timeout",
-    type: DURATION,
-    default: "30s",
-    description: "time after which an agent that has not ended is killed",
-  },
+  flag("enabled", true, "false keeps it silent"),
+  duration("timeout", "30s", "time after which an agent that has not ended is killed"),
   {
     name: "timestamp-format",
     type: TEXT,

@@ -41,6 +41,18 @@ export interface ValueDefinition {
   readonly otherNames?: readonly string[];
 }
 
+export function flag(name: string, isOn: boolean, description: string): ValueDefinition {
+  return { name, type: { kind: "boolean" }, default: String(isOn), description };
+}
+
+export function duration(name: string, usual: string, description: string): ValueDefinition {
+  return { name, type: { kind: "duration" }, default: usual, description };
+}
+
+export function score(name: string, usual: string, description: string): ValueDefinition {
+  return { name, type: { kind: "score" }, default: usual, description };
+}
+
 /** A closed list of names. `noun` is what one of them is called in messages. */
 export interface ValueTable {
   readonly noun: string;

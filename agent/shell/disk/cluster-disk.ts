@@ -145,7 +145,7 @@ class ClusterDisk implements OpenDisk {
   writeUnshared(changes: readonly UnsharedChange[], done: (problem: string | null) => void): void {
     const place = { folder: this.#folder, name: UNSHARED_FILE };
     const write = async (): Promise<void> => {
-      if (changes.length > 0) await replaceFile(place, sealUnshared(changes));
+      if (changes.length > 0) await replaceFile(place, sealRecord(UNSHARED_KIND, changes));
       else await unlink(join(place.folder, place.name)).catch(ignoreMissing);
     };
     this.#writes.add({ what: UNSHARED_FILE, write, afterFailure: "latest" }, done);
@@ -290,11 +290,6 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   const { seq } = asObject(opened.content);
   if (typeof seq === "number" && Number.isSafeInteger(seq)) return { kind: "found", seq };
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
-}
-
-/** The text of that file. */
-function sealUnshared(changes: readonly UnsharedChange[]): string {
-  return sealRecord(UNSHARED_KIND, changes);
 }
 
 /** Reads the changes in that file; none if it cannot be read, because they are only informative. */

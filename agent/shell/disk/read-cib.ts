@@ -42,12 +42,8 @@ export function readCibFiles(folder: string): CibOnDisk {
     const opened = readOne(folder, name);
     if (opened.kind === "good") {
       problems.push(`${name} is used instead`);
-      return {
-        kind: "damaged",
-        problem: problems.join("; "),
-        recovered: opened.content,
-        from: name,
-      };
+      const problem = problems.join("; ");
+      return { kind: "damaged", problem, recovered: opened.content, from: name };
     }
     problems.push(`${name}: ${opened.problem}; ${moveAside(folder, name)}`);
   }

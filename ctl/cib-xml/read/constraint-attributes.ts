@@ -39,7 +39,7 @@ export function readScore(element: CibElement, name: string): number | null {
   return score ?? 0;
 }
 
-/** The parsed value of an attribute; null when it is missing or invalid. `mistake` ends its note. */
+/** The parsed value of an attribute; null if it is missing or invalid. `mistake` ends its note. */
 function readAttribute<Value>(
   element: CibElement,
   name: string,
@@ -106,7 +106,7 @@ export function readOptions<All extends Members>(element: CibElement, options: A
 
 /** The resource sets below a constraint, references followed; empty ones are left out. */
 export function readSets(constraint: CibElement): readonly ResourceSet[] {
-  return constraint.resolved("resource_set").flatMap((element) => {
+  return constraint.resolved("resource_set").flatMap((element): readonly ResourceSet[] => {
     element.noteUnread(SET);
     const resources = element.all("resource_ref").map(({ id }) => id);
     if (resources.length === 0) return element.drop("is a set without resources");

@@ -1,9 +1,10 @@
 /** `lbctl alert …`: the recipients that the cluster notifies of events. */
 
-import { accessSync, constants } from "node:fs";
+import { constants } from "node:fs";
 import { ALERT_AGENTS, type Change } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
-import { badUsage, failed, refused, systemCode } from "../../ctl-error.ts";
+import { badUsage, failed, refused } from "../../ctl-error.ts";
+import { mayAccess } from "../../host/own-process.ts";
 import { optionalWord, parseValues, someWords } from "../../parse/parse-values.ts";
 import { renderAlerts } from "../../render/configuration/render-alerts.ts";
 import type { Session } from "../../session.ts";
@@ -114,12 +115,8 @@ function changeBy(parse: (words: readonly string[], isForced: boolean) => Change
 /** Only warns, because the agent may be installed later. A CIB file may be for other hosts. */
 function warnOfAgent({ file, terminal }: Session, path: string): void {
   if (file !== undefined || ALERT_AGENTS.some((name) => name === path)) return;
-  try {
-    accessSync(path, constants.X_OK);
-  } catch (error) {
-    if (systemCode(error) === "") throw error;
-    terminal.err(`Warning: ${path}: cannot be executed on this host; both hosts need it`);
-  }
+  if (mayAccess(path, constants.X_OK)) return;
+  terminal.err(`Warning: ${path}: cannot be executed on this host; both hosts need it`);
 }
 
 /** `alert create path=PATH …`. */

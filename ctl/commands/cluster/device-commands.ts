@@ -1,10 +1,11 @@
 /** `lbctl quorum device …`: the witness, which decides between nodes that are cut off. */
 
-import { accessSync, constants } from "node:fs";
+import { constants } from "node:fs";
 import type { WitnessConfig } from "../../../agent/core/model/index.ts";
 import { checkDevice, DEVICE_FIELDS } from "../../../agent/wire/index.ts";
 import { badUsage, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
+import { mayAccess } from "../../host/own-process.ts";
 import { renderDevice, renderDeviceConfig } from "../../render/status/render-quorum.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
@@ -116,14 +117,7 @@ function isField(name: string): boolean {
 
 /** Throws a line for each of the witness's files that this host cannot read. */
 function refuseMissingFiles({ caFile, certFile, keyFile, passwordFile }: WitnessConfig): void {
-  const lines = [caFile, certFile, keyFile, passwordFile].flatMap((path) => {
-    if (path === null) return [];
-    try {
-      accessSync(path, constants.R_OK);
-      return [];
-    } catch {
-      return [`${path}: does not exist on this host, or cannot be read`];
-    }
-  });
-  refuseAll(lines);
+  const paths = [caFile, certFile, keyFile, passwordFile].filter((path) => path !== null);
+  const missing = paths.filter((path) => !mayAccess(path, constants.R_OK));
+  refuseAll(missing.map((path) => `${path}: does not exist on this host, or cannot be read`));
 }

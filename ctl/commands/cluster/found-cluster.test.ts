@@ -14,7 +14,7 @@ for (const [done, start, enable] of [
   [{ isStarted: true, isEnabled: true }, "ip2", "ip2"],
 ] as const) {
   test(`after a setup with ${JSON.stringify(done)} the steps that are left are named`, () => {
-    const config = makeClusterConfig({ clusterName: "web", nodes: NODES }, { waitsForAll: false });
+    const config = makeClusterConfig("web", NODES, { waitsForAll: false });
     const about = { local: "ip1", peer: "ip2", folder: "/etc/lb-cluster", ...done };
     const lines = renderNextSteps(config, about).split("\n");
     assert.ok(lines.includes(`  on ${start}: "lbctl cluster start"`));

@@ -32,7 +32,7 @@ export async function setup(call: Call, words: readonly string[]): Promise<void>
   const parsed = parseSetup(words);
   const settings = { ...readSettings(call), ...parsed.options };
   const nodes = await resolveNodes(parsed.nodes);
-  const config = makeClusterConfig({ clusterName: parsed.clusterName, nodes }, settings);
+  const config = makeClusterConfig(parsed.clusterName, nodes, settings);
   const local = requireLocalNode(config);
   if (hasCluster(paths.etc) && !call.has("force")) {
     const { config: file } = clusterFilePaths(paths.etc);

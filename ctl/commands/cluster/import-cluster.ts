@@ -4,7 +4,7 @@ import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { probeSocket } from "../../../proto/probe-socket.ts";
-import type { FilePart, OldFiles, ResourcePlan } from "../../cluster-import/index.ts";
+import type { FilePart, OldFiles, PlannedNode, ResourcePlan } from "../../cluster-import/index.ts";
 import { commandLine } from "../../command-line.ts";
 import { CtlError, orError, refused, refusedBy } from "../../ctl-error.ts";
 import {
@@ -88,18 +88,10 @@ async function planPair(files: OldFiles, about: NodeOptions): Promise<Plan> {
   const named = nameNodes(files.cluster.nodes, { ...about, cibNodes }, lines);
   const resolved = await resolveAll(named.nodes);
   const problems = [...named.problems, ...resolved.problems];
-  const cibName = files.cib?.document.input.cib.properties["cluster-name"] ?? null;
-  const { aloneAfterMs } = files;
-  const file =
-    problems.length > 0
-      ? null
-      : planCluster(files.cluster, { nodes: resolved.nodes, cibName, aloneAfterMs }, lines);
+  const file = problems.length > 0 ? null : planCluster(files, resolved.nodes, lines);
   if (file?.kind === "refused") problems.push(...file.problems);
   const names = named.nodes.map(({ name }) => name);
-  const resources = planResources(files, {
-    nodes: names.length === 0 ? null : names,
-    map: about.map,
-  });
+  const resources = planResources(files, names.length === 0 ? null : names, about.map);
   const own = {
     file: "cluster.yaml",
     what: "settings that the files do not specify",
@@ -118,18 +110,9 @@ function partOf({ part }: ResourcePlan): readonly FilePart[] {
   return part === null ? [] : [part];
 }
 
-interface Addressed {
-  readonly id: number;
-  readonly name: NodeName;
-  readonly addresses: readonly string[];
-}
-
 /** Addresses for names, and a problem for each name that has no address. */
-async function resolveAll(nodes: readonly Addressed[]): Promise<{
-  readonly nodes: readonly Addressed[];
-  readonly problems: readonly Problem[];
-}> {
-  const found: Addressed[] = [];
+async function resolveAll(nodes: readonly PlannedNode[]) {
+  const found: PlannedNode[] = [];
   const problems: Problem[] = [];
   for (const node of nodes) {
     const resolved = await orError(resolveNodes([node], `give --addr ${node.name}=ADDRESS`));
@@ -223,7 +206,7 @@ async function importResources(call: Call, files: OldFiles, about: NodeOptions):
   await call.withAgent(async (agent) => {
     const { nodes } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
-    const plan = planResources(files, { nodes: names, map: about.map });
+    const plan = planResources(files, names, about.map);
     if (plan.cib === null) {
       const { problems } = plan;
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);

@@ -58,9 +58,7 @@ export async function onPeer(session: Session, verb: string): Promise<void> {
   );
 }
 
-async function readNodes(
-  session: Session,
-): Promise<{ readonly local: ClusterNode; readonly peer: ClusterNode }> {
+async function readNodes(session: Session): Promise<Record<"local" | "peer", ClusterNode>> {
   const config = await parseConfigText(readConfigText(session));
   const local = findLocalNode(config, readHost());
   const peer = config.nodes.find(({ name }) => !("code" in local) && name !== local.name);

@@ -13,6 +13,7 @@ import { hostname, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { CtlError, failed, orError, refused, unreachable } from "../../ctl-error.ts";
 import { notWritten, readClusterConfig, requireLocalNode } from "../../host/cluster-texts.ts";
+import { ENDING_SIGNALS, onSignals } from "../../host/own-process.ts";
 import { runHost } from "../../host/run-host.ts";
 import { oneWord } from "../../parse/parse-values.ts";
 import type { Period } from "../../report/collect-host.ts";
@@ -106,7 +107,11 @@ async function writeReport(
   // Files created from here on, the archive included, are readable by their owner only.
   const former = process.umask(0o077);
   const clear = (): void => rmSync(folder, { recursive: true, force: true });
-  const forget = onInterrupt(clear);
+  const forget = onSignals(ENDING_SIGNALS, (signal) => {
+    forget();
+    clear();
+    process.kill(process.pid, signal);
+  });
   try {
     const names = await findNames(session);
     const work = { folder, period, isHere };
@@ -127,21 +132,6 @@ async function writeReport(
     process.umask(former);
     clear();
   }
-}
-
-/** Calls back before a signal ends this process; the returned function cancels that. */
-function onInterrupt(clear: () => void): () => void {
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  const end = (signal: NodeJS.Signals): void => {
-    forget();
-    clear();
-    process.kill(process.pid, signal);
-  };
-  const forget = (): void => {
-    for (const signal of signals) process.off(signal, end);
-  };
-  for (const signal of signals) process.on(signal, end);
-  return forget;
 }
 
 /** Runs the work; a disk error is reported in one line with the path. */

@@ -6,6 +6,7 @@ import { DRILL_SCENARIOS } from "../../../agent/core/model/index.ts";
 import { readHistory } from "../../agent-client/read-history.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import type { DrillPlan } from "../../drill/plan-drill.ts";
+import { ENDING_SIGNALS, onSignals } from "../../host/own-process.ts";
 import { oneWord } from "../../parse/parse-values.ts";
 import { renderReadable } from "../../render/wall-time.ts";
 import { endWhenUnread } from "../../terminal/end-unread.ts";
@@ -117,12 +118,10 @@ async function probe(call: Call, words: readonly string[]): Promise<void> {
 function untilInterrupted(forMs: number | null): Promise<void> {
   return new Promise((resolve) => {
     const timer = forMs === null ? undefined : setTimeout(resolve, forMs);
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      process.once(signal, () => {
-        clearTimeout(timer);
-        resolve();
-      });
-    }
+    onSignals(ENDING_SIGNALS, () => {
+      clearTimeout(timer);
+      resolve();
+    });
   });
 }
 

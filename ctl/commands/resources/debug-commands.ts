@@ -6,7 +6,6 @@ import {
   type ClusterStatus,
   type OperationRequest,
   primitivesOf,
-  type ResourceStatus,
   renderResourceAgentName,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
@@ -63,14 +62,13 @@ async function debug(
   operation: HandOperation,
   words: readonly string[],
 ): Promise<void> {
-  const verb = `debug-${operation}`;
-  const id = oneWord(words, `resource ${verb} ID [--full] [--force]`);
+  const id = oneWord(words, `resource debug-${operation} ID [--full] [--force]`);
   const facts = await call.withAgent(async (agent) => {
     return { cib: await agent.getCib(), status: await agent.getStatus() };
   });
-  const order = await findOrder(facts, { id, operation, verb });
+  const order = await findOrder(facts, id, operation);
   const own = resourcesOf(facts.status, id);
-  if (!call.has("force")) checkSafe(operation, { id, own, here: facts.status.localNode });
+  if (!call.has("force")) checkSafe(operation, id, facts.status);
   if (operation !== "monitor" && !facts.status.isMaintenance && own.some((one) => one.isManaged)) {
     call.terminal.err(
       `Warning: the cluster manages '${id}' and may undo what is done here, or count it as a ` +
@@ -93,7 +91,8 @@ async function debug(
 /** The operation that the cluster would run; throws for an id that is not a single resource. */
 async function findOrder(
   { cib, status }: Facts,
-  { id, operation, verb }: { id: string; operation: HandOperation; verb: string },
+  id: string,
+  operation: HandOperation,
 ): Promise<OperationRequest> {
   const found = findResource(cib, id);
   if (found === null) throw refused(unknownResource(id, cib));
@@ -102,7 +101,7 @@ async function findOrder(
     found.kind === "group" || (found.kind === "clone" && found.child.kind === "group");
   if (isGroup) {
     const hint = `try one of the group's resource(s) (${members.join(",")})`;
-    throw refused(`unable to ${verb} a group, ${hint}`);
+    throw refused(`unable to debug-${operation} a group, ${hint}`);
   }
   const [inner = id] = members;
   const { planOperationOn, viewFromStatus } = await import(
@@ -122,14 +121,12 @@ function instanceHere({ resources, localNode }: ClusterStatus, id: string): stri
 }
 
 /** Throws when a second copy would become active, which a cluster is there to prevent. */
-function checkSafe(
-  operation: HandOperation,
-  { id, own, here }: { id: string; own: readonly ResourceStatus[]; here: string },
-): void {
+function checkSafe(operation: HandOperation, id: string, status: ClusterStatus): void {
+  const own = resourcesOf(status, id);
   const isActivating = operation === "start" || operation === "promote";
   const isCloned = own.some(({ clone }) => clone !== "");
   if (!isActivating || isCloned) return;
-  const elsewhere = own.flatMap(({ nodes }) => nodes).filter((node) => node !== here);
+  const elsewhere = own.flatMap(({ nodes }) => nodes).filter((node) => node !== status.localNode);
   if (elsewhere.length === 0) return;
   const place = elsewhere.join(", ");
   throw failed(

@@ -8,10 +8,7 @@ import { askKeepers } from "../ask-keepers.ts";
 import type { Call } from "../call.ts";
 
 /** The place of a resource, in the sentence that pcs prints at the end of a `--wait`. */
-export async function placeOf(
-  agent: AgentClient,
-  id: ResourceId,
-): Promise<{ readonly nodes: readonly string[]; readonly text: string }> {
+export async function placeOf(agent: AgentClient, id: ResourceId) {
   const nodes = nodesOf(await agent.getStatus(), id);
   if (nodes.length > 0) {
     return { nodes, text: `Resource '${id}' is running on node ${nodes.join(", ")}.` };

@@ -1,7 +1,7 @@
 /** `crm_mon -E`: a program that is called for each operation, and for each fencing if asked for. */
 
 import { spawn } from "node:child_process";
-import { accessSync, constants } from "node:fs";
+import { constants } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { orderEvents, readFacts } from "../../../agent/core/journal/index.ts";
@@ -9,6 +9,7 @@ import type { ClusterEvent, NameValues } from "../../../agent/core/model/index.t
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { readEvents } from "../../agent-client/read-history.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { mayAccess } from "../../host/own-process.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { badUsage, type Given } from "../tool.ts";
@@ -27,9 +28,7 @@ export function eventProgram(given: Given, { terminal }: Session): Follower | un
   const file = given.text("external-agent");
   if (file === undefined) return undefined;
   const path = resolve(file);
-  try {
-    accessSync(path, constants.X_OK);
-  } catch {
+  if (!mayAccess(path, constants.X_OK)) {
     throw badUsage(`--external-agent ${file}: must be a program that can be run`);
   }
   const recipient = given.text("external-recipient");

@@ -1,5 +1,6 @@
 /** Constraints and other causes in sentences, with what a person can do about each. */
 
+import { rulesOf } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type Condition,
@@ -7,6 +8,7 @@ import {
   INFINITY_SCORE,
   isOwnConstraint,
   type LocationRule,
+  type NodeHistory,
   type NodeName,
   type PlaceCause,
   type ResourceId,
@@ -21,7 +23,7 @@ import { isSwitchedOn } from "../picture.ts";
 import { remediesOfFailures } from "./explain-failures.ts";
 import { remediesOfHold } from "./explain-held.ts";
 import { leaderOf, moveLeader } from "./explain-leader.ts";
-import type { CausePlace, Remedy } from "./explanation.ts";
+import { type CausePlace, type Remedy, remedy } from "./explanation.ts";
 import { listPings, PING_ATTRIBUTE } from "./list-pings.ts";
 
 const MOVE_PREFIX = "cli-prefer-";
@@ -46,16 +48,9 @@ export function explainCause(cause: PlaceCause, place: CausePlace): PlaceCause {
   return { ...cause, text: `${cause.text} (constraint ${constraint.id})` };
 }
 
-function findConstraint(cib: Cib, id: string): Constraint | null {
-  return (
-    cib.constraints.find(
-      (each) =>
-        each.id === id ||
-        (each.kind === "locationRules" &&
-          each.nodes.kind === "rules" &&
-          each.nodes.rules.some(({ rule }) => rule.id === id)),
-    ) ?? null
-  );
+function findConstraint({ constraints }: Cib, id: string): Constraint | null {
+  const hasRule = (each: Constraint) => rulesOf(each).some(({ rule }) => rule.id === id);
+  return constraints.find((each) => each.id === id || hasRule(each)) ?? null;
 }
 
 function describeConstraint(
@@ -124,12 +119,7 @@ export function remediesOf(cause: PlaceCause, place: CausePlace): readonly Remed
     case "company":
       return remediesOfCompany(input.cib, cause.id, place);
     case "capacity":
-      return [
-        {
-          command: `lbctl node utilization ${node} NAME=VALUE`,
-          effect: `gives ${node} more capacity`,
-        },
-      ];
+      return [remedy(`lbctl node utilization ${node} NAME=VALUE`, `gives ${node} more capacity`)];
     case "property":
       return remedyOfProperty(cause.id, place);
     case "stickiness":
@@ -144,12 +134,9 @@ function remediesOfConstraint(
   causeId: string,
   place: CausePlace,
 ): readonly Remedy[] {
-  const rules =
-    constraint?.kind === "locationRules" && constraint.nodes.kind === "rules"
-      ? rulesBehind(constraint.nodes.rules, causeId)
-      : [];
+  const rules = constraint === null ? [] : rulesBehind(rulesOf(constraint), causeId);
   return [
-    ...rules.flatMap((rule) => remediesOfRule(place.input, place.node, rule)),
+    ...rules.flatMap(attributesOf).flatMap((name) => remediesOfAttribute(place, name)),
     ...remedyOfConstraint(constraint, place),
   ];
 }
@@ -172,10 +159,7 @@ function remedyOfConstraint(
 /** Each remedy once. Deletions of constraints come last, because constraints have a purpose. */
 export function arrangeRemedies(remedies: readonly Remedy[]): readonly Remedy[] {
   const isDeletion = ({ command }: Remedy): boolean => command.startsWith(DELETION);
-  const distinct = new Map(
-    remedies.map((remedy) => [remedy.command || remedy.effect, remedy] as const),
-  );
-  const all = [...distinct.values()];
+  const all = [...new Map(remedies.map((one) => [one.command || one.effect, one])).values()];
   return [...all.filter((each) => !isDeletion(each)), ...all.filter(isDeletion)];
 }
 
@@ -209,19 +193,13 @@ function describeDeletion(constraint: Constraint, node: NodeName): string {
 function remediesOfNode(input: SchedulerInput, node: NodeName): readonly Remedy[] {
   const state = input.nodes.find(({ name }) => name === node);
   if (state?.presence !== "online") {
-    return [
-      {
-        command: `lbctl cluster start (on ${node})`,
-        effect: `brings ${node} back into the cluster`,
-      },
-    ];
+    return [remedy(`lbctl cluster start (on ${node})`, `brings ${node} back into the cluster`)];
   }
   const remedies: Remedy[] = [];
   const history = input.histories.find((each) => each.node === node);
   // A node that is shutting down is in standby too, and no command undoes that.
   if (history?.attributes["shutdown"] === undefined && isSwitchedOn(input, node, "standby")) {
-    const effect = `lets ${node} run resources again`;
-    remedies.push({ command: `lbctl node unstandby ${node}`, effect });
+    remedies.push(remedy(`lbctl node unstandby ${node}`, `lets ${node} run resources again`));
   }
   if (isSwitchedOn(input, node, "maintenance")) {
     const effect = `lets the cluster manage ${node} again`;
@@ -274,21 +252,20 @@ function freeLeader(leader: ResourceId, place: CausePlace): readonly Remedy[] {
 }
 
 function remedyOfProperty(name: string, { input, resource, node }: CausePlace): readonly Remedy[] {
-  const set = (value: string, effect: string): Remedy => ({
-    command: `lbctl property set ${name}=${value}`,
-    effect,
-  });
+  const set = (value: string, effect: string) =>
+    remedy(`lbctl property set ${name}=${value}`, effect);
   switch (name) {
     case "shutdown-lock": {
       const kept = input.histories.filter(({ resources }) =>
         resources.some((each) => each.resource === resource && each.lockedSinceS !== undefined),
       );
       const effect = "removes the lock: it may start elsewhere at once";
-      const release = (name: NodeName): Remedy => {
-        return { command: `lbctl resource refresh ${resource} node=${name}`, effect };
-      };
-      const off = set("false", "lets resources of a stopped node start elsewhere");
-      return [...kept.map((history) => release(history.node)), off];
+      const release = ({ node }: NodeHistory) =>
+        remedy(`lbctl resource refresh ${resource} node=${node}`, effect);
+      return [
+        ...kept.map(release),
+        set("false", "lets resources of a stopped node start elsewhere"),
+      ];
     }
     case "symmetric-cluster":
       return [
@@ -301,12 +278,7 @@ function remedyOfProperty(name: string, { input, resource, node }: CausePlace): 
     case "stop-all-resources":
       return [set("false", "lets resources run again")];
     case "no-quorum-policy":
-      return [
-        {
-          command: "lbctl cluster start (on the node that is missing)",
-          effect: "brings back its vote",
-        },
-      ];
+      return [remedy("lbctl cluster start (on the node that is missing)", "brings back its vote")];
     case "stonith-enabled":
       return [set("false", "turns fencing off: safe only if two nodes may run a resource at once")];
     default:
@@ -324,33 +296,17 @@ function describeFound(input: SchedulerInput, node: NodeName, rule: LocationRule
     .join(", ");
 }
 
-/** Remedies that give the attributes of the rule other values on the node. */
-function remediesOfRule(
-  input: SchedulerInput,
-  node: NodeName,
-  rule: LocationRule,
-): readonly Remedy[] {
-  return attributesOf(rule).flatMap((name) => remediesOfAttribute(input, node, name));
-}
-
-function remediesOfAttribute(
-  input: SchedulerInput,
-  node: NodeName,
-  name: string,
-): readonly Remedy[] {
+/** Remedies that give an attribute of a rule another value on the node. */
+function remediesOfAttribute({ input, node }: CausePlace, name: string): readonly Remedy[] {
   const setters = listPings(input.cib).filter(({ attribute }) => attribute === name);
   if (setters.length > 0) {
     return setters.map(({ id, hosts }) => {
       const which = hosts === "" ? "its hosts" : `its hosts (${hosts})`;
-      return {
-        command: "",
-        effect: `${id}, which sets ${name}, has to reach ${which} from ${node}`,
-      };
+      return remedy("", `${id}, which sets ${name}, has to reach ${which} from ${node}`);
     });
   }
   if (findAttribute(input, node, name)?.isPermanent === true) {
-    const command = `lbctl node attribute ${node} ${name}=VALUE`;
-    return [{ command, effect: "changes its value on that node" }];
+    return [remedy(`lbctl node attribute ${node} ${name}=VALUE`, "changes its value on that node")];
   }
   const effect =
     name === PING_ATTRIBUTE
@@ -373,11 +329,7 @@ function conditionsOf({ conditions }: Rule): readonly string[] {
 }
 
 /** An attribute of a node. A transient value overrides a configured one. */
-function findAttribute(
-  { cib, histories }: SchedulerInput,
-  node: NodeName,
-  name: string,
-): { readonly value: string; readonly isPermanent: boolean } | null {
+function findAttribute({ cib, histories }: SchedulerInput, node: NodeName, name: string) {
   const transient = histories.find((history) => history.node === node)?.attributes[name];
   if (transient !== undefined) return { value: transient, isPermanent: false };
   const value = cib.nodes.find((one) => one.name === node)?.attributes[name];

@@ -1,8 +1,9 @@
 /** Conditions that keep the whole cluster from acting, and actions that are under way. */
+
 import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
 import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
-import type { Remedy } from "./explanation.ts";
+import { type Remedy, remedy } from "./explanation.ts";
 
 /** Resources have their own explanations, and the properties are reported from the input. */
 const TOLD_ELSEWHERE: readonly string[] = [
@@ -30,13 +31,13 @@ export function explainCluster(
   const remedies: Remedy[] = [];
   if (isOn("maintenance-mode")) {
     matters.push("the cluster is in maintenance mode: it does not start, stop or monitor anything");
-    const command = "lbctl property set maintenance-mode=false";
-    remedies.push({ command, effect: "ends the maintenance" });
+    remedies.push(remedy("lbctl property set maintenance-mode=false", "ends the maintenance"));
   }
   if (isOn("stop-all-resources")) {
     matters.push("the property stop-all-resources keeps every resource stopped");
-    const command = "lbctl property set stop-all-resources=false";
-    remedies.push({ command, effect: "lets resources run again" });
+    remedies.push(
+      remedy("lbctl property set stop-all-resources=false", "lets resources run again"),
+    );
   }
   if (!input.isQuorate) {
     const policy = properties["no-quorum-policy"] ?? "stop";

@@ -1,4 +1,5 @@
 /** Remedies for a disabled, unmanaged or blocked resource, each aimed at the setting's owner. */
+
 import { listResources, readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
@@ -11,7 +12,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { isSwitchedOn } from "../picture.ts";
 import { remediesOfFailures } from "./explain-failures.ts";
-import type { CausePlace, Remedy } from "./explanation.ts";
+import { type CausePlace, type Remedy, remedy } from "./explanation.ts";
 
 /** A resource that may be held, and where it is active. */
 export type HeldResource = Pick<
@@ -76,15 +77,11 @@ function manage(input: SchedulerInput, { resource, activeOn }: HeldResource): re
 
 function ofCluster({ cib }: SchedulerInput): readonly Remedy[] {
   if (!readBoolean(cib.properties, "stop-all-resources", false)) return [];
-  const command = "lbctl property set stop-all-resources=false";
-  return [{ command, effect: "lets resources run again" }];
+  return [remedy("lbctl property set stop-all-resources=false", "lets resources run again")];
 }
 
 /** Owners of the meta attributes of a primitive, innermost first; id null: the defaults. */
-function ownersOf(
-  cib: Cib,
-  resource: ResourceId,
-): readonly { readonly id: ResourceId | null; readonly meta: NameValues }[] {
+function ownersOf(cib: Cib, resource: ResourceId): { id: ResourceId | null; meta: NameValues }[] {
   const own = withoutNumber(resource);
   const tree = listResources(cib)
     .filter((each) => withContents(each).some(({ id }) => id === own))

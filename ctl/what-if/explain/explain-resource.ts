@@ -82,7 +82,6 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
   const { resource, activeOn } = found;
   const state = findState(facts, resource);
   const decision = findDecision(facts, found);
-  const chosen = found.goesTo ?? null;
   return {
     ...emptyExplanation(resource),
     kind: findResource(input.cib, withoutNumber(resource)) === null ? "orphan" : "primitive",
@@ -90,7 +89,7 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
     summary: summarizeHeld(input, found) ?? summarize(found, decision),
     heldBy: [...new Set(found.heldBy.map(({ text }) => text))],
     waitsFor: [...found.waitsFor, ...explainOrders(facts, resource)],
-    places: found.places.map((place) => explainPlace(facts, found, { place, chosen })),
+    places: found.places.map((place) => explainPlace(facts, found, place)),
     promotion: explainPromotion(input, found),
     remedies: arrangeRemedies([
       ...(state === undefined ? [] : remediesOfHold(facts, { ...state, resource, activeOn })),
@@ -194,17 +193,13 @@ function reasonOf({ reason, why = [], isBlocked }: Decision): string {
 
 type Standing = Pick<ExplainedPlace, "node" | "isHere" | "isChosen" | "isPossible">;
 
-interface PlaceInQuestion {
-  readonly place: PlaceExplanation;
-  readonly chosen: NodeName | null;
-}
-
 function explainPlace(
   facts: ExplainedFacts,
   found: ResourceExplanation,
-  { place, chosen }: PlaceInQuestion,
+  place: PlaceExplanation,
 ): ExplainedPlace {
   const { input } = facts;
+  const chosen = found.goesTo ?? null;
   const { node, isPossible } = place;
   const { resource } = found;
   const at = { ...facts, resource, node };
@@ -226,7 +221,7 @@ function explainPlace(
       speaksAgainst,
       otherwise: twin || whyNotOtherwise(found),
       instead: twin || whyElsewhere(found, chosen),
-      obstacle: isHere ? "" : findObstacle(facts, { resource, node }),
+      obstacle: isHere ? "" : findObstacle(at),
     }),
     speaksFor,
     speaksAgainst,
@@ -235,10 +230,7 @@ function explainPlace(
 }
 
 /** The first readiness problem that blocks a start on the node; "" when there is none. */
-function findObstacle(
-  { readiness = [] }: ExplainedFacts,
-  { resource, node }: { readonly resource: ResourceId; readonly node: NodeName },
-): string {
+function findObstacle({ readiness = [], resource, node }: CausePlace): string {
   const findings = readiness.find((one) => one.node === node)?.findings ?? [];
   const id = withoutNumber(resource);
   const first = findings.find((one) => one.severity === "blocks" && one.resource === id);

@@ -16,6 +16,10 @@ export interface Remedy {
   readonly effect: string;
 }
 
+export function remedy(command: string, effect: string): Remedy {
+  return { command, effect };
+}
+
 /** Causes for and against running, or being promoted, on one node. */
 export interface Weighed {
   readonly node: NodeName;

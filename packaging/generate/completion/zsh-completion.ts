@@ -28,15 +28,11 @@ export function renderZshCompletion(commands: readonly CompletedCommand[]): stri
 }
 
 function caseOf({ path, commands, options, words, idKinds, takesFiles }: CompletedCommand): string {
+  const named = options.flatMap(({ names, summary }) => names.map((name) => `${name}:${summary}`));
+  const described = commands.map(({ word, summary }) => `${word}:${summary}`);
   const fields = [
-    list(
-      "commands",
-      commands.map(({ word, summary }) => `${word}:${summary}`),
-    ),
-    list(
-      "options",
-      options.flatMap(({ names, summary }) => names.map((name) => `${name}:${summary}`)),
-    ),
+    list("commands", described),
+    list("options", named),
     list("plain", words),
     list("ids", idKinds),
     takesFiles ? "files=yes" : "",

@@ -80,11 +80,7 @@ function isOutdated(wanted: Cib, one: UnsharedChange, nodes: readonly NodeName[]
 }
 
 /** Applies a change; the same `cib` is returned when nothing would change. */
-function applyOne(
-  cib: Cib,
-  { changes }: UnsharedChange,
-  nodes: readonly NodeName[],
-): { readonly cib: Cib; readonly isMissing: boolean } {
+function applyOne(cib: Cib, { changes }: UnsharedChange, nodes: readonly NodeName[]) {
   // The change was too long to be kept, so there is no way to know whether it was repeated.
   if (changes.length === 0) return { cib, isMissing: true };
   const edit = editCib(cib, changes, nodes);

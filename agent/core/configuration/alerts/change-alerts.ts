@@ -1,14 +1,17 @@
 /** Changes of alerts and their recipients; `checkCib` checks the result. */
 import { shownValue } from "../../../../base/index.ts";
 import type { Alert, AlertRecipient, ChangeOf, Cib, Problem } from "../../model/index.ts";
+import { assign } from "../change/change-values.ts";
 import { checkGivenId } from "../change/constraint-words.ts";
 import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "../change/edit.ts";
 import { freeId } from "../listed-ids.ts";
-import { assignValues, checkAssignments } from "../named-values.ts";
+import { assignValues } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
 
 type Settings = Pick<AlertRecipient, "description" | "options" | "meta">;
+
+type SettingChange = "createAlert" | "updateAlert" | "addRecipient" | "updateRecipient";
 
 const NO_SETTINGS: Settings = { options: {}, meta: {} };
 
@@ -105,21 +108,12 @@ function setRecipient(cib: Cib, { alert, recipient, change, problems }: Recipien
 }
 
 /** Sets what was given and keeps the rest; an empty text removes. */
-function assignSettings(
-  path: string,
-  current: Settings,
-  given: { readonly description: string | null } & Pick<Settings, "options" | "meta">,
-): { readonly next: Settings; readonly problems: readonly Problem[] } {
+function assignSettings(path: string, current: Settings, given: ChangeOf<SettingChange>) {
   const description = given.description ?? current.description ?? "";
-  const at = { current: current.meta, table: TABLES.alertMeta };
-  return {
-    next: {
-      ...(description === "" ? {} : { description }),
-      options: assignValues(current.options, given.options, null),
-      meta: assignValues(current.meta, given.meta, TABLES.alertMeta),
-    },
-    problems: checkAssignments(`${path} meta attribute`, at, given.meta),
-  };
+  const meta = assign(`${path} meta attribute`, TABLES.alertMeta, current.meta, given.meta);
+  const options = assignValues(current.options, given.options, null);
+  const next = { ...(description === "" ? {} : { description }), options, meta: meta.values };
+  return { next, problems: meta.problems };
 }
 
 function finish(cib: Cib, alerts: readonly Alert[], problems: readonly Problem[]): Edit {

@@ -33,11 +33,7 @@ export function cloneResource(cib: Cib, change: ChangeOf<"cloneResource">): Edit
 }
 
 /** A clone of a resource, with the problems of the user's input. */
-export function makeClone(
-  cib: Cib,
-  child: Primitive | Group,
-  input: CloneInput,
-): { readonly clone: Clone; readonly isTaken: boolean; readonly problems: readonly Problem[] } {
+export function makeClone(cib: Cib, child: Primitive | Group, input: CloneInput) {
   const id = input.id ?? freeId(cib, `${child.id}-clone`);
   const path = `resource ${quote(id)}`;
   const bearer =
@@ -45,9 +41,9 @@ export function makeClone(
       ? "the resource that it holds"
       : listIds(cib).find((used) => used.id === id)?.bearer;
   const expected = `id is already used by ${bearer}; choose another id for the clone`;
-  const meta = assign({ path: `${path} meta`, current: {}, table: TABLES.meta }, input.meta);
+  const meta = assign(`${path} meta`, TABLES.meta, {}, input.meta);
   return {
-    clone: { kind: "clone", id, meta: meta.values, child },
+    clone: { kind: "clone", id, meta: meta.values, child } satisfies Clone,
     isTaken: bearer !== undefined,
     problems: [
       ...(bearer === undefined ? [] : [{ code: "already-exists", path, found: "", expected }]),

@@ -2,21 +2,13 @@ import type { ChangeOf, Cib, DefaultsOwner, ValueSet } from "../../model/index.t
 import { idMaker } from "../listed-ids.ts";
 import { quote } from "../near-names.ts";
 import { TABLES } from "../value-tables.ts";
-import type { ValueTable } from "../value-types.ts";
 import { withRuleIds } from "./change-location-rules.ts";
 import { assign, DEFAULTS_WARNING } from "./change-values.ts";
 import { checkGivenId, wordReader } from "./constraint-words.ts";
 import { checkIdsExist, type Edit, edited, missingId, refuse, withList } from "./edit.ts";
 import { forgetInTags } from "./forget-mentions.ts";
 
-interface Owner {
-  readonly member: "resourceDefaultSets" | "operationDefaultSets";
-  readonly path: string;
-  readonly id: string;
-  readonly table: ValueTable;
-}
-
-const OWNERS: Readonly<Record<DefaultsOwner, Owner>> = {
+const OWNERS = {
   resource: {
     member: "resourceDefaultSets",
     path: "resource defaults",
@@ -29,7 +21,7 @@ const OWNERS: Readonly<Record<DefaultsOwner, Owner>> = {
     id: "op_defaults-meta_attributes",
     table: TABLES.operationDefault,
   },
-};
+} as const satisfies Record<DefaultsOwner, object>;
 
 /** Adds a set of defaults, with an optional rule and a score that ranks it among the other sets. */
 export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">): Edit {
@@ -40,7 +32,7 @@ export function createDefaultSet(cib: Cib, change: ChangeOf<"createDefaultSet">)
   const id = change.id ?? make(wanted);
   const taken = checkGivenId(cib, path, change.id);
   const problems = [...taken];
-  const values = assign({ path: `${path} set ${quote(id)}`, current: {}, table }, change.values);
+  const values = assign(`${path} set ${quote(id)}`, table, {}, change.values);
   const set: ValueSet = {
     id,
     score: change.score === null ? 0 : wordReader(path, problems).score(change.score),
@@ -57,8 +49,7 @@ export function updateDefaultSet(cib: Cib, change: ChangeOf<"updateDefaultSet">)
   const sets = cib[member] ?? [];
   const found = sets.find(({ id }) => id === change.id);
   if (found === undefined) return refuse(cib, missingId(soughtSet(path), change.id, sets));
-  const at = { path: `${path} set ${quote(found.id)}`, current: found.values, table };
-  const edit = assign(at, change.values);
+  const edit = assign(`${path} set ${quote(found.id)}`, table, found.values, change.values);
   const next = sets.map((set) => (set === found ? { ...set, values: edit.values } : set));
   return { cib: withList(cib, member, next), notes: [DEFAULTS_WARNING], problems: edit.problems };
 }

@@ -82,6 +82,7 @@ export function clearResource(
 }
 
 type Placement = ChangeOf<"moveResource" | "banResource">;
+type Placed = Pick<Placement, "id" | "node">;
 
 function ban(cib: Cib, change: Placement, nodes: readonly NodeName[]): Edit {
   const { id, activeOn } = change;
@@ -192,11 +193,7 @@ function isCommanded(constraint: Constraint, resource: ResourceId, node: NodeNam
   return constraint.target.resource === resource && (node === null || isOfNode);
 }
 
-function checkNames(
-  cib: Cib,
-  { id, node }: { readonly id: ResourceId; readonly node: NodeName | null },
-  nodes: readonly NodeName[],
-): readonly Problem[] {
+function checkNames(cib: Cib, { id, node }: Placed, nodes: readonly NodeName[]): Problem[] {
   return [
     ...(findResource(cib, id) === null ? [missingResource(cib, id)] : []),
     ...(node === null || nodes.includes(node) ? [] : [missingNode(nodes, node)]),

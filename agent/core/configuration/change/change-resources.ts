@@ -188,8 +188,7 @@ export function removeOperation(cib: Cib, change: ChangeOf<"removeOperation">): 
 }
 
 function assignMeta(id: ResourceId, current: NameValues, values: Assignments) {
-  const path = `resource ${quote(id)} meta`;
-  return assign({ path, current, table: TABLES.meta }, values);
+  return assign(`resource ${quote(id)} meta`, TABLES.meta, current, values);
 }
 
 function withMeta(cib: Cib, id: ResourceId, meta: NameValues): Cib {

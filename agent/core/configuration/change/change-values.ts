@@ -23,8 +23,7 @@ export const DEFAULTS_WARNING =
   "Warning: Defaults do not apply to resources which override them with their own defined values";
 
 export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): Edit {
-  const at = { path: "property", current: cib.properties, table: TABLES.property };
-  const edit = assign(at, values);
+  const edit = assign("property", TABLES.property, cib.properties, values);
   const problems = [...edit.problems, ...checkDriftEntries(values)];
   return { problems, cib: { ...cib, properties: edit.values }, notes: [] };
 }
@@ -44,17 +43,14 @@ function checkDriftEntries(values: Assignments): readonly Problem[] {
 
 /** Sets meta attributes that apply to every resource without its own. */
 export function setResourceDefaults(cib: Cib, { values }: ChangeOf<"setResourceDefaults">): Edit {
-  const at = { path: "resource defaults", current: cib.resourceDefaults, table: TABLES.meta };
-  const edit = assign(at, values);
+  const edit = assign("resource defaults", TABLES.meta, cib.resourceDefaults, values);
   const notes = isSetting(values) ? [DEFAULTS_WARNING] : [];
   return { ...edit, cib: { ...cib, resourceDefaults: edit.values }, notes };
 }
 
 /** Sets options that apply to every operation without its own. */
 export function setOperationDefaults(cib: Cib, { values }: ChangeOf<"setOperationDefaults">): Edit {
-  const current = cib.operationDefaults;
-  const at = { path: "operation defaults", current, table: TABLES.operationDefault };
-  const edit = assign(at, values);
+  const edit = assign("operation defaults", TABLES.operationDefault, cib.operationDefaults, values);
   const notes = isSetting(values) ? [DEFAULTS_WARNING] : [];
   return { ...edit, cib: { ...cib, operationDefaults: edit.values }, notes };
 }
@@ -116,10 +112,7 @@ export function setNodeUtilization(
 }
 
 // When no value is left, the member `utilization` is left out, as before the first one was set.
-function assignUtilization(
-  current: NameValues | undefined,
-  values: Assignments,
-): { readonly utilization?: NameValues } {
+function assignUtilization(current: NameValues | undefined, values: Assignments) {
   const utilization = assignValues(current ?? {}, values, null);
   return Object.keys(utilization).length === 0 ? {} : { utilization };
 }
@@ -131,14 +124,9 @@ function withNode(cib: Cib, name: NodeName): readonly CibNode[] {
 }
 
 /** Sets values of a table: the new values, and the problems of names that were misspelt. */
-export function assign(
-  at: { readonly path: string; readonly current: NameValues; readonly table: ValueTable },
-  values: Assignments,
-): { readonly values: NameValues; readonly problems: Edit["problems"] } {
-  return {
-    values: assignValues(at.current, values, at.table),
-    problems: checkAssignments(at.path, at, values),
-  };
+export function assign(path: string, table: ValueTable, current: NameValues, values: Assignments) {
+  const problems = checkAssignments(path, { current, table }, values);
+  return { values: assignValues(current, values, table), problems };
 }
 
 function isSetting(values: Assignments): boolean {

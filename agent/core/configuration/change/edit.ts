@@ -1,4 +1,11 @@
-import type { Cib, Constraint, NodeName, Problem, ResourceId } from "../../model/index.ts";
+import type {
+  Cib,
+  Constraint,
+  DefaultsOwner,
+  NodeName,
+  Problem,
+  ResourceId,
+} from "../../model/index.ts";
 import { quote, renderNearNames } from "../near-names.ts";
 import { listResources } from "../resource-tree.ts";
 import { resourcesNamedIn } from "./named-in-constraint.ts";
@@ -22,12 +29,7 @@ export function edited(cib: Cib, notes: readonly string[] = []): Edit {
   return { cib, notes, problems: [] };
 }
 
-type OptionalList =
-  | "alerts"
-  | "fencingLevels"
-  | "operationDefaultSets"
-  | "resourceDefaultSets"
-  | "tags";
+type OptionalList = "alerts" | "fencingLevels" | "tags" | `${DefaultsOwner}DefaultSets`;
 
 /** The CIB with one of its optional lists replaced; an empty list is left out. */
 export function withList<Name extends OptionalList>(
@@ -89,20 +91,12 @@ export function missingResource(cib: Cib, id: ResourceId, clause = ""): Problem 
     known.length === 0
       ? "no resource is configured"
       : `the resources are ${renderNearNames(id, known)}`;
-  return {
-    code: "no-such-resource",
-    path: `resource ${quote(id)}`,
-    found: "",
-    expected: `does not exist${clause}; ${rest}`,
-  };
+  const expected = `does not exist${clause}; ${rest}`;
+  return { code: "no-such-resource", path: `resource ${quote(id)}`, found: "", expected };
 }
 
 /** The problem of a node that is not in the cluster; `clause` says what refers to it, or is "". */
 export function missingNode(nodes: readonly NodeName[], name: NodeName, clause = ""): Problem {
-  return {
-    code: "no-such-node",
-    path: `node ${quote(name)}`,
-    found: "",
-    expected: `is not in this cluster${clause}; the nodes are ${renderNearNames(name, nodes)}`,
-  };
+  const expected = `is not in this cluster${clause}; the nodes are ${renderNearNames(name, nodes)}`;
+  return { code: "no-such-node", path: `node ${quote(name)}`, found: "", expected };
 }

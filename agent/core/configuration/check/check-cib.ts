@@ -50,22 +50,12 @@ export function checkCib(cib: Cib, nodes: readonly NodeName[]): readonly Problem
 }
 
 function checkSettings(cib: Cib): readonly Problem[] {
+  const { resourceDefaults: meta, resourceDefaultSets: metaSets } = cib;
+  const { operationDefaults: options, operationDefaultSets: optionSets } = cib;
   const parts = [
     ["property", cib.properties, cib.propertySets, TABLES.property, "other"],
-    [
-      "resource defaults",
-      cib.resourceDefaults,
-      cib.resourceDefaultSets,
-      TABLES.meta,
-      "resourceDefaults",
-    ],
-    [
-      "operation defaults",
-      cib.operationDefaults,
-      cib.operationDefaultSets,
-      TABLES.operationDefault,
-      "operationDefaults",
-    ],
+    ["resource defaults", meta, metaSets, TABLES.meta, "resourceDefaults"],
+    ["operation defaults", options, optionSets, TABLES.operationDefault, "operationDefaults"],
   ] as const;
   return parts.flatMap(([path, plain, sets, table, scope]) => {
     const check = (at: string, values: NameValues) => checkValues(at, values, table);

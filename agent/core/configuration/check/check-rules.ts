@@ -125,24 +125,18 @@ function checkAttribute(path: string, condition: AttributeCondition): readonly P
   if (operation === "defined" || operation === "not_defined") return problems;
   const at = `${path} ${quote(attribute)} ${operation}`;
   if (value === null) return [...problems, badRule(at, "", "needs a value to compare with")];
-  if (valueSource === "literal" && type !== null && !TYPED[type].test(value)) {
-    problems.push(badRule(at, quote(value), `must be ${TYPE_WORDS[type]}`));
+  const [form, words] = TYPES[type ?? "string"];
+  if (valueSource === "literal" && !form.test(value)) {
+    problems.push(badRule(at, quote(value), `must be ${words}`));
   }
   return problems;
 }
 
-const TYPED = {
-  string: /^/,
-  integer: /^[+-]?\d+$/,
-  number: /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i,
-  version: /^\d+(?:\.\d+)*$/,
-} as const;
-
-const TYPE_WORDS = {
-  string: "a string",
-  integer: "a whole number",
-  number: "a number such as 3 or 3.5",
-  version: "a version such as 1.2.3",
+const TYPES = {
+  string: [/^/, "a string"],
+  integer: [/^[+-]?\d+$/, "a whole number"],
+  number: [/^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i, "a number such as 3 or 3.5"],
+  version: [/^\d+(?:\.\d+)*$/, "a version such as 1.2.3"],
 } as const;
 
 function checkDateCondition(path: string, condition: DateCondition): readonly Problem[] {
