@@ -1,5 +1,3 @@
-const DAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
-const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const SECOND_MS = 1000;
 const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -10,10 +8,9 @@ const DAY_MS = 24 * HOUR_MS;
  */
 export function renderWallTime(wallMs: number): string {
   const date = new Date(wallMs);
-  const two = (value: number): string => String(value).padStart(2, "0");
-  const day = String(date.getDate()).padStart(2, " ");
-  const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(":");
-  return `${DAYS[date.getDay()]} ${MONTHS[date.getMonth()]} ${day} ${time} ${date.getFullYear()}`;
+  const [weekday, month] = date.toDateString().split(" ");
+  const [time] = date.toTimeString().split(" ");
+  return `${weekday} ${month} ${String(date.getDate()).padStart(2)} ${time} ${date.getFullYear()}`;
 }
 
 /** A duration as Pacemaker shows it: `77ms`, `2s`, `1m30s`, `2.072s`; `0s` for none. */

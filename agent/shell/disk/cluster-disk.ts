@@ -134,8 +134,7 @@ class ClusterDisk implements OpenDisk {
     // Sealed at once: what is written is what was given, whatever happens meanwhile.
     const text = sealCib(cib, notes);
     const write = async (): Promise<void> => {
-      const place = { folder: this.#folder, name: CIB_FILE };
-      await replaceFile(place, text, () => this.#keepGeneration(text));
+      await replaceFile(join(this.#folder, CIB_FILE), text, () => this.#keepGeneration(text));
       this.#isCurrentGood = true;
       this.#lastText = text;
     };
@@ -143,10 +142,10 @@ class ClusterDisk implements OpenDisk {
   }
 
   writeUnshared(changes: readonly UnsharedChange[], done: (problem: string | null) => void): void {
-    const place = { folder: this.#folder, name: UNSHARED_FILE };
+    const path = join(this.#folder, UNSHARED_FILE);
     const write = async (): Promise<void> => {
-      if (changes.length > 0) await replaceFile(place, sealRecord(UNSHARED_KIND, changes));
-      else await unlink(join(place.folder, place.name)).catch(ignoreMissing);
+      if (changes.length > 0) await replaceFile(path, sealRecord(UNSHARED_KIND, changes));
+      else await unlink(path).catch(ignoreMissing);
     };
     this.#writes.add({ what: UNSHARED_FILE, write, afterFailure: "latest" }, done);
   }
@@ -173,7 +172,7 @@ class ClusterDisk implements OpenDisk {
   async #createCopy(stem: string, text: string): Promise<string> {
     for (let number = 1; number <= SAME_LABEL_MAX; number++) {
       const name = `${stem}${number === 1 ? "" : `-${number}`}.json`;
-      if (await createFile({ folder: this.#folder, name }, text)) return name;
+      if (await createFile(join(this.#folder, name), text)) return name;
       if (readFileSync(join(this.#folder, name), "utf8") === text) return name;
     }
     throw new Error(`${SAME_LABEL_MAX} other copies already have this name`);
@@ -206,8 +205,7 @@ class ClusterDisk implements OpenDisk {
   writeRingSeq(seq: number, done: (problem: string | null) => void): void {
     const write = async (): Promise<void> => {
       if (seq <= this.#ringSeq) return; // The stored number never goes down.
-      const place = { folder: this.#folder, name: RING_FILE };
-      await replaceFile(place, sealRecord(RING_KIND, { seq }));
+      await replaceFile(join(this.#folder, RING_FILE), sealRecord(RING_KIND, { seq }));
       this.#ringSeq = seq;
     };
     this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);

@@ -1,5 +1,5 @@
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname } from "node:path";
 import { codeOf } from "../../../base/index.ts";
 
 /** Suffix of files that are being written; after a crash they are leftovers. */
@@ -7,40 +7,37 @@ export const TEMPORARY_SUFFIX = ".writing";
 const FILE_MODE = 0o600;
 
 /**
- * Writes a file that replaces `name` at once and survives a loss of power: temporary file, fsync,
+ * Writes a file that replaces `path` at once and survives a loss of power: temporary file, fsync,
  * `beforeRename`, rename, fsync of the folder. On failure the old file stays; rejects.
  */
 export async function replaceFile(
-  place: { readonly folder: string; readonly name: string },
+  path: string,
   text: string,
   beforeRename?: () => Promise<void>,
 ): Promise<void> {
-  const temporary = await writeTemporary(place, text);
+  const temporary = await writeTemporary(path, text);
   try {
     await beforeRename?.();
-    await rename(temporary, join(place.folder, place.name));
+    await rename(temporary, path);
   } catch (error) {
     await unlink(temporary).catch(() => {}); // The first failure is the one to tell.
     throw error;
   }
-  await syncFolder(place.folder);
+  await syncFolder(dirname(path));
 }
 
 /** Writes a new file durably. False when there is one of that name: it is left alone. */
-export async function createFile(
-  place: { readonly folder: string; readonly name: string },
-  text: string,
-): Promise<boolean> {
-  const temporary = await writeTemporary(place, text);
+export async function createFile(path: string, text: string): Promise<boolean> {
+  const temporary = await writeTemporary(path, text);
   try {
-    await link(temporary, join(place.folder, place.name));
+    await link(temporary, path);
   } catch (error) {
     if (codeOf(error) === "EEXIST") return false;
     throw error;
   } finally {
     await unlink(temporary).catch(() => {}); // A leftover is cleaned at the next start.
   }
-  await syncFolder(place.folder);
+  await syncFolder(dirname(path));
   return true;
 }
 
@@ -54,11 +51,8 @@ async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-async function writeTemporary(
-  { folder, name }: { readonly folder: string; readonly name: string },
-  text: string,
-): Promise<string> {
-  const path = join(folder, `${name}${TEMPORARY_SUFFIX}`);
+async function writeTemporary(target: string, text: string): Promise<string> {
+  const path = `${target}${TEMPORARY_SUFFIX}`;
   let handle: FileHandle | null = null;
   try {
     handle = await open(path, "w", FILE_MODE);

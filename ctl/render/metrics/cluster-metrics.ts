@@ -91,16 +91,14 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   gauge(
     "last_interruption_duration_seconds",
     "Duration of the last service interruption; it grows until service is restored.",
-    ({ lastInterruption: last, nowWallMs }) => {
-      return last ? [[{}, ((last.untilWallMs || nowWallMs) - last.fromWallMs) / 1000]] : [];
-    },
+    ({ lastInterruption: last, nowWallMs }) =>
+      last ? [[{}, ((last.untilWallMs || nowWallMs) - last.fromWallMs) / 1000]] : [],
   ),
   gauge(
     "last_interruption_planned",
     "1: the last interruption was requested, as in a drill.",
-    ({ lastInterruption: last }) => {
-      return last ? [[{}, Number(ASKED_FOR.has(last.cause?.code ?? ""))]] : [];
-    },
+    ({ lastInterruption: last }) =>
+      last ? [[{}, Number(ASKED_FOR.has(last.cause?.code ?? ""))]] : [],
   ),
   gauge(
     "ring_sequence",
@@ -158,20 +156,16 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
 type Read = (status: ClusterStatus, facts: ClusterFacts) => readonly Sample[];
 
 function gauge(name: string, help: string, read: Read): Metric<Facts> {
-  return describe(name, { type: "gauge", help }, read);
+  return describe("gauge", name, help, read);
 }
 
 function counter(name: string, help: string, read: Read): Metric<Facts> {
-  return describe(name, { type: "counter", help }, read);
+  return describe("counter", name, help, read);
 }
 
-function describe(
-  name: string,
-  about: Pick<Metric<Facts>, "type" | "help">,
-  read: Read,
-): Metric<Facts> {
+function describe(type: Metric<Facts>["type"], name: string, help: string, read: Read) {
   const readKnown = (facts: Facts) => (facts === null ? [] : read(facts.status, facts));
-  return { name: `lb_cluster_${name}`, ...about, read: readKnown };
+  return { name: `lb_cluster_${name}`, type, help, read: readKnown };
 }
 
 /** A counter of the heartbeats, divided by `per`; an older release does not have all of them. */

@@ -65,7 +65,7 @@ export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size):
   const room = Math.max(0, rows - top.length - 1);
   const sections = sectionsOf(facts, view).map((section) => section.flatMap((line) => place(line)));
   const eventRows = (count: number): readonly Row[] =>
-    placeEvents(facts.events.filter(matching(view)), { count, columns: columns - 1 }).map((row) => {
+    placeEvents(facts.events.filter(matching(view)), count, columns - 1).map((row) => {
       const [first] = place({ text: row.text }, row.atWallMs >= facts.newSinceWallMs);
       return first ?? { text: "", isNew: false };
     });
@@ -130,10 +130,7 @@ function matching({ filter }: Pick<View, "filter">) {
 }
 
 /** The last events, with their dates, in at most `count` rows. */
-function placeEvents(
-  events: readonly TimelineLine[],
-  { count, columns }: { readonly count: number; readonly columns: number },
-) {
+function placeEvents(events: readonly TimelineLine[], count: number, columns: number) {
   for (let first = Math.max(0, events.length - count); first < events.length; first += 1) {
     const { rows } = placeLines(events.slice(first), { isFull: false, columns });
     if (rows.length <= count) return rows;

@@ -35,8 +35,10 @@ function renderOne(explanation: Explanation): readonly string[] {
     ...heldBy.filter((text) => !summary.includes(text)).map((text) => `  * ${sentence(text)}`),
     ...waitsFor.map((text) => `  * It waits: ${text}.`),
     ...renderRemedies(remedies),
-    ...places.flatMap(renderPlace),
-    ...renderPromotion(promotion),
+    ...places.flatMap((place) => renderWhy(place.isChosen, place.node, place)),
+    ...(promotion
+      ? renderWhy(promotion.isPromoted, `promoted on ${promotion.node}`, promotion)
+      : []),
     ...parts.flatMap((part) => ["", ...renderOne(part)]),
   ];
 }
@@ -48,15 +50,9 @@ function offers({ remedies, parts }: Explanation, command: string): boolean {
   );
 }
 
-function renderPlace(place: ExplainedPlace): readonly string[] {
-  const title = `Why ${place.isChosen ? "" : "not "}${place.node}`;
-  return [`${title}: ${sentence(place.sentence)}`, ...renderRemedies(place.remedies)];
-}
-
-function renderPromotion(promotion: ExplainedPromotion | null): readonly string[] {
-  if (promotion === null) return [];
-  const title = `Why ${promotion.isPromoted ? "" : "not "}promoted on ${promotion.node}`;
-  return [`${title}: ${sentence(promotion.sentence)}`, ...renderRemedies(promotion.remedies)];
+function renderWhy(isSo: boolean, what: string, why: ExplainedPlace | ExplainedPromotion) {
+  const title = `Why ${isSo ? "" : "not "}${what}`;
+  return [`${title}: ${sentence(why.sentence)}`, ...renderRemedies(why.remedies)];
 }
 
 function renderRemedies(remedies: readonly Remedy[]): readonly string[] {

@@ -41,21 +41,16 @@ export function renderEffect(effect: Effect): string {
 function renderWhat({ what, resource, from, to }: Effect): string {
   switch (what) {
     case "start":
-      return `starts ${resource} on ${to}`;
-    case "stop":
-      return `stops ${resource} on ${from}`;
-    case "restart":
-      return `restarts ${resource} on ${from}`;
-    case "move":
-      return `moves ${resource} from ${from} to ${to}`;
-    case "migrate":
-      return `migrates ${resource} from ${from} to ${to}`;
     case "promote":
-      return `promotes ${resource} on ${to}`;
+      return `${what}s ${resource} on ${to}`;
+    case "stop":
+    case "restart":
     case "demote":
-      return `demotes ${resource} on ${from}`;
     case "reload":
-      return `reloads ${resource} on ${from}`;
+      return `${what}s ${resource} on ${from}`;
+    case "move":
+    case "migrate":
+      return `${what}s ${resource} from ${from} to ${to}`;
     case "fence":
       return `fences ${from}`;
     case "shutdown":

@@ -22,16 +22,14 @@ export function renderPicture(cib: Cib, picture: Picture): readonly string[] {
 }
 
 function renderNodes({ nodes }: Picture): readonly string[] {
-  const plain = ["online", "offline"].map((text) => {
-    const names = nodes.filter((node) => node.text === text).map(({ name }) => name);
-    return { text, names };
-  });
-  const special = nodes.filter(({ text }) => text !== "online" && text !== "offline");
+  const plain = ["online", "offline"];
+  const special = nodes.filter(({ text }) => !plain.includes(text));
   return [
     ...special.map(({ name, text }) => `    * ${name}: ${text}`),
-    ...plain
-      .filter(({ names }) => names.length > 0)
-      .map(({ text, names }) => `    * ${text}: ${names.join(", ")}`),
+    ...plain.flatMap((text) => {
+      const names = nodes.filter((node) => node.text === text).map(({ name }) => name);
+      return names.length === 0 ? [] : [`    * ${text}: ${names.join(", ")}`];
+    }),
   ];
 }
 

@@ -105,7 +105,7 @@ export function renderGraph({ steps }: Simulation): string {
   const [only] = steps;
   const body =
     steps.length === 1 && only !== undefined
-      ? renderNodes(only, "a")
+      ? renderNodes(only.transition, "a")
       : steps.flatMap(renderCluster);
   return ["digraph transition {", '  node [shape="box"];', ...body, "}"].join("\n");
 }
@@ -114,15 +114,12 @@ function renderCluster(step: SimulatedStep, index: number): readonly string[] {
   return [
     `  subgraph cluster_${index + 1} {`,
     `    label="step ${index + 1}";`,
-    ...renderNodes(step, `s${index + 1}a`).map((line) => `  ${line}`),
+    ...renderNodes(step.transition, `s${index + 1}a`).map((line) => `  ${line}`),
     "  }",
   ];
 }
 
-function renderNodes(
-  { transition: { actions } }: SimulatedStep,
-  prefix: string,
-): readonly string[] {
+function renderNodes({ actions }: Transition, prefix: string): readonly string[] {
   const nameOf = (id: number): string => `${prefix}${id}`;
   const nodes = actions.map((action) => {
     const style = action.task.kind === "point" ? ', style="dotted"' : "";

@@ -145,17 +145,10 @@ export function verifyColocations(cib: Cib): readonly PlacedFinding[] {
   });
 }
 
-function listBonds(cib: Cib): {
-  readonly together: readonly Bond[];
-  readonly apart: readonly Bond[];
-} {
+function listBonds(cib: Cib): Record<"together" | "apart", readonly Bond[]> {
   const together: Bond[] = [];
   const apart: Bond[] = [];
-  const add = (
-    one: ResourceId,
-    other: ResourceId,
-    { score, by }: { score: number; by: string },
-  ) => {
+  const add = (one: ResourceId, other: ResourceId, score: number, by: string) => {
     // A cloned resource runs on several nodes, so it can be beside both resources.
     if (isCloned(cib, one) || isCloned(cib, other)) return;
     if (score >= INFINITY_SCORE) together.push({ one, other, by });
@@ -166,13 +159,13 @@ function listBonds(cib: Cib): {
     if (constraint.kind === "colocation") {
       const { resource, withResource, score, role, withRole, nodeAttribute } = constraint;
       const isPlain = role === undefined && withRole === undefined && nodeAttribute === undefined;
-      if (isPlain) add(resource, withResource, { score, by });
+      if (isPlain) add(resource, withResource, score, by);
     }
     if (constraint.kind !== "colocationSets" || constraint.nodeAttribute !== undefined) continue;
     for (const set of constraint.sets) {
       if (set.role !== null || !set.isSequential) continue;
       for (const [one, other] of neighbours(set)) {
-        add(one, other, { score: set.score ?? constraint.score, by });
+        add(one, other, set.score ?? constraint.score, by);
       }
     }
   }
