@@ -37,7 +37,9 @@ export function listFaults(own: View, other: View): readonly Fault[] {
  * The other host must have no fault of its own, so that the service never swaps one for another.
  */
 export function findReasonToLeave(own: View, other: View): Standing | null {
-  const reason = listFaults(own, other).find(({ isProven }) => isProven);
+  const proven = listFaults(own, other).filter(({ isProven }) => isProven);
+  // Dropped clients alone move the service only once in a while, so any other proof goes first.
+  const reason = proven.find(({ standing }) => standing.subject.kind !== "clients") ?? proven[0];
   if (reason === undefined || listFaults(other, own).some(({ isShared }) => !isShared)) return null;
   const there = [...other.values()].filter((one) => !isWay(one));
   const mayFail = there.some(({ certainty }) => certainty === "failing");

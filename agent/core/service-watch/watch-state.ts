@@ -145,7 +145,10 @@ function chooseFocus(
   now: Instant,
 ): Pick<ServiceWatch, "focus" | "closeUntilAt"> {
   const suspects = listSuspects(here, there).slice(0, SUSPECTS_MAX).toSorted();
-  if (suspects.length === 0) return { focus: NOT_WATCHED.focus, closeUntilAt: 0 };
+  if (suspects.length === 0) {
+    // A state that a replay has read has its own copy of the calm focus.
+    return { focus: before.pace === "calm" ? before : NOT_WATCHED.focus, closeUntilAt: 0 };
+  }
   const isNew = suspects.some((key) => !before.suspects.includes(key));
   const closeUntilAt = isNew ? now + CLOSE_MS : untilAt;
   const isOpen = [...here.values(), ...there.values()].some((one) => one.certainty === "failing");
