@@ -380,4 +380,18 @@ export const DEFECTS: readonly Defect[] = [
     wrong: 'add("migrate_from", migration.source);',
     by: "handover",
   },
+  {
+    name: "the service watch moves to a host with a fault of its own",
+    file: "service-watch/compare-hosts.ts",
+    right: "listFaults(other, own).some(({ isShared }) => !isShared)",
+    wrong: "listFaults(other, own).length < 0",
+    by: "serves-badly",
+  },
+  {
+    name: "the service watch does not damp its moves",
+    file: "service-watch/decide-move.ts",
+    right: "const DAMPING_FIRST_MS = 15_000;",
+    wrong: "const DAMPING_FIRST_MS = 1500;",
+    by: "serves-badly",
+  },
 ];

@@ -22,6 +22,7 @@ import {
   type Protection,
   protectionOf,
 } from "./faults/protection.ts";
+import { hasServiceFaults, SERVES_BADLY, WATCH_ON } from "./faults/service-faults.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
   ADDRESSES,
@@ -36,6 +37,7 @@ import {
   LAYOUTS,
   type Layout,
   OPERATION_TIMEOUT_MS,
+  PAIR,
   randomRequest,
   repairRequests,
   WARM,
@@ -83,7 +85,7 @@ const DEEP_CHECK: FaultKind = { name: "deep-check", weight: 0, begin: beginDeepF
 const SERVER_HANG: FaultKind = { name: "server-hang", weight: 0, begin: beginHang };
 
 /** The kinds of faults that can be made to happen often. */
-export const FOCUSES: readonly FaultKind[] = [...FAULTS, ...PROCESS_FAULTS, HANDOVER];
+export const FOCUSES: readonly FaultKind[] = [...FAULTS, ...PROCESS_FAULTS, HANDOVER, SERVES_BADLY];
 
 /** The names of all kinds of faults, those with dice of their own included. */
 export const FAULT_NAMES: readonly string[] = [
@@ -183,8 +185,28 @@ class RandomRun {
     this.#setUp();
     sim.runMs(SET_UP_MS);
     const faultyMs = this.#dice.between(...this.#pace.forMinutes) * 60_000;
+    if (this.#focusKind === SERVES_BADLY) this.#planJudged(faultyMs);
+    else this.#planAll(faultyMs);
+    sim.runMs(faultyMs);
+    this.#endFaults();
+    this.#awaitStable("after the last fault", false);
+    this.#repair();
+    this.#awaitStable("after the repair", true);
+    for (const { agent } of sim.hosts) agent?.end();
+    return this.#result();
+  }
+
+  /** Hosts serve badly, and nothing else happens. */
+  #planJudged(faultyMs: number): void {
+    this.sim.service.begin();
+    this.#planOwn(SERVES_BADLY, faultyMs);
+    this.sim.timeline.after(faultyMs, () => this.sim.service.end());
+  }
+
+  #planAll(faultyMs: number): void {
     this.#plan(faultyMs);
     const { seed } = this.#settings;
+    if (hasServiceFaults(seed)) this.#planOwn(SERVES_BADLY, faultyMs);
     if (hasDeepFaults(seed)) this.#planOwn(DEEP_CHECK, faultyMs);
     if (this.#layout === WARM) this.#planOwn(HANDOVER, faultyMs);
     if (hasHangs(seed)) this.#planOwn(SERVER_HANG, faultyMs);
@@ -194,13 +216,6 @@ class RandomRun {
     for (const kind of [...protectionFaults(this.#protection), ...more]) {
       this.#planOwn(kind, faultyMs);
     }
-    sim.runMs(faultyMs);
-    this.#endFaults();
-    this.#awaitStable("after the last fault", false);
-    this.#repair();
-    this.#awaitStable("after the repair", true);
-    for (const { agent } of sim.hosts) agent?.end();
-    return this.#result();
   }
 
   #setUp(): void {
@@ -211,7 +226,13 @@ class RandomRun {
     const first = isFenced ? [FENCE_DEVICE] : without;
     const values = { "auto-recovery": "true" };
     const recovery = hasAutoRecovery(seed) ? [{ kind: "setProperties", values } as const] : [];
-    const changes = [...first, ...recovery, ...this.#layout.changes].map((change) => {
+    const isWatched = hasServiceFaults(seed) || this.#focusKind === SERVES_BADLY;
+    const changes = [
+      ...first,
+      ...recovery,
+      ...(isWatched ? [WATCH_ON] : []),
+      ...this.#layout.changes,
+    ].map((change) => {
       return isRecorded(seed) ? withPassword(change, 0) : change;
     });
     const request = { kind: "apply", changes, isDryRun: false, by: "setup", atWallMs: 0 } as const;
@@ -367,6 +388,7 @@ class RandomRun {
 
 function layoutOf({ seed, focus }: RunSettings, picked: Layout): Layout {
   if (hasHandovers(seed) || focus === HANDOVER.name) return WARM;
+  if (focus === SERVES_BADLY.name) return seed % 3 === 1 ? WARM : PAIR;
   if (hasClones(seed)) return CLONES;
   return hasAddresses(seed) ? ADDRESSES : picked;
 }

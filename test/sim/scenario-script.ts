@@ -11,6 +11,7 @@ import { Violation } from "./judge/violation.ts";
 import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Side } from "./world/network.ts";
+import { SERVICE_FAULTS } from "./world/service-questions.ts";
 
 /** A line of a scenario that no command understands, or an expectation that is not met. */
 export class ScenarioError extends Error {
@@ -111,6 +112,16 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node, resource = "", place = ""]) => {
       const location = { id: `${resource}-on-${place}`, resource, node: place, score: "50" };
       askChange(sim, sideOf(node), { kind: "addLocation", ...location });
+    },
+  },
+  { form: /^judge the watch$/, run: (sim) => sim.service.begin() },
+  {
+    form: /^(break|fix) (way in|way out|members) of (a|b|both)$/,
+    run: ({ hosts, service }, [verb, name, node]) => {
+      const fault = SERVICE_FAULTS.find((one) => one === name) ?? "members";
+      for (const host of node === "both" ? hosts : [hosts[sideOf(node)]]) {
+        service.setFault(host, fault, verb === "break");
+      }
     },
   },
   { form: /^partition$/, run: (sim) => sim.partition(1) },

@@ -47,6 +47,12 @@ suite("seeds", () => {
     for (const seed of SPARSE_SEEDS) await runSeeds(seed, seed);
   }).timeout(BUSY_MAX_MS);
 
+  test("seeds in which hosts only serve badly keep the rules of the service watch", async () => {
+    const seeds = { first: DENSE_SEED_FIRST, last: DENSE_SEED_FIRST + 2, hours: null };
+    const order = { ...seeds, tokenTimeoutMs: 5000, focus: "serves-badly", workers: 1 };
+    assert.deepEqual((await runBatch(order, program)).failures, []);
+  }).timeout(BUSY_MAX_MS);
+
   test("seeds with every kind of fault, layout and protection keep every rule", async () => {
     const batch = await runSeeds(DENSE_SEED_FIRST, DENSE_SEED_FIRST + DENSE_SEEDS - 1);
     assert.deepEqual(new Set(batch.faults.keys()), new Set(FAULT_NAMES));

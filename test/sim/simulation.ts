@@ -12,6 +12,7 @@ import { Dice } from "./dice.ts";
 import { Checks } from "./judge/checks.ts";
 import { Handovers } from "./judge/handovers.ts";
 import { Owners } from "./judge/owners.ts";
+import { ServiceJudge } from "./judge/service.ts";
 import { Trace } from "./trace.ts";
 import { AgentProcess } from "./world/agent-process.ts";
 import { FenceDevice } from "./world/fence-device.ts";
@@ -68,6 +69,7 @@ export class Simulation {
   readonly checks: Checks;
   readonly handovers = new Handovers(this);
   readonly owners: Owners;
+  readonly service = new ServiceJudge(this);
   readonly fenceDevice: FenceDevice;
   readonly #habits: HostHabits;
   /** Sides whose agent has been in a ring of two since it started. */
@@ -310,6 +312,7 @@ export class Simulation {
             this.checks.noteJudged(where, String(fields["resource"]), String(fields["verdict"]));
           }
           this.write(where.name, [event, ...renderFields(fields)].join(" "));
+          this.service.noteLog(event, fields["node"]);
         },
         onRun: (where, order) => this.checks.noteRun(where, order),
         onEnd: (where, order, outcome) => this.checks.noteEnd(where, order, outcome),
@@ -336,6 +339,7 @@ export class Simulation {
           this.write(host.name, `+ ${active.resource}`);
           this.checks.noteActive(host, active);
           this.owners.noteActive(active);
+          if (active.resource === "ip") this.service.noteMove();
         },
         onInactive: (host, resource) => {
           this.write(host.name, `- ${resource}`);

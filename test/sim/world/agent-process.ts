@@ -40,6 +40,7 @@ import { LeaseClient } from "./lease-client.ts";
 import { Life } from "./life.ts";
 import type { Network } from "./network.ts";
 import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
+import { isWatched, SimulatedQuestions } from "./service-questions.ts";
 import type { Appointment, Timeline } from "./timeline.ts";
 import type { SimulatedWitness } from "./witness.ts";
 
@@ -94,6 +95,7 @@ export class AgentProcess {
   readonly #ports: AgentPorts;
   readonly #driver: Driver;
   readonly #runner: SimulatedRunner;
+  readonly #questions: SimulatedQuestions;
   readonly #leases: LeaseClient;
   readonly #recordings: AgentRecordings | null;
   readonly #replies = new Map<number, (reply: ApiReply) => void>();
@@ -113,6 +115,12 @@ export class AgentProcess {
       clockMs: () => host.clockMs(),
     });
     this.#runner = this.#openRunner();
+    this.#questions = new SimulatedQuestions({
+      ...ports,
+      life: this.life,
+      state: () => this.state(),
+      onAnswers: (answers) => this.#take({ kind: "serviceAnswered", answers }),
+    });
     this.#recordings = ports.isRecorded ? new AgentRecordings() : null;
     const initial = initialAgent(
       {
@@ -272,11 +280,13 @@ export class AgentProcess {
     });
   }
 
-  /** As in a real agent, each ping causes a step. Only `auto-recovery` acts on inspections. */
+  /** As in a real agent, each ping causes a step. Only two properties act on inspections. */
   #takePing(ping: number): void {
     this.#take({ kind: "timePassed", wallMs: this.#ports.host.wallMs() });
-    const isRecovering = this.#driver.state().cib.properties["auto-recovery"] === "true";
-    if (isRecovering && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
+    this.#questions.beat();
+    const state = this.#driver.state();
+    const isInspected = state.cib.properties["auto-recovery"] === "true" || isWatched(state);
+    if (isInspected && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
   }
 
   #openRunner(): SimulatedRunner {
@@ -325,7 +335,7 @@ export class AgentProcess {
       transport: { send: (packet) => network.sendPacket(host.side, packet) },
       runner: this.#runner,
       disk: host.disk.open(this.life, host.kernel),
-      serviceQuestions: { focus: () => {} },
+      serviceQuestions: this.#questions,
       deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
       // Hosts of the simulation have no files that could be shown.
       files: { read: () => {} },

@@ -10,6 +10,7 @@ import { HostWatchdog } from "./host-watchdog.ts";
 import { SimulatedKernel } from "./kernel.ts";
 import { Life } from "./life.ts";
 import type { Side } from "./network.ts";
+import type { ServiceFault } from "./service-questions.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Each boot starts the monotonic clock anew: instants of two hosts can never be mixed up. */
@@ -109,6 +110,8 @@ export class Host {
   readonly putBack = new Set<ResourceId>();
   /** By resource and operation, such as `web stop`. */
   readonly troubles = new Map<string, Trouble>();
+  /** What keeps it from serving although it is alive. */
+  readonly serviceFaults = new Set<ServiceFault>();
   readonly #ports: HostPorts;
   /** What the clock shows per millisecond. */
   readonly #rate: number;
