@@ -133,6 +133,7 @@ export function openInterruptions(
         resources: listMissed(found),
         fromWallMs: found.fromWallMs,
         untilWallMs: found.untilWallMs ?? 0,
+        unsureMs: found.unsureMs,
         cause: events.find(isBegin) ?? found.chain[0] ?? null,
       };
     }

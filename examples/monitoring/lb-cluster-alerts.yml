@@ -2,6 +2,16 @@
 groups:
   - name: lb-cluster
     rules:
+      - alert: LbClusterClientsNotServed
+        # The pair moves the service within seconds if the other host can serve.
+        expr: max by (cluster) (lb_cluster_clients_unserved) == 1
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.cluster }}: clients are not served"
+          description: "The first line of lbctl status says why, and since when."
+
       - alert: LbClusterServiceAffected
         expr: max by (cluster, code) (lb_cluster_findings{affects="service"}) > 0
         for: 1m

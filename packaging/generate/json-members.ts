@@ -134,6 +134,7 @@ const FAILOVER: Texts<Failover & { readonly sentences: readonly string[] }> = {
   outages: "the members of `outages` of `lbctl timeline`",
   fromWallMs: "the last moment at which all was well, in ms since 1970",
   untilWallMs: "the moment at which all was well again, or null",
+  unsureMs: "the part of that time in which clients may have been served",
   chain: "the events that belong to it, from the first cause on",
 };
 
@@ -141,6 +142,7 @@ const TIMELINE = {
   events: "everything that both nodes did, in order",
   outages:
     "`resource`, `node` (the one that had it), `fromWallMs`, `untilWallMs` (null: still down), " +
+    "`unsureMs` (the part in which clients may have been served), " +
     "`shownBy` and `endedBy` (ids of events)",
   lines: "the lines of the text: `key` (each has its own), `atWallMs`, `who` and `text`",
 };

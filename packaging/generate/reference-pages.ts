@@ -122,8 +122,8 @@ const STATUS_MEMBERS = [
   ["`nodes[].host`", "[memory, load and disks](monitoring.md#memory-and-disk-space)"],
   [
     "`lastInterruption`",
-    "null, or `resources`, `fromWallMs`, `untilWallMs` (0: not over) and `cause`, an event in " +
-      "the format of `lbctl timeline`",
+    "null, or `resources`, `fromWallMs`, `untilWallMs` (0: not over), `unsureMs` and `cause`, " +
+      "an event in the format of `lbctl timeline`",
   ],
   ["`eventsKept`", "changes whenever `lbctl timeline` has something new"],
 ];

@@ -2,6 +2,21 @@
 rule_files: [../../examples/monitoring/lb-cluster-alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: clients that stay unserved are one alert, and a move is none
+    interval: 1m
+    input_series:
+      - series: lb_cluster_clients_unserved{cluster="web", instance="ip1"}
+        values: 0 1 0 1 1
+    alert_rule_test:
+      - { eval_time: 2m, alertname: LbClusterClientsNotServed, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: LbClusterClientsNotServed
+        exp_alerts:
+          - exp_labels: { cluster: web, severity: critical }
+            exp_annotations:
+              summary: "web: clients are not served"
+              description: The first line of lbctl status says why, and since when.
+
   - name: a finding of both nodes is one alert, after more than one look
     interval: 1m
     input_series:

@@ -33,7 +33,13 @@ const FACTS = {
     failcounts: [
       { resource: "webserver", node: "p1", count: 2, migrationThreshold: 3, lastFailureWallMs: 1 },
     ],
-    lastInterruption: { resources: ["webserver"], fromWallMs: 1, untilWallMs: 2, cause: null },
+    lastInterruption: {
+      resources: ["webserver"],
+      fromWallMs: 1,
+      untilWallMs: 2,
+      unsureMs: 0,
+      cause: null,
+    },
     counters: {
       sent: 9,
       accepted: 8,

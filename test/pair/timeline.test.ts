@@ -142,7 +142,6 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     const alone = await must(standby, "lbctl timeline");
     assert.match(alone, new RegExp(`^\\S+  ${active.name} +virtual_ip started`, "m"));
     assert.match(alone, /^\S+ {2}clients {2}were without webserver for /m);
-    assert.ok(alone.split("\n").every((line) => line.length <= 80));
     await active.boot();
     await startBoth(pair);
     await explained(active, { ...lost, errorMs: TOKEN_GAP_MS });

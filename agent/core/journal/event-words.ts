@@ -37,7 +37,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   cibWriteFailed: ({ problem = "" }) => `configuration not written: ${problem}`,
   clientsServed: ({ node = "", servedMsAgo }) =>
     servedMsAgo === undefined ? null : `clients are served again, by ${node}`,
-  clientsUnserved: (fields) => `clients are not served: ${tellCause(fields)}`,
+  clientsUnserved: (fields) => `clients are not served: ${causeOf(fields)}`,
   commandGiven: tellPerson,
   commandRefused: tellRefusal,
   dcChanged: DETAIL,
@@ -77,7 +77,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   ringChanged: tellRing,
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
   serverTakesConnections: ({ resource = "" }) => `${resource} serves its clients again`,
-  serviceLeaves: (fields) => `the service is to move: ${tellCause(fields)}`,
+  serviceLeaves: (fields) => `the service is to move: ${causeOf(fields)}`,
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
   takeoverAllowed: ({ peer = "" }) => `may take over from ${peer}`,
@@ -200,7 +200,8 @@ function quoted(text: string): string {
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text);
 }
 
-function tellCause(fields: Readonly<Record<string, string>>): string {
+/** The fault in an event of the service watch. */
+export function causeOf(fields: Readonly<Record<string, string>>): string {
   const cause = parseServiceCause(fields);
   return cause === null ? "cause unknown" : describeServiceCause(cause, fields["node"] ?? "");
 }

@@ -21,11 +21,16 @@ const OWN_ONLY: readonly EventCode[] = ["resourcesDropped"];
 /** Events that separate the nodes; their effect ends once the nodes see each other again. */
 const PARTING: readonly EventCode[] = ["stopping", "restarting", "paused", "linkChanged"];
 
+/** Events of an outage that the watch sees; their effect ends once clients are served. */
+const OF_WATCH: readonly EventCode[] = ["clientsUnserved", "serviceLeaves"];
+
 const OF_RING: Rule = { codes: ["ringChanged"], withinMs: LONG_MS, isOwn: true };
 const OF_PLAN: Rule = { codes: ["transitionStarted"], withinMs: LONG_MS, isOwn: false };
 
 const RULES: Partial<Record<EventCode, Rule>> = {
   addressAnnounced: OF_PLAN,
+  clientsServed: { codes: OF_WATCH, withinMs: LONG_MS, isOwn: false },
+  serviceLeaves: { codes: ["clientsUnserved"], withinMs: LONG_MS, isOwn: false },
   dcChanged: OF_RING,
   quorumChanged: OF_RING,
   resourcesDropped: { ...OF_RING, codes: ["ringChanged", "linkChanged"] },
@@ -47,6 +52,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
       "failuresForgotten",
       "fencingEnded",
       "operationFinished",
+      "serviceLeaves",
       "stopping",
       "takeoverAllowed",
     ],
@@ -78,6 +84,8 @@ export function findCauses(events: readonly ClusterEvent[]): ReadonlyMap<string,
     if (cause !== undefined) causes.set(event.id, cause.id);
     if (event.code === "transitionFinished") endPlan(last, event);
     if (event.fields["reason"] === "joined") for (const code of PARTING) last.delete(code);
+    if (event.code === "clientsServed") for (const code of OF_WATCH) last.delete(code);
+    if (event.code === "agentStarted") forgetDrop(last, event);
     if (!mayCause(event)) continue;
     const others = (last.get(event.code) ?? []).filter((one) => one.event.node !== event.node);
     last.set(event.code, [...others, { event, untilWallMs: Number.POSITIVE_INFINITY }]);
@@ -106,6 +114,15 @@ function endPlan(last: Candidates, { node, atWallMs }: ClusterEvent): void {
     plan.event.node === node ? { ...plan, untilWallMs } : plan,
   );
   last.set("transitionStarted", plans);
+}
+
+/** Resources that an agent dropped explain nothing that the next agent finds. */
+function forgetDrop(last: Candidates, { node }: ClusterEvent): void {
+  const drops = last.get("resourcesDropped") ?? [];
+  last.set(
+    "resourcesDropped",
+    drops.filter(({ event }) => event.node !== node),
+  );
 }
 
 function findLast(

@@ -1,8 +1,8 @@
 /** One interruption of the service with all that belongs to it. */
 import type { ClusterEvent, ResourceId } from "../model/index.ts";
 import { findCauses } from "./find-causes.ts";
-import type { Outage } from "./find-outages.ts";
 import { readOperation } from "./operation-end.ts";
+import { joinSpans, type Outage, type Span, sureFromMs } from "./outage.ts";
 
 /**
  * Outages that overlap belong together; clocks are known to some milliseconds. A longer time would
@@ -12,11 +12,8 @@ import { readOperation } from "./operation-end.ts";
 const TOGETHER_MS = 100;
 
 /** An interruption of the service. */
-export interface Failover {
+export interface Failover extends Span {
   readonly outages: readonly Outage[];
-  readonly fromWallMs: number;
-  /** Null: something has not come back. */
-  readonly untilWallMs: number | null;
   /** The events from the first cause to those that showed or ended the outages, each once. */
   readonly chain: readonly ClusterEvent[];
 }
@@ -29,7 +26,9 @@ export function findFailover(
   outages: readonly Outage[],
   atWallMs = Number.POSITIVE_INFINITY,
 ): Failover | null {
-  const found = groupOutages(events, outages).findLast((group) => beginOf(group) <= atWallMs);
+  const found = groupOutages(events, outages).findLast(
+    (group) => joinSpans(group).fromWallMs <= atWallMs,
+  );
   return found === undefined ? null : describe(found, { events, causes: findCauses(events) });
 }
 
@@ -54,18 +53,7 @@ interface Known {
 }
 
 function describe(found: readonly Outage[], known: Known): Failover {
-  const ends = found.map(({ untilWallMs }) => untilWallMs);
-  const isOver = ends.every((end) => end !== null);
-  return {
-    outages: found,
-    fromWallMs: beginOf(found),
-    untilWallMs: isOver ? Math.max(...ends) : null,
-    chain: chainOf(found, known),
-  };
-}
-
-function beginOf([first]: readonly Outage[]): number {
-  return first?.fromWallMs ?? Number.POSITIVE_INFINITY;
+  return { outages: found, ...joinSpans(found), chain: chainOf(found, known) };
 }
 
 function groupOutages(
@@ -73,13 +61,13 @@ function groupOutages(
   outages: readonly Outage[],
 ): readonly (readonly Outage[])[] {
   const times = new Map(events.map(({ id, atWallMs }) => [id, atWallMs]));
-  const ordered = outages.toSorted((a, b) => a.fromWallMs - b.fromWallMs);
+  const ordered = outages.toSorted((a, b) => sureFromMs(a) - sureFromMs(b));
   const groups: Outage[][] = [];
   let endedAtMs = Number.NEGATIVE_INFINITY;
   for (const outage of ordered) {
     const { fromWallMs, untilWallMs, shownBy } = outage;
     const shownAtMs = times.get(shownBy) ?? fromWallMs;
-    const isTogether = fromWallMs < endedAtMs || shownAtMs - endedAtMs <= TOGETHER_MS;
+    const isTogether = sureFromMs(outage) < endedAtMs || shownAtMs - endedAtMs <= TOGETHER_MS;
     const group = groups.at(-1);
     if (group !== undefined && isTogether) group.push(outage);
     else groups.push([outage]);
@@ -89,16 +77,17 @@ function groupOutages(
 }
 
 function chainOf(outages: readonly Outage[], { events, causes }: Known): readonly ClusterEvent[] {
-  const wanted = new Set<string>();
-  for (const { shownBy, endedBy } of outages) {
-    for (const start of [shownBy, endedBy]) {
-      let id: string | null | undefined = start;
-      while (id !== null && id !== undefined && !wanted.has(id)) {
-        wanted.add(id);
-        id = causes.get(id);
-      }
-    }
-  }
+  const began = withCauses(
+    outages.map(({ shownBy }) => shownBy),
+    causes,
+  );
+  const ended = withCauses(
+    outages.flatMap(({ endedBy }) => endedBy ?? []),
+    causes,
+  );
+  const wanted = new Set([...began, ...ended]);
+  // The plan that ends an outage may have an older cause too, which did not cause the outage.
+  const first = events.findIndex(({ id }) => began.has(id));
   // An event that held a takeover back causes no other event, but is the best explanation.
   const isReason = ({ id, code, fields }: ClusterEvent): boolean =>
     code === "takeoverWithheld" && fields["isOver"] !== "true" && wanted.has(causes.get(id) ?? "");
@@ -107,8 +96,19 @@ function chainOf(outages: readonly Outage[], { events, causes }: Known): readonl
   const isStart = ({ code, fields }: ClusterEvent): boolean =>
     code === "ringChanged" && fields["reason"] === "started";
   return events
+    .slice(Math.max(0, first))
     .filter((event) => wanted.has(event.id) || isReason(event) || event === tried)
     .filter((event) => !isStart(event));
+}
+
+/** These ids, with those of their causes and of theirs. */
+function withCauses(ids: readonly string[], causes: Known["causes"]): ReadonlySet<string> {
+  const all = new Set(ids);
+  for (const id of all) {
+    const cause = causes.get(id);
+    if (cause !== undefined) all.add(cause);
+  }
+  return all;
 }
 
 /** The last failed start during an outage that is still open: it explains the outage. */

@@ -1,6 +1,7 @@
 /**
  * Times in which a resource was down, according to the events of both nodes: from the last moment
- * at which it was known to be good to the first one at which it was active again.
+ * at which it was known to be good to the first one at which it was active again. With them come
+ * the times in which it ran and did not serve.
  */
 import {
   type ClusterEvent,
@@ -8,21 +9,9 @@ import {
   type ResourceId,
   withoutNumber,
 } from "../model/index.ts";
+import { findUnserved } from "./find-unserved.ts";
 import { numberOf, readState } from "./operation-end.ts";
-
-/** A period in which a previously active resource was down. */
-export interface Outage {
-  /** A resource of the top level of the configuration, such as a group. */
-  readonly resource: ResourceId;
-  /** The node that had it. */
-  readonly node: NodeName;
-  readonly fromWallMs: number;
-  /** Null: it has not been active since. */
-  readonly untilWallMs: number | null;
-  /** Ids of the events that showed the beginning and the end. */
-  readonly shownBy: string;
-  readonly endedBy: string | null;
-}
+import { joinSpans, type Outage, sureFromMs } from "./outage.ts";
 
 /** The place of a resource in the configuration. */
 export interface TopLevel {
@@ -37,6 +26,8 @@ export interface OutageFacts {
   readonly topLevelOf: (resource: ResourceId) => TopLevel | null;
   /** Nodes on which each resource is active after the last event. */
   readonly activeNow: ReadonlyMap<ResourceId, readonly NodeName[]>;
+  /** The first address of the service, or its group. Absent: there is none. */
+  readonly address?: ResourceId | undefined;
 }
 
 /** The nodes on which each resource is active, and the open outages; updated event by event. */
@@ -56,6 +47,8 @@ interface Loss {
   readonly shownBy: ClusterEvent;
   /** The node was heard until then. */
   readonly atWallMs: number;
+  /** Its resources may have served until then, because the takeover was held back. */
+  readonly heldUntilMs: number;
   readonly had: readonly ResourceId[];
   /** The nodes met again; null: not yet. */
   readonly backAtMs: number | null;
@@ -86,7 +79,9 @@ export function findOutages(
   const known = all.filter(
     ({ resource, untilWallMs }) => untilWallMs !== null || facts.topLevelOf(resource) !== null,
   );
-  return joinOverlapping(known.sort((a, b) => a.fromWallMs - b.fromWallMs));
+  const unserved = findUnserved(events, facts.address ?? null);
+  const joined = joinOverlapping([...known, ...unserved]);
+  return joined.toSorted((a, b) => a.fromWallMs - b.fromWallMs);
 }
 
 /** Where each resource was active before the events: by its first event, or else as now. */
@@ -119,25 +114,17 @@ function placesBefore(
 }
 
 function takeEvent(picture: Picture, event: ClusterEvent): void {
-  const { node, atWallMs, fields } = event;
-  const { peer = "", peerHad } = fields;
-  if (event.code === "ringChanged" && peerHad !== undefined) {
-    const had = wordsOf(peerHad).map(withoutNumber);
-    const heardAtMs = atWallMs - numberOf(event, "silentForMs");
-    picture.lost.set(peer, { shownBy: event, atWallMs: heardAtMs, had, backAtMs: null });
-  }
-  if (event.code === "ringChanged" && fields["reason"] === "joined") {
-    for (const [lostNode, loss] of picture.lost) {
-      picture.lost.set(lostNode, { ...loss, backAtMs: loss.backAtMs ?? atWallMs });
-    }
-  }
+  const { node, atWallMs } = event;
+  noteLosses(picture, event);
   noteWaiting(picture, event);
   const end = readState(event);
   if (end === null) return;
   const resource = withoutNumber(end.resource);
   if (event.code === "operationRepaired") {
     const goodUntilMs = atWallMs - numberOf(event, "lastGoodMsAgo");
-    if (goodUntilMs < atWallMs) noteDown(picture, { resource, node, atWallMs: goodUntilMs }, event);
+    const failedAtMs = atWallMs - numberOf(event, "ranForMs");
+    const down = { resource, node, atWallMs: goodUntilMs, failedAtMs };
+    if (goodUntilMs < atWallMs) noteDown(picture, down, event);
   }
   if (end.isActive) {
     // A node that starts a lost node's resource has made sure that it is gone there.
@@ -149,10 +136,33 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
     const loss = lossOf(picture, { resource, node, atWallMs });
     const goodMsAgo = numberOf(event, "lastGoodMsAgo") || numberOf(event, "ranForMs");
     // A server that hangs was seen to be good long ago, but clients have waited for less.
-    const servedUntilMs = picture.waiting.get(`${resource} ${node}`) ?? Number.NEGATIVE_INFINITY;
-    const goodUntilMs =
-      loss === undefined ? Math.max(atWallMs - goodMsAgo, servedUntilMs) : loss.atWallMs;
-    noteDown(picture, { resource, node, atWallMs: goodUntilMs }, loss?.shownBy ?? event);
+    const waitingAtMs = picture.waiting.get(`${resource} ${node}`);
+    const goodUntilMs = loss?.atWallMs ?? Math.max(atWallMs - goodMsAgo, waitingAtMs ?? -Infinity);
+    // A monitor shows that the resource is down, but not since when.
+    const foundAtMs = waitingAtMs ?? atWallMs - numberOf(event, "ranForMs");
+    const failedAtMs = end.operation === "monitor" ? foundAtMs : (loss?.heldUntilMs ?? goodUntilMs);
+    const down = { resource, node, atWallMs: goodUntilMs, failedAtMs };
+    noteDown(picture, down, loss?.shownBy ?? event);
+  }
+}
+
+function noteLosses({ lost }: Picture, event: ClusterEvent): void {
+  const { code, fields } = event;
+  const { peer = "", peerHad } = fields;
+  if (code === "ringChanged" && peerHad !== undefined) {
+    const had = wordsOf(peerHad).map(withoutNumber);
+    const atWallMs = event.atWallMs - numberOf(event, "silentForMs");
+    lost.set(peer, { shownBy: event, atWallMs, heldUntilMs: atWallMs, had, backAtMs: null });
+  }
+  for (const [node, loss] of lost) {
+    if (loss.backAtMs !== null) continue;
+    if (code === "ringChanged" && fields["reason"] === "joined") {
+      lost.set(node, { ...loss, backAtMs: event.atWallMs });
+    }
+    const isHeld = code === "takeoverAllowed" && loss.heldUntilMs > loss.atWallMs;
+    if (event.node !== node && (code === "takeoverWithheld" || isHeld)) {
+      lost.set(node, { ...loss, heldUntilMs: event.atWallMs });
+    }
   }
 }
 
@@ -203,16 +213,23 @@ interface Change {
   readonly atWallMs: number;
 }
 
+/** A resource that was good until `atWallMs`. `failedAtMs` absent: it failed right then. */
+interface Down extends Change {
+  readonly failedAtMs?: number;
+}
+
 function giveUpLost(picture: Picture, { resource, node }: Pick<Change, "resource" | "node">): void {
-  for (const [lostNode, { atWallMs, had, backAtMs, shownBy }] of picture.lost) {
+  for (const [lostNode, loss] of picture.lost) {
+    const { atWallMs, heldUntilMs: failedAtMs, had, backAtMs, shownBy } = loss;
     if (lostNode === node || backAtMs !== null || !had.includes(resource)) continue;
     for (const each of had) {
-      noteDown(picture, { resource: each, node: lostNode, atWallMs }, shownBy);
+      noteDown(picture, { resource: each, node: lostNode, atWallMs, failedAtMs }, shownBy);
     }
   }
 }
 
-function noteDown(picture: Picture, { resource, node, atWallMs }: Change, by: ClusterEvent): void {
+function noteDown(picture: Picture, down: Down, by: ClusterEvent): void {
+  const { resource, node, atWallMs: fromWallMs, failedAtMs = fromWallMs } = down;
   const nodes = picture.active.get(resource);
   if (nodes?.delete(node) !== true) return;
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
@@ -221,10 +238,8 @@ function noteDown(picture: Picture, { resource, node, atWallMs }: Change, by: Cl
   const isMissed = top.isClone ? hasOthers(picture, node) : nodes.size === 0;
   const key = keyOf(top, resource, node);
   if (!isMissed || picture.open.has(key)) return;
-  const shownBy = by.id;
-  const fromWallMs = atWallMs;
-  const outage = { resource: top.id, node, fromWallMs, untilWallMs: null, shownBy, endedBy: null };
-  picture.open.set(key, outage);
+  const span = { fromWallMs, untilWallMs: null, unsureMs: Math.max(0, failedAtMs - fromWallMs) };
+  picture.open.set(key, { resource: top.id, node, ...span, shownBy: by.id, endedBy: null });
 }
 
 function noteUp(picture: Picture, { resource, node, atWallMs }: Change, by: ClusterEvent): void {
@@ -244,7 +259,7 @@ function close(picture: Picture, key: string, atWallMs: number, by: ClusterEvent
   const open = picture.open.get(key);
   if (open === undefined) return;
   picture.open.delete(key);
-  const untilWallMs = Math.max(atWallMs, open.fromWallMs);
+  const untilWallMs = Math.max(atWallMs, sureFromMs(open));
   picture.outages.push({ ...open, untilWallMs, endedBy: by.id });
 }
 
@@ -262,16 +277,16 @@ function hasOthers({ active, facts }: Picture, node: NodeName): boolean {
 /** The members of a group are down one after the other: for clients that is one outage. */
 function joinOverlapping(outages: readonly Outage[]): readonly Outage[] {
   const joined: Outage[] = [];
-  for (const outage of outages) {
+  for (const outage of outages.toSorted((a, b) => sureFromMs(a) - sureFromMs(b))) {
     const index = joined.findLastIndex(({ resource }) => resource === outage.resource);
     const last = joined[index];
-    if (last === undefined || (last.untilWallMs ?? Infinity) < outage.fromWallMs) {
+    if (last === undefined || (last.untilWallMs ?? Infinity) < sureFromMs(outage)) {
       joined.push(outage);
       continue;
     }
     const isLonger = (outage.untilWallMs ?? Infinity) > (last.untilWallMs ?? Infinity);
-    const { untilWallMs, endedBy } = isLonger ? outage : last;
-    joined[index] = { ...last, untilWallMs, endedBy };
+    const { endedBy } = isLonger ? outage : last;
+    joined[index] = { ...last, ...joinSpans([last, outage]), endedBy };
   }
   return joined;
 }

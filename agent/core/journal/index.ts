@@ -1,5 +1,6 @@
 export {
   CLUSTER,
+  causeOf,
   deedOf,
   detailsOf,
   personOf,
@@ -9,9 +10,10 @@ export {
 } from "./event-words.ts";
 export { findCauses } from "./find-causes.ts";
 export { type Failover, findFailover, listFailovers, listMissed } from "./find-failover.ts";
-export { findOutages, type Outage, type OutageFacts } from "./find-outages.ts";
+export { findOutages, type OutageFacts } from "./find-outages.ts";
 export { findDrill, listDrills, type PastDrill } from "./list-drills.ts";
 export { isFoundStopped, numberOf, readOperation } from "./operation-end.ts";
 export { orderEvents } from "./order-events.ts";
+export { joinSpans, type Outage, renderLength } from "./outage.ts";
 export { outageFacts } from "./outage-facts.ts";
 export { type AlertFacts, membersOf, readFacts } from "./read-facts.ts";

@@ -1,10 +1,19 @@
-import { type Cib, type ClusterStatus, primitivesOf, type ResourceId } from "../model/index.ts";
+import {
+  type Cib,
+  type ClusterStatus,
+  isAddressAgent,
+  listPrimitives,
+  primitivesOf,
+  type ResourceId,
+} from "../model/index.ts";
 import type { OutageFacts, TopLevel } from "./find-outages.ts";
 
 /** Facts about outages that come from the status and the configuration, not from events. */
 export function outageFacts(cib: Cib, resources: ClusterStatus["resources"]): OutageFacts {
   const tops = topLevels(cib);
+  const address = listPrimitives(cib).find(({ agent }) => isAddressAgent(agent));
   return {
+    address: address && tops.get(address.id)?.id,
     topLevelOf: (resource) => tops.get(resource) ?? null,
     // Clients do not miss a fence device.
     activeNow: new Map(

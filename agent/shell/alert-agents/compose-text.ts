@@ -1,6 +1,9 @@
 import type { News, NewsLetter } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock/index.ts";
 
+/** News that names no node, or names it itself. */
+const OF_CLIENTS = ["outage", "clientsUnserved"];
+
 export interface MessageText {
   readonly title: string;
   readonly text: string;
@@ -8,8 +11,10 @@ export interface MessageText {
 
 /** Says what happened, since when, and what to type. Times are those of this host. */
 export function composeText({ cluster, node, news, joined }: NewsLetter): MessageText {
-  // For clients the end of an interruption matters most, then its cause.
-  const main = news.find(({ code }) => code === "outage") ?? news[0];
+  // Clients matter most: that they are not served, or for how long they were not.
+  const last = news.findLast(({ code }) => OF_CLIENTS.includes(code));
+  const outage = news.find(({ code }) => code === "outage");
+  const main = last?.code === "clientsUnserved" ? last : (outage ?? news[0]);
   const lines = news.map((each) => `${renderLocalTime(each.atWallMs)}  ${sentenceOf(each)}`);
   const more =
     joined === 0 ? [] : [`${joined} earlier messages were left out: there were too many.`];
@@ -29,5 +34,5 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
 }
 
 function sentenceOf({ node, code, text }: News): string {
-  return code === "outage" ? text : `${node}: ${text}`;
+  return OF_CLIENTS.includes(code) ? text : `${node}: ${text}`;
 }

@@ -41,7 +41,7 @@ function withoutTimes(text: string): readonly string[] {
 }
 
 suite("lbctl timeline, and explain of the past", () => {
-  test("one line each in at most 80 columns, outages as lines of their own", async () => {
+  test("one line each, outages as lines of their own", async () => {
     const { out } = await runWithAgent(["timeline", "--since", "1970-01-01"], agentWith(EVENTS));
     const [, ...lines] = withoutTimes(out);
     assert.deepEqual(lines, [
@@ -58,6 +58,27 @@ suite("lbctl timeline, and explain of the past", () => {
       "…  ip1      web stopped",
       "…  ip1      web started",
       "…  clients  were without web for 0.1 s",
+    ]);
+  });
+
+  test("an outage that the watch saw has a range, its cause and the move", async () => {
+    const fault = "node=ip1 cause=page outcome=serverError name=http://www/ port=80 detail=503";
+    const agent = agentWith(
+      exampleEvents(
+        `10000 ip1 clientsUnserved ${fault} failedMsAgo=1000 servedMsAgo=2500`,
+        `10010 ip1 serviceLeaves ${fault}`,
+        "10500 ip1 clientsServed node=ip2 servedMsAgo=0",
+      ),
+    );
+    const { out } = await runWithAgent(["timeline", "--since", "1970-01-01"], agent);
+    const lines = withoutTimes(out);
+    assert.match(lines[1] ?? "", /answers 503 on ip1$/);
+    assert.equal(lines.at(-1), "…  clients  were not served for between 1.0 s and 3.0 s");
+    const explained = await runWithAgent(["explain", "--at", "1970-01-03"], agent);
+    assert.deepEqual(withoutTimes(explained.out), [
+      "A fault began at …, or soon after: http://www/ on port 80 answers 503 on ip1.",
+      "The cluster moved the service from ip1 to ip2, because ip2 was proven to serve better.",
+      "Clients were without service for between 1.0 s and 3.0 s, until ….",
     ]);
   });
 

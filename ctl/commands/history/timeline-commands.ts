@@ -55,6 +55,9 @@ async function openNews(call: Call): Promise<(history: History) => void> {
   const isFollowing = call.has("follow");
   const { listLines, renderLines } = await import("../../render/history/render-timeline.ts");
   const known = { events: new Set<string>(), lines: new Set<string>() };
+  // A pipe gets whole lines: their ends hold the causes.
+  const isPipe = call.terminal.page === undefined;
+  const width = isPipe ? { columns: Number.POSITIVE_INFINITY } : {};
   let day = "";
   let otherwise = "Nothing happened in this period";
   return (history) => {
@@ -65,7 +68,7 @@ async function openNews(call: Call): Promise<(history: History) => void> {
     const news = call.isJson() ? [...facts.events, ...lines] : lines;
     if (news.length === 0 && otherwise === "") return;
     const render = (): string => {
-      const rendered = renderLines(lines, { isFull }, day);
+      const rendered = renderLines(lines, { isFull, ...width }, day);
       ({ day } = rendered);
       return rendered.text === "" ? otherwise : rendered.text;
     };

@@ -36,7 +36,7 @@ async function inFolder(use: (file: string, folder: string) => Promise<void>): P
 
 suite("lbctl metrics", () => {
   const operation = { node: "p1", intervalMs: 0, outcome: "ok", status: 0, callId: 1, ranForMs: 9 };
-  const interruption = { resources: ["virtual_ip"], cause: null };
+  const interruption = { resources: ["virtual_ip"], unsureMs: 0, cause: null };
   const rows: readonly (readonly [Partial<ClusterStatus>, string])[] = [
     [{}, 'lb_cluster_info{name="lab",node="p1",release="0.1.0"} 1'],
     [{}, 'lb_cluster_resource_active{resource="webserver",node="p1"} 1'],

@@ -1,6 +1,7 @@
 /** One interruption of the service in three sentences: what failed, what was decided, how long. */
 
 import {
+  causeOf,
   deedOf,
   type Failover,
   isFoundStopped,
@@ -15,7 +16,7 @@ import {
 } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 import { listWords } from "../../list-words.ts";
-import { renderDay, renderTime } from "./render-timeline.ts";
+import { renderDay, renderLasted, renderTime } from "./render-timeline.ts";
 
 /** The three sentences, one a line; the first one says if it was a drill. */
 export function renderFailover(
@@ -40,6 +41,7 @@ function renderCause(failover: Failover): string {
   if (first === undefined) return `${joinNames(listMissed(failover))} stopped ${at}.`;
   const { code, fields, node } = first;
   if (isCommand(first)) return `Nothing had failed: ${renderTyped(first)} ${at}.`;
+  if (code === "clientsUnserved") return `A fault began ${at}, or soon after: ${causeOf(fields)}.`;
   if (code === "ringChanged" && fields["reason"] === "tokenLost") {
     const silence = renderSeconds(numberOf(first, "silentForMs"));
     const { peer = `the peer of ${node}` } = fields;
@@ -85,11 +87,30 @@ function renderFailureReason({ chain: [first], outages }: Failover): string {
 
 function renderDecision(failover: Failover, reason: string): string {
   const { outages, untilWallMs } = failover;
+  if (isUnserved(failover)) return renderWatchDecision(failover);
   if (untilWallMs !== null) return renderRecovery(failover, reason);
   const back = outages.filter((outage) => outage.untilWallMs !== null);
   const recovery =
     back.length === 0 ? [] : [renderRecovery({ ...failover, outages: back }, reason)];
   return [...recovery, renderMissing(failover)].join(" ");
+}
+
+/** True when the resources ran, and the service watch saw that they did not serve. */
+function isUnserved({ chain: [first] }: Failover): boolean {
+  return first?.code === "clientsUnserved";
+}
+
+function renderWatchDecision({ chain, outages, untilWallMs }: Failover): string {
+  const from = outages[0]?.node ?? "";
+  if (untilWallMs === null) return "The fault goes on. For the present state, run: lbctl status";
+  const served = chain.findLast(({ code }) => code === "clientsServed");
+  const start = chain.findLast((event) => readOperation(event)?.isActive === true);
+  const to = served?.fields["node"] ?? start?.node;
+  if (to === undefined) return "The watch lost sight of the fault when a node left or joined.";
+  if (to === from) return `The fault ended, and ${from} went on serving.`;
+  const isVerdict = chain.some(({ code }) => code === "serviceLeaves");
+  const why = isVerdict ? `, because ${to} was proven to serve better` : "";
+  return `The cluster moved the service from ${from} to ${to}${why}.`;
 }
 
 /** The sentence for resources that are still down: the start that failed, or why takeover waits. */
@@ -136,16 +157,12 @@ function renderRecovery({ chain, outages }: Failover, reason: string): string {
 }
 
 function renderOutage(failover: Failover, nowMs: number): string {
-  const { fromWallMs, untilWallMs, chain } = failover;
-  const least = chain.slice(0, 1).some(isFoundStopped) ? "at least " : "";
-  const names = joinNames(listMissed(failover));
-  if (untilWallMs === null) {
-    const duration = `${least}${renderSeconds(nowMs - fromWallMs)}`;
-    return `Clients have been without ${names} for ${duration} so far.`;
-  }
+  const { fromWallMs, untilWallMs, unsureMs, chain } = failover;
+  const duration = renderLasted({ ms: (untilWallMs ?? nowMs) - fromWallMs, unsureMs }, chain[0]);
+  const state = isUnserved(failover) ? "service" : joinNames(listMissed(failover));
+  if (untilWallMs === null) return `Clients have been without ${state} for ${duration} so far.`;
   const until = renderTime(new Date(untilWallMs));
-  const duration = `${least}${renderSeconds(untilWallMs - fromWallMs)}`;
-  return `Clients were without ${names} for ${duration}, until ${until}.`;
+  return `Clients were without ${state} for ${duration}, until ${until}.`;
 }
 
 function joinNames(resources: readonly string[]): string {

@@ -2,12 +2,15 @@
 import {
   detailsOf,
   isFoundStopped,
+  joinSpans,
   type Outage,
-  renderSeconds,
+  renderLength,
   typedOn,
   wordsOf,
 } from "../../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
+import { groupBy } from "../../../base/index.ts";
+import { listWords } from "../../list-words.ts";
 
 const COLUMNS_MAX = 80;
 /** Shown in place of a node name, for events that clients noticed. */
@@ -35,19 +38,15 @@ export function listLines(
   outages: readonly Outage[],
   { isFull }: TimelineOptions,
 ): readonly TimelineLine[] {
-  const endings = new Map(outages.map((outage) => [outage.endedBy ?? "", outage]));
-  const found = new Set(events.filter(isFoundStopped).map(({ id }) => id));
+  const endings = groupBy(outages, ({ endedBy }) => endedBy ?? "");
+  const byId = new Map(events.map((event) => [event.id, event]));
   const rings = new Set<string>();
   const lines = events.flatMap((event): readonly TimelineLine[] => {
     const own = describe(event, { isFull, rings });
-    const outage = endings.get(event.id);
-    return [
-      ...(own === null ? [] : [own]),
-      ...(outage === undefined ? [] : [lineOf(outage, found)]),
-    ];
+    return [...(own === null ? [] : [own]), ...linesOf(endings.get(event.id) ?? [], byId)];
   });
   const open = outages.filter(({ untilWallMs }) => untilWallMs === null);
-  return [...lines, ...open.map((outage) => lineOf(outage, found))];
+  return [...lines, ...open.flatMap((outage) => linesOf([outage], byId))];
 }
 
 /** The text of lines; a line with the date goes before the first one of each day. */
@@ -111,16 +110,30 @@ function describe(
   return text === null ? null : { key, atWallMs, who: typedOn(event), text };
 }
 
-/**
- * `found`: ids of events that found a resource stopped, so that the outage may have begun earlier.
- */
-function lineOf(outage: Outage, found: ReadonlySet<string>): TimelineLine {
-  const { resource, fromWallMs, untilWallMs, shownBy } = outage;
-  const least = found.has(shownBy) ? "at least " : "";
-  const key = `${shownBy} ${resource} ${untilWallMs === null ? "open" : "over"}`;
+/** One line for outages that one event has ended; none without an outage. */
+function linesOf(
+  outages: readonly Outage[],
+  byId: ReadonlyMap<string, ClusterEvent>,
+): readonly TimelineLine[] {
+  const [first] = outages;
+  if (first === undefined) return [];
+  const { fromWallMs, untilWallMs, unsureMs } = joinSpans(outages);
+  const shown = byId.get(first.shownBy);
+  const names = listWords([...new Set(outages.map(({ resource }) => resource))]);
+  const state = shown?.code === "clientsUnserved" ? "not served" : `without ${names}`;
+  const key = `${first.shownBy} ${first.resource} ${untilWallMs === null ? "open" : "over"}`;
   const text =
     untilWallMs === null
-      ? `without ${resource} since ${renderTime(new Date(fromWallMs))}`
-      : `were without ${resource} for ${least}${renderSeconds(untilWallMs - fromWallMs)}`;
-  return { key, atWallMs: untilWallMs ?? fromWallMs, who: CLIENTS, text };
+      ? `${state} since ${renderTime(new Date(fromWallMs))}`
+      : `were ${state} for ${renderLasted({ ms: untilWallMs - fromWallMs, unsureMs }, shown)}`;
+  return [{ key, atWallMs: untilWallMs ?? fromWallMs, who: CLIENTS, text }];
+}
+
+/** The length of an outage. A resource that was found stopped may have been so for long. */
+export function renderLasted(
+  { ms, unsureMs }: { readonly ms: number; readonly unsureMs: number },
+  cause: ClusterEvent | null | undefined,
+): string {
+  const isOpenEnded = cause !== null && cause !== undefined && isFoundStopped(cause);
+  return isOpenEnded ? `at least ${renderLength(ms - unsureMs, 0)}` : renderLength(ms, unsureMs);
 }

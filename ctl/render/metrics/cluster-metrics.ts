@@ -4,6 +4,7 @@ import {
   type EventCode,
   FINDING_CODES,
   type HeartbeatCounters,
+  isAboutClients,
   type ReadinessStatus,
 } from "../../../agent/core/model/index.ts";
 import { findingsOf, startedAtMs } from "../status/status-sections.ts";
@@ -45,6 +46,11 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
     help: "1: lb-agent on this host answers. 0: it does not, and nothing else is known.",
     read: (facts) => [[{}, Number(facts !== null)]],
   },
+  gauge(
+    "clients_unserved",
+    "1: the service watch sees that the host with the address does not serve its clients.",
+    ({ findings }) => [[{}, Number(findings.some(isAboutClients))]],
+  ),
   gauge("info", "Always 1. Name of the cluster, and this node with its release.", (status) => [
     [{ name: status.clusterName, node: status.localNode, release: status.release }, 1],
   ]),
@@ -93,6 +99,11 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
     "Duration of the last service interruption; it grows until service is restored.",
     ({ lastInterruption: last, nowWallMs }) =>
       last ? [[{}, ((last.untilWallMs || nowWallMs) - last.fromWallMs) / 1000]] : [],
+  ),
+  gauge(
+    "last_interruption_unsure_seconds",
+    "Part of that duration in which clients may have been served.",
+    ({ lastInterruption: last }) => (last ? [[{}, last.unsureMs / 1000]] : []),
   ),
   gauge(
     "last_interruption_planned",

@@ -1,6 +1,6 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
 
-import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
 import { counted, joinSections, titled } from "../listing.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
@@ -65,9 +65,12 @@ export function chosenParts(status: ClusterStatus, options: MonOptions) {
  * One line for monitoring systems: `CLUSTER OK: 2 nodes online, 2 resource instances configured`.
  */
 export function renderMonLine(status: ClusterStatus): { line: string; isOk: boolean } {
-  const troubles = findingsOf(status)
-    .filter(({ affects }) => affects !== "nothing")
-    .map(({ summary }) => summary);
+  const findings = findingsOf(status).filter(({ affects }) => affects !== "nothing");
+  // Clients come first, and with the time since when they are not served.
+  const troubles = [
+    ...findings.filter(isAboutClients).map(({ text }) => text),
+    ...findings.filter((one) => !isAboutClients(one)).map(({ summary }) => summary),
+  ];
   if (troubles.length > 0) {
     return { line: `CLUSTER WARN: ${troubles.join(", ")}`, isOk: false };
   }

@@ -8,6 +8,7 @@ import {
 import { ended, exampleEvents } from "../../../test/agent/example-events.ts";
 import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { renderMonLine } from "./render-mon.ts";
 import { renderVerdict } from "./render-verdict.ts";
 
 const [ADDRESS, WEB] = EXAMPLE_STATUS.resources;
@@ -47,6 +48,7 @@ const INTERRUPTION = {
   resources: ["webserver"],
   fromWallMs: EXAMPLE_NOW_MS - 259_201_000,
   untilWallMs: EXAMPLE_NOW_MS - 259_200_000,
+  unsureMs: 0,
   cause: CRASH,
 };
 const AWAY = EXAMPLE_STATUS.nodes.map((node) =>
@@ -228,4 +230,25 @@ suite("the verdict of lbctl status", () => {
       assert.deepEqual(renderVerdict({ ...EXAMPLE_STATUS, ...changes }), { text, tone });
     });
   }
+});
+
+suite("clients that are not served", () => {
+  const [cause = null] = exampleEvents("1 p1 clientsUnserved node=p1 cause=wayIn outcome=noAnswer");
+  const other = findingOf("own-link-down", { summary: "link", text: "the link is down" });
+  const unserved = findingOf("clients-not-served", { summary: "why", text: "why (2 s ago)" });
+  const status = { ...EXAMPLE_STATUS, findings: [other, unserved] };
+
+  test("come first, with the time since when, and without an earlier interruption", () => {
+    const open = { ...INTERRUPTION, fromWallMs: EXAMPLE_NOW_MS, untilWallMs: 0, cause };
+    assert.match(renderVerdict({ ...status, lastInterruption: open }).text, /^Why \(since \d\d:/);
+    const { text } = renderVerdict({ ...status, lastInterruption: INTERRUPTION });
+    assert.match(text, /^Why \(2 s ago\)(?!.*interruption)/);
+  });
+
+  test("come first in the line for monitoring", () => {
+    assert.deepEqual(renderMonLine(status), {
+      line: "CLUSTER WARN: why (2 s ago), link",
+      isOk: false,
+    });
+  });
 });

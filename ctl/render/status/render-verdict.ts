@@ -1,12 +1,7 @@
 /** The first lines of `lbctl status`: does the service run, and what if its node fails now? */
 
 import { describeAbsence } from "../../../agent/core/inspection/index.ts";
-import {
-  deedOf,
-  isFoundStopped,
-  renderSeconds,
-  wordsOf,
-} from "../../../agent/core/journal/index.ts";
+import { causeOf, deedOf, renderSeconds, wordsOf } from "../../../agent/core/journal/index.ts";
 import {
   type ClusterStatus,
   type Interruption,
@@ -15,7 +10,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
-import { renderDay, renderTime } from "../history/render-timeline.ts";
+import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
 import type { ShownLine, Tone } from "../shown-line.ts";
 import { findingsOf, startedAtMs } from "./status-sections.ts";
 
@@ -51,16 +46,31 @@ export function judgeStatus(status: ClusterStatus) {
   );
   const isBad = stakes.includes("service") || isUnclean;
   const tone: Tone = isBad ? "bad" : isAmiss ? "warning" : "good";
+  const unserved = describeUnserved(status);
   const parts = [
-    ...findingsOf(status).flatMap((one) =>
-      isAboutClients(one) ? [one.text.replace(/^./, (first) => first.toUpperCase())] : [],
-    ),
+    ...unserved,
     ...describeStopped(status, wanted),
     ...describeRunning(status, wanted),
     ...(wanted.length === 0 ? ["Nothing is configured to run"] : describeStandby(status)),
   ];
-  const last = (isBack ? [] : describeInterruption(status)).map((clause) => `; ${clause}`).join("");
+  const last = (isBack || unserved.length > 0 ? [] : describeInterruption(status))
+    .map((clause) => `; ${clause}`)
+    .join("");
   return { state: parts.join("; ") + (isOpen ? last : ""), past: isOpen ? "" : last, tone };
+}
+
+/** The verdict of the service watch. A time of day stays true on a page that is not redrawn. */
+function describeUnserved(status: ClusterStatus): readonly string[] {
+  const { lastInterruption: last, nowWallMs } = status;
+  const isOpen = last?.untilWallMs === 0 && last.cause?.code === "clientsUnserved";
+  return findingsOf(status)
+    .filter(isAboutClients)
+    .map(({ summary, text }) => {
+      const words = isOpen
+        ? `${summary} (since ${renderMoment(last.fromWallMs, nowWallMs)})`
+        : text;
+      return `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
+    });
 }
 
 /** A start may take a minute and then fail: until it completes, clients are not served. */
@@ -186,7 +196,7 @@ function hasComeBack(
 
 function describeInterruption({ lastInterruption, nowWallMs }: ClusterStatus): readonly string[] {
   if (lastInterruption === null || lastInterruption === undefined) return [];
-  const { fromWallMs, untilWallMs, resources, cause } = lastInterruption;
+  const { fromWallMs, untilWallMs, unsureMs, resources, cause } = lastInterruption;
   const why = renderCause(lastInterruption);
   if (untilWallMs === 0) {
     // A time of day, not an age: it stays true on a page that is not redrawn.
@@ -194,14 +204,14 @@ function describeInterruption({ lastInterruption, nowWallMs }: ClusterStatus): r
     return [`clients have been without ${resources.join(" and ")} since ${since}${why}`];
   }
   const ago = renderAgo(Math.max(0, nowWallMs - untilWallMs));
-  const least = cause !== null && isFoundStopped(cause) ? "at least " : "";
-  const duration = `${least}${renderSeconds(untilWallMs - fromWallMs)}`;
+  const duration = renderLasted({ ms: untilWallMs - fromWallMs, unsureMs }, cause);
   return [`last interruption ${ago} ago, for ${duration}${why}`];
 }
 
 function renderCause({ cause }: Interruption): string {
   if (cause?.fields["command"] !== undefined) return `: ${deedOf(cause.fields)}`;
   if (cause === null) return "";
+  if (cause.code === "clientsUnserved") return `: ${causeOf(cause.fields)}`;
   const { silentForMs: _, ...fields } = cause.fields;
   const words = wordsOf({ ...cause, fields });
   if (words === null) return "";

@@ -4,11 +4,12 @@ import {
   findDrill,
   findFailover,
   findOutages,
+  joinSpans,
   type Outage,
   orderEvents,
   outageFacts,
   readOperation,
-  renderSeconds,
+  renderLength,
   wordsOf,
 } from "../../journal/index.ts";
 import type { AlertSubject, ClusterEvent, EventCode, News } from "../../model/index.ts";
@@ -21,6 +22,7 @@ export interface SubjectNews extends News {
 
 const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   agentFailed: "nodes",
+  clientsUnserved: "resources",
   fencingEnded: "fencing",
   hostResets: "fencing",
   leaseLost: "resources",
@@ -28,6 +30,7 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   operationFinished: "resources",
   readinessChanged: "nodes",
   ringChanged: "nodes",
+  serviceLeaves: "resources",
   strayAddress: "resources",
   takeoverWithheld: "nodes",
 };
@@ -92,9 +95,9 @@ export function findEndedOutages(
 /** The news of these outages: those that ended together are one. */
 export function tellOutages(outages: readonly Outage[], node: string): readonly SubjectNews[] {
   if (outages.length === 0) return [];
-  const from = Math.min(...outages.map(({ fromWallMs }) => fromWallMs));
-  const until = Math.max(...outages.map(({ untilWallMs }) => untilWallMs ?? 0));
+  const { fromWallMs, untilWallMs, unsureMs } = joinSpans(outages);
+  const until = untilWallMs ?? fromWallMs;
   const names = [...new Set(outages.map(({ resource }) => resource))].join(", ");
-  const text = `clients were without ${names} for ${renderSeconds(until - from)}`;
+  const text = `clients were without ${names} for ${renderLength(until - fromWallMs, unsureMs)}`;
   return [{ subject: "resources", atWallMs: until, node, code: "outage", text }];
 }

@@ -30,6 +30,7 @@ import { listDeadNics } from "../queries/dead-nics.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
 import { isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import {
+  awaitsAddress,
   hasClients,
   holdsAddress,
   isPeerWatching,
@@ -202,8 +203,13 @@ function logClients(state: AgentState, now: Instant): AgentStep {
   if (before === null) return withoutEffects(state);
   const wasHere = before.node === identity.local.name;
   const hasMoved = !hasClients(state, wasHere);
-  const isNowhere = hasMoved && !hasClients(state, !wasHere);
-  if (found !== undefined || isNowhere) return withoutEffects(state);
+  const isNowhere = hasMoved && (!hasClients(state, !wasHere) || awaitsAddress(state, !wasHere));
+  if (found !== undefined) {
+    // The fault that is left last tells when the outage ends.
+    const isSame = found.node === before.node && found.cause === before.cause;
+    return withoutEffects(isSame ? state : { ...state, unserved: found });
+  }
+  if (isNowhere) return withoutEffects(state);
   const { name: node } = hasMoved === wasHere ? identity.peer : identity.local;
   const servedAt = hasMoved ? now : recoveredAt(state, before.cause.subject);
   const seen = servedAt === null ? {} : { servedMsAgo: now - servedAt };

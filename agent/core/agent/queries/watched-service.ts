@@ -102,6 +102,16 @@ export function holdsAddress(state: AgentState, isHere: boolean): boolean {
   return historyOf(state, isHere).resources.some((one) => ids.has(one.resource) && isActive(one));
 }
 
+/** True while an address is on its way to a node. */
+export function awaitsAddress(state: AgentState, isHere: boolean): boolean {
+  const ids = listAddressIds(state);
+  return historyOf(state, isHere).resources.some((one) => {
+    const record = ids.has(one.resource) ? newestRecord(one) : null;
+    const isComing = record?.operation === "start" || record?.operation === "migrate_from";
+    return isComing && record.outcome.kind === "pending";
+  });
+}
+
 /** True when new clients reach a node. In a handover both nodes have the address. */
 export function hasClients(state: AgentState, isHere: boolean): boolean {
   const { departure } = state.serviceWatch;

@@ -70,6 +70,8 @@ export interface Interruption {
   readonly fromWallMs: number;
   /** 0: it has not come back. */
   readonly untilWallMs: number;
+  /** Clients may have been served for this much of the time. */
+  readonly unsureMs: number;
   /** The first event in the chain of causes; null: unknown. */
   readonly cause: ClusterEvent | null;
 }
