@@ -17,6 +17,7 @@ import {
   switchover,
 } from "./process-faults.ts";
 import type { Scenario } from "./scenario.ts";
+import { clientsDropped, portClosed, standbyClosed } from "./service-faults.ts";
 
 export { type DrillContext, limitFor, type Parts, prepareRun } from "./context.ts";
 export type { Deed, FaultScenario, FigureScenario, Mark, Scenario } from "./scenario.ts";
@@ -30,6 +31,8 @@ export const DEFAULT_SCENARIOS: readonly string[] = [
   "host-crash",
   "heartbeat-cut",
   "partition",
+  "port-closed",
+  "standby-closed",
 ];
 
 /** All scenarios by the name that `--scenario` takes. */
@@ -40,9 +43,12 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "agent-crash": agentCrash,
   "host-crash": hostCrash,
   "heartbeat-cut": heartbeatCut,
+  partition,
+  "port-closed": portClosed,
+  "standby-closed": standbyClosed,
+  "clients-dropped": clientsDropped,
   "owner-unheard": ownerUnheard,
   "owner-deaf": ownerDeaf,
-  partition,
   "full-cut": fullCut,
   "owner-cut-off": ownerCutOff,
   "watchdog-reset": watchdogReset,
