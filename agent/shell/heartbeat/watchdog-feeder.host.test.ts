@@ -57,6 +57,17 @@ suite("feeding a mock of a watchdog", () => {
     ]);
   });
 
+  test("iTCO is set to its timeout, and reported to reset after twice that", async () => {
+    mockFile();
+    writeFileSync(join(folder, "identity"), "iTCO_wdt\n");
+    const feeder = feederOf(15_000);
+    feeder.feed();
+    await untilWritten("1");
+    feeder.stop();
+    await untilWritten("1V");
+    assert.deepEqual(told[0], { timeoutMs: 30_000, problem: "" });
+  });
+
   test("one that a former agent has left running is stopped", () => {
     mockFile();
     stopWatchdog(device);

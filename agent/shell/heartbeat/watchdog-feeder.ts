@@ -25,6 +25,11 @@ const FACTS_OF_DEVICES = "/sys/class/watchdog";
 const FIRST = { short: "watchdog", long: "watchdog0" } as const;
 /** Bit of `options`: a close without a goodbye leaves the watchdog running (WDIOF_MAGICCLOSE). */
 const MAGIC_CLOSE = 0x100;
+/**
+ * The `identity` of Intel's TCO timer, which libvirt gives every q35 guest. QEMU resets the guest
+ * at the second expiry (hw/acpi/ich9_tco.c), and the driver reports the time of one.
+ */
+const EXPIRES_TWICE = "iTCO_wdt";
 
 /**
  * Feeds the watchdog of this host through a child, `cat`: a driver may take its time to write, and
@@ -72,7 +77,7 @@ export class WatchdogFeeder implements Watchdog {
     if (!this.#isWanted) return stopWatchdog(config.device);
     const { timeoutMs, problem } = readWatchdog(config.device);
     const refusal = problem === "" ? this.#start(config.device) : problem;
-    const fed = { timeoutMs, problem: this.#unset };
+    const fed = { timeoutMs: timeoutMs * countExpiries(config.device), problem: this.#unset };
     this.#tell(refusal === "" ? fed : { timeoutMs: 0, problem: refusal });
   }
 
@@ -177,6 +182,11 @@ function readWatchdog(device: string): WatchdogFacts {
     return refuse("stops when it is closed, so the end of lb-agent would not reset the host");
   }
   return { timeoutMs: timeoutS * 1000, problem: "" };
+}
+
+/** Number of timeouts that may pass between the last feeding and the reset. */
+function countExpiries(device: string): number {
+  return readFact(factsFolderOf(device), "identity") === EXPIRES_TWICE ? 2 : 1;
 }
 
 /** True for a device node; false for a pipe that stands in for one. */
