@@ -75,13 +75,31 @@ suite("changes of both sides of a split", () => {
   ];
   for (const [name, lost, kept, expected] of rows) {
     test(name, () => {
-      const { merged, unclear } = merge(lost, kept);
-      assert.deepEqual([merged.properties, unclear], [expected, 0]);
+      assert.deepEqual(merge(lost, kept).merged.properties, expected);
     });
   }
 
-  test("what the winner replaced since is not missing", () => {
-    assert.deepEqual(merge([[1, set({ x: "1" })]], [[2, set({ x: "2" })]]).clear, 0);
+  test("a setting that the winner replaced since is named, and not made again", () => {
+    const { clear, unclear } = merge([[1, set({ x: "1" })]], [[2, set({ x: "2" })]]);
+    assert.deepEqual([clear, unclear], [0, 1]);
+  });
+
+  test("a setting that is in force, or that its own side replaced, is not named", () => {
+    const own: readonly Made[] = [
+      [1, set({ x: "1" })],
+      [3, set({ x: "3" })],
+    ];
+    assert.equal(merge(own, [[2, set({ x: "2", y: "2" })]]).unclear, 0);
+    assert.equal(merge([[1, set({ x: "2" })]], [[2, set({ x: "2" })]]).unclear, 0);
+  });
+
+  test("a resource that both sides created is named, unless it is the same", () => {
+    const twin = (state: string): Change => ({ ...exampleCreate("twin"), parameters: { state } });
+    for (const atWallMs of [1, 3]) {
+      const { clear, unclear } = merge([[atWallMs, twin("/run/1")]], [[2, twin("/run/2")]]);
+      assert.deepEqual([clear, unclear], [0, 1]);
+    }
+    assert.equal(merge([[1, twin("/run/1")]], [[2, twin("/run/1")]]).unclear, 0);
   });
 
   test("a resource that the other side has changed since is not deleted without a person", () => {

@@ -1,8 +1,18 @@
 /** Merges the changes that the two sides of a split have made into one history. */
+import { canonicalJson } from "../../../../base/index.ts";
 import type { Change, Cib, NodeName, UnsharedChange } from "../../model/index.ts";
 import { editCib } from "../change/apply-changes.ts";
 import { hasSameContent } from "../cib-stamp.ts";
-import { listMissing, REVERSIBLE, withoutOutdated } from "./missing-changes.ts";
+import { afterAll, listMissing, REVERSIBLE, withoutOutdated } from "./missing-changes.ts";
+
+/** Changes of values. A standby or a move that was ended on the other side is no loss. */
+const SETTINGS: ReadonlySet<Change["kind"]> = new Set([
+  "setProperties",
+  "setResourceDefaults",
+  "setOperationDefaults",
+  "setResourceMeta",
+  "updateResource",
+]);
 
 /** A change of the side whose configuration wins. */
 export interface KeptChange {
@@ -34,7 +44,8 @@ export function isForGood({ changes }: Pick<KeptChange, "changes">): boolean {
 
 /**
  * Lists the losing side's changes that `inForce` lacks. The result is as if all commands had been
- * typed in one cluster: of two changes to the same thing, the later one wins.
+ * typed in one cluster: of two changes to the same thing, the later one wins. A setting that
+ * has lost in this way is listed as a conflict, and so is a resource that both sides created.
  */
 export function mergeSplit(
   inForce: Cib,
@@ -45,6 +56,8 @@ export function mergeSplit(
     return REVERSIBLE.has(change.kind) && editCib(inForce, [change], nodes).problems.length === 0;
   };
   const replayed = lost.map((one): MissingChange => {
+    const replacing = asReplacing(one, { lost, kept });
+    if (replacing !== null) return { change: replacing, isClear: false };
     const { atWallMs = 0 } = one;
     const later = kept.filter((other) => other.atWallMs >= atWallMs);
     const accepted = (of: readonly KeptChange[]) =>
@@ -68,5 +81,32 @@ export function mergeSplit(
   const changes = withoutOutdated(inForce, all, nodes);
   const merged = replayed.map((one, index) => ({ ...one, change: changes[index] ?? one.change }));
   const missing = new Set(listMissing(inForce, changes, nodes));
-  return merged.filter(({ change }) => missing.has(change));
+  const open = merged.filter(({ change }) => missing.has(change));
+  const made = open.filter(({ isClear }) => isClear).map(({ change }) => change);
+  const settled = lost.filter((_, index) => replayed[index]?.isClear === true);
+  const overridden = listMissing(afterAll(inForce, made, nodes), settled, nodes)
+    .filter((one) => one.isRepeated !== true && one.changes.every(({ kind }) => SETTINGS.has(kind)))
+    .map((change) => ({ change, isClear: false }));
+  return [...open, ...overridden];
+}
+
+/**
+ * A command that created a resource which the other side created differently, as the changes that
+ * would put it in that one's place; null: it is no such command.
+ */
+function asReplacing(
+  one: UnsharedChange,
+  { lost, kept }: Pick<SplitHistory, "lost" | "kept">,
+): UnsharedChange | null {
+  const all = [...lost, ...kept].flatMap(({ changes }) => changes);
+  const theirs = kept.flatMap(({ changes }) => changes);
+  const deletions = one.changes.flatMap((own): readonly Change[] => {
+    if (own.kind !== "createResource") return [];
+    const { id } = own;
+    const twin = theirs.find((other) => other.kind === "createResource" && other.id === id);
+    const wasDeleted = all.some((other) => other.kind === "deleteResource" && other.id === id);
+    const isClash = twin !== undefined && canonicalJson(twin) !== canonicalJson(own);
+    return isClash && !wasDeleted ? [{ kind: "deleteResource", id }] : [];
+  });
+  return deletions.length === 0 ? null : { ...one, changes: [...deletions, ...one.changes] };
 }

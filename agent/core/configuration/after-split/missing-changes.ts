@@ -69,7 +69,12 @@ export function withoutOutdated(
   });
 }
 
-function afterAll(cib: Cib, changes: readonly UnsharedChange[], nodes: readonly NodeName[]): Cib {
+/** The configuration after the changes; one that is refused is left out. */
+export function afterAll(
+  cib: Cib,
+  changes: readonly UnsharedChange[],
+  nodes: readonly NodeName[],
+): Cib {
   return changes.reduce((before, one) => applyOne(before, one, nodes).cib, cib);
 }
 
