@@ -90,6 +90,25 @@ suite("fencing", () => {
     assert.deepEqual(play.told, ["reboot by a", "reboot by b", "reboot by c", "fenced"]);
   });
 
+  test("an early level gets seconds, and its full time in the next attempt", () => {
+    const timeoutOf = (play: Play) =>
+      stepFencing(play.fencing, play.facts()).order?.order.timeoutMs;
+    const changed = (devices: FencingLevel, by: object) =>
+      devices.map((one) => ({ ...one, ...by }));
+    const forOthers = changed(level("b"), { parameters: { pcmk_host_list: "ip1" } });
+    const agent = { standard: "stonith", provider: null, type: "fence_kdump" };
+    const again = new Play([level("a"), level("b")]).run(REFUSED, REFUSED);
+    again.now = 2000;
+    const plays = [
+      new Play([level("a"), level("b")]),
+      again,
+      new Play([level("a")]),
+      new Play([level("a"), forOthers]),
+      new Play([changed(level("a"), { agent }), level("b")]),
+    ];
+    assert.deepEqual(plays.map(timeoutOf), [10_000, 60_000, 60_000, 60_000, 60_000]);
+  });
+
   test("two power supplies are both off before one of them goes on", () => {
     const play = new Play([level("a", "b")]).run(DONE, DONE, DONE, REFUSED);
     assert.deepEqual(play.told, ["off by a", "off by b", "on by a", "on by b", "fenced"]);

@@ -10,6 +10,7 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import type { FenceOrder, FenceOutcome, FencingMethod, FencingRecord } from "../model/index.ts";
+import { mayFence } from "./may-fence.ts";
 
 /** Number of records that are kept. */
 export const FENCING_RECORDS_MAX = 50;
@@ -19,6 +20,15 @@ export const FENCING_REST_MS = 2000;
 
 /** The same after `stonith-max-attempts` of them. */
 export const FENCING_LONG_REST_MS = 60_000;
+
+/**
+ * Time for each command of a level that is not the last one, in the first attempt, in milliseconds.
+ * A management controller that has died with its host answers nothing, and the next level waits.
+ */
+export const EARLY_LEVEL_MS = 10_000;
+
+/** It waits for the message of a crash kernel, whose dump the next level would destroy. */
+const WAITING_AGENT = "fence_kdump";
 
 /** A device with its agent and parameters. */
 export type FenceDevice = Pick<FenceOrder, "device" | "agent" | "parameters">;
@@ -211,7 +221,9 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     target,
     method,
     ...(method === "on" && open.method === "reboot" ? ({ endsReboot: true } as const) : {}),
-    timeoutMs: facts.timeoutMs,
+    timeoutMs: hasShortTime(open, step)
+      ? Math.min(facts.timeoutMs, EARLY_LEVEL_MS)
+      : facts.timeoutMs,
     isDelayed: isDelayed && isFirst,
     letsTargetWin: letsTargetWin && isDelayed && isFirst,
   };
@@ -222,6 +234,13 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     order: { callId, order },
     ended: null,
   };
+}
+
+/** A device that is only slow gets its full time in the second attempt. */
+function hasShortTime(open: OpenFencing, { device, method }: Step): boolean {
+  const isForTarget = ({ parameters }: FenceDevice): boolean => mayFence(parameters, open.target);
+  const hasNext = open.failedAttempts === 0 && open.levels.some((one) => one.every(isForTarget));
+  return hasNext && method !== "on" && device.agent.type !== WAITING_AGENT;
 }
 
 function succeed(fencing: Fencing, open: OpenFencing, facts: FencingFacts): FencingStep {
