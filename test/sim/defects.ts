@@ -129,7 +129,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the silence of addresses is enough where the peer has to be fenced",
     file: "agent/takeover/weigh-evidence.ts",
-    right: "mustFence: mustFencePeer(state),",
+    right: "mustFence: awaitsFencing(state, now),",
     wrong: "mustFence: false,",
     in: "fencing",
     by: "partition",

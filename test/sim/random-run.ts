@@ -17,6 +17,7 @@ import {
 import {
   hasAutoRecovery,
   hasWatchdogs,
+  isBacked,
   isDense,
   PROTECTIONS,
   type Protection,
@@ -213,7 +214,8 @@ class RandomRun {
     if (isRecorded(seed)) this.#planPasswords(faultyMs);
     for (const kind of processFaults(seed)) this.#planOwn(kind, faultyMs);
     const more = isDense(seed) ? [CLOCK_JUMP, TORN_WRITE] : [];
-    for (const kind of [...protectionFaults(this.#protection), ...more]) {
+    const behind = isBacked(seed) ? protectionFaults("witness") : [];
+    for (const kind of [...protectionFaults(this.#protection), ...behind, ...more]) {
       this.#planOwn(kind, faultyMs);
     }
   }
@@ -402,7 +404,7 @@ function makeSimulation(settings: RunSettings, dice: Dice): Simulation {
     tokenTimeoutMs: settings.tokenTimeoutMs ?? picked,
     isSupervised: dice.happens(500),
     isRecorded: isRecorded(seed),
-    witness: witnessOf(protectionOf(seed)),
+    witness: isBacked(seed) ? "etcd" : witnessOf(protectionOf(seed)),
     hasWatchdogs: hasWatchdogs(seed),
     quorum: { ...TWO_NODE, waitsForAll, aloneAfterMs: waitsForAll ? null : 5000 },
     habits: hostHabits(seed),

@@ -77,12 +77,14 @@ export interface Arbitration {
   readonly leftUntilAt: Instant | null;
   /** True from half of the token timeout on, and while the peer is lost. */
   readonly isProbing: boolean;
+  /** Time of its goodbye, fencing or confirmation; null: none, or it has been heard since. */
+  readonly offSince: Instant | null;
   readonly targets: readonly ProbeTarget[];
   readonly openProbeId: number | null;
   readonly nextProbeId: number;
   readonly nextProbeAt: Instant | null;
   readonly silentProbes: number;
-  /** End of the last probe; null: none has ended. */
+  /** Last beginning or end of a probe; null: none has ended. */
   readonly probedAt: Instant | null;
   /** Time at which half of the needed silence was reached; null: it is not. */
   readonly halfSilentAt: Instant | null;
@@ -116,6 +118,7 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     reason: "started",
     lostUntilAt: now + tokenTimeoutMs,
     leftUntilAt: null,
+    offSince: null,
     isProbing: false,
     targets: [],
     openProbeId: null,
@@ -150,7 +153,8 @@ function between(least: number, wished: number, most: number): number {
 
 /** The peer is a member of this ring: all doubt ends. */
 export function notePeerJoined(state: Arbitration): Arbitration {
-  return { ...stopProbing(state), peer: "member", reason: "joined", peerVoice: "silent" };
+  const heard = { ...stopProbing(state), offSince: null };
+  return { ...heard, peer: "member", reason: "joined", peerVoice: "silent" };
 }
 
 /**
@@ -158,7 +162,8 @@ export function notePeerJoined(state: Arbitration): Arbitration {
  * only deaf is there after all: when it falls silent, its addresses have to be probed.
  */
 export function noteVoice(state: Arbitration, voice: PeerVoice, now: Instant): Arbitration {
-  const heard = { ...state, peerVoice: voice };
+  const offSince = voice === "silent" ? state.offSince : null;
+  const heard = { ...state, peerVoice: voice, offSince };
   if (voice !== "deaf" || state.peer !== "gone") return heard;
   const nextProbeAt = now + probeWaitMs(state.tokenTimeoutMs);
   return { ...heard, peer: "lost", isProbing: true, nextProbeAt, lostUntilAt: now };
@@ -200,17 +205,22 @@ export interface Loss {
 export function noteLoss(state: Arbitration, loss: Loss, now: Instant): Arbitration {
   const { reason, hasReleased, targets, turns, leftForMs = 0 } = loss;
   const isFree = hasReleased && (reason === "goodbye" || reason === "peerUnwell");
-  if (isFree) return { ...stopProbing(state), peer: "gone", reason };
+  if (isFree) {
+    const offSince = reason === "goodbye" ? now : null;
+    return { ...stopProbing(state), peer: "gone", reason, offSince };
+  }
+  // A node that is alone comes to these two reasons by itself, without a word from the peer.
+  const offSince = reason === "evicted" || reason === "started" ? state.offSince : null;
   // After a token timeout the peer has had its time; a new incarnation gets a full one to join.
   const graceMs = reason === "tokenLost" ? 0 : state.tokenTimeoutMs * turns;
   const lost = { ...noteSuspicion(state, targets, now), peer: "lost" as const, reason };
   const leftUntilAt = leftForMs > 0 ? now + leftForMs : null;
-  return { ...lost, lostUntilAt: now + graceMs, leftUntilAt };
+  return { ...lost, lostUntilAt: now + graceMs, leftUntilAt, offSince };
 }
 
-/** The peer was fenced: it can touch nothing. */
-export function noteFenced(state: Arbitration): Arbitration {
-  return { ...stopProbing(state), peer: "gone" };
+/** The peer was fenced, or an operator says that it is off. That holds until it is heard again. */
+export function noteFenced(state: Arbitration, now: Instant): Arbitration {
+  return { ...stopProbing(state), peer: "gone", offSince: now };
 }
 
 /**
@@ -220,7 +230,9 @@ export function noteFenced(state: Arbitration): Arbitration {
 export function noteTargets(state: Arbitration, targets: readonly ProbeTarget[]): Arbitration {
   const isSame = canonicalJson(targets) === canonicalJson(state.targets);
   if (!state.isProbing || isSame) return state;
-  return { ...state, targets, silentProbes: 0, halfSilentAt: null };
+  // Without targets no probe follows that would replace the last answers.
+  const answers = targets.length === 0 ? [] : state.answers;
+  return { ...state, targets, answers, silentProbes: 0, halfSilentAt: null };
 }
 
 /**
@@ -258,7 +270,8 @@ export function noteProbed(
     probedAt: now,
     silentProbes: isSilent && isWhole ? state.silentProbes + 1 : 0,
     wasAnswered: state.wasAnswered || answered.length > 0,
-    answers: answered,
+    answers: state.targets.length === 0 ? [] : answered,
+    offSince: answered.length === 0 ? state.offSince : null,
     couldAsk,
   };
   const isHalf = 2 * probed.silentProbes >= silentProbesNeeded(probed);
@@ -321,8 +334,11 @@ export function stepArbitration(
   const { tokenTimeoutMs, targets } = state;
   const waitMs = probeWaitMs(tokenTimeoutMs);
   const questions = questionsOfProbe(tokenTimeoutMs, targets.length);
+  // A probe that begins on time continues the silence, also after the long gap of a veto.
+  const probedAt = state.probedAt === null ? null : now;
+  const open = { openProbeId: probeId, nextProbeId: probeId + 1, nextProbeAt: null, probedAt };
   return {
-    state: { ...state, openProbeId: probeId, nextProbeId: probeId + 1, nextProbeAt: null },
+    state: { ...state, ...open },
     probe: { kind: "probeAddresses", probeId, targets, waitMs, questions },
   };
 }

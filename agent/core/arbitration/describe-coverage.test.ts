@@ -10,6 +10,7 @@ const FACTS = {
   witness: null,
   resetWaitMs: null,
 } as const;
+const TWO_LEVELS = { isFenced: true, hasSpareLevels: true };
 const WITNESS = { takeoverMaxMs: 4675, startsAfterMs: 7323, keepsRecords: true };
 
 suite("what is covered", () => {
@@ -30,8 +31,8 @@ suite("what is covered", () => {
     );
   });
 
-  test("with fencing all is covered, and nothing has two owners", () => {
-    const all = describeCoverage({ ...FACTS, isFenced: true });
+  test("with two levels of fencing all is covered, and nothing has two owners", () => {
+    const all = describeCoverage({ ...FACTS, ...TWO_LEVELS });
     assert.ok(all.every(({ isCovered, twoOwnersMs }) => isCovered && twoOwnersMs === 0));
   });
 
@@ -43,12 +44,15 @@ suite("what is covered", () => {
   });
 
   test("without a device that works for a node, nothing that needs one is covered", () => {
-    const all = describeCoverage({ ...FACTS, isFenced: true, unfenceable: ["ip2"] });
+    const all = describeCoverage({ ...FACTS, ...TWO_LEVELS, unfenceable: ["ip2"] });
     const open = all.filter(({ isCovered }) => !isCovered);
     assert.deepEqual(
       open.map(({ failure }) => failure),
       [
         "host crash",
+        "host dies with its fence device",
+        "agent crash",
+        "agent hang",
         "pause of a host",
         "service link of the active host down",
         "paths cut in one direction",
@@ -76,10 +80,12 @@ suite("what is covered", () => {
     assert.deepEqual([crash?.isCovered, crash?.outageMs], [false, WITHOUT_END_MS]);
   });
 
-  test("all tell of the same failures", () => {
+  test("all tell of the same failures, apart from that of a fence device", () => {
     const kinds = [{}, { isFenced: true }, { witness: WITNESS }];
     const names = kinds.map((kind) =>
-      describeCoverage({ ...FACTS, ...kind }).map(({ failure }) => failure),
+      describeCoverage({ ...FACTS, ...kind })
+        .map(({ failure }) => failure)
+        .filter((failure) => failure !== "host dies with its fence device"),
     );
     assert.deepEqual([names[1], names[2]], [names[0], names[0]]);
   });

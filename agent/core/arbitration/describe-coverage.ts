@@ -1,15 +1,19 @@
 /**
  * Describes what is done about each kind of failure with the settings in force, and the worst
- * outcome.
+ * outcome. test/sim/coverage.host.test.ts holds every row against the simulator.
  */
 import {
   type Coverage,
+  HELD_FOR_AGENT_MAX_MS,
   HOST_CRASH,
   leaseEndMaxMs,
+  leaseLifetimeSec,
   type NodeName,
   TOKENS_PER_TIMEOUT,
   WITHOUT_END_MS,
 } from "../model/index.ts";
+import { HELD_PROBE_GAP_MS, probeWaitMs, SILENT_PROBES_NEEDED } from "./arbitration.ts";
+import { headStartMs } from "./head-start.ts";
 
 export interface CoverageFacts {
   readonly tokenTimeoutMs: number;
@@ -19,6 +23,8 @@ export interface CoverageFacts {
    * Nodes for which no fence device works: their resources would never be taken over. Absent: none.
    */
   readonly unfenceable?: readonly NodeName[];
+  /** True when each node can be fenced by a second level. Absent: it cannot. */
+  readonly hasSpareLevels?: boolean;
   /**
    * Time after which a node that starts alone goes on without its peer, in milliseconds; null:
    * never.
@@ -32,6 +38,10 @@ export interface CoverageFacts {
     readonly keepsRecords: boolean;
     /** It does not answer this node now. Absent: it does. */
     readonly isSilent?: boolean;
+    /** It has no record of the peer. Absent: it has one. */
+    readonly lacksRecord?: boolean;
+    /** The longest wait if fencing fails, and the device's share of it. Absent: it has no say. */
+    readonly behindFencing?: { readonly takeoverMaxMs: number; readonly deviceMs: number };
   } | null;
   /**
    * Time that a lost node has to be reset by its watchdog, in milliseconds; -1: without end,
@@ -44,6 +54,11 @@ export interface CoverageFacts {
    */
   readonly secondLink?: { readonly isWatched: boolean };
 }
+
+type WitnessFacts = NonNullable<CoverageFacts["witness"]>;
+
+/** Time that an agent is given to start its heartbeat process and to probe its resources. */
+const SURVEY_MS = 1000;
 
 /** Time for which a hanging agent keeps its addresses, unless two token timeouts are longer. */
 const HANG_NOTICED_MS = 2500;
@@ -62,20 +77,25 @@ export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
 }
 
 function describeLosses(facts: CoverageFacts): readonly Coverage[] {
-  const { unfenceable = [] } = facts;
-  if (facts.isFenced) return withFencing(facts).map((one) => withDevices(one, unfenceable));
+  if (facts.isFenced) return withDevices(facts);
   const { witness, resetWaitMs } = facts;
   const all = witness === null ? withoutFencing(facts) : withAnswers(facts, witness);
   return resetWaitMs === null ? all : all.map((one) => withWatchdogs(one, resetWaitMs));
 }
 
 const STUCK = "a resource cannot be stopped";
+const PAUSE = "pause of a host";
+const LINK_DOWN = "service link of the active host down";
+const ONE_WAY = "paths cut in one direction";
+/** While tokens pass on another link, no node is lost. */
+const IF_ONLY_LINK = "unless heartbeats go on over another link";
+const WITH_DEVICE = "host dies with its fence device";
+const FIRST_WAITS = "the first one waits for the other, from the start of its agent";
 
 /** Failures that end without a takeover, and so do not wait for a watchdog. */
 const WITHOUT_TAKEOVER: ReadonlySet<string> = new Set([
   "heartbeat path cut",
   "all paths between the hosts cut",
-  "power cut of both hosts",
 ]);
 
 /** Nothing is taken over before a lost host has surely been reset, if it had to be. */
@@ -94,19 +114,53 @@ function withWatchdogs(one: Coverage, waitMs: number): Coverage {
   return outageMs === WITHOUT_END_MS ? one : { ...one, outageMs: outageMs + waitMs };
 }
 
-/** Anything that waits for an impossible fencing waits forever. */
-function withDevices(one: Coverage, unfenceable: readonly NodeName[]): Coverage {
-  const needsDevice = one.waitsForDevice || one.failure === "all paths between the hosts cut";
-  if (unfenceable.length === 0 || !needsDevice) return one;
-  return openWithout(`a fence device that is known to work for ${unfenceable.join(" and ")}`, one);
+/** Anything that waits for an impossible fencing waits forever, unless a witness decides. */
+function withDevices(facts: CoverageFacts): readonly Coverage[] {
+  const { unfenceable = [], hasSpareLevels = false } = facts;
+  const working = `a fence device that is known to work for ${unfenceable.join(" and ")}`;
+  return withFencing(facts).map((one) => {
+    const isLastLevel = one.failure === WITH_DEVICE && !hasSpareLevels;
+    if (!isLastLevel && unfenceable.length === 0) return one;
+    if (!one.waitsForDevice) return whileApart(one, facts, working);
+    const backed = behindFencing(one, facts);
+    return backed ?? openWithout(isLastLevel ? nameSecondWay(facts) : working, one);
+  });
 }
 
-/** Failures whose outcome does not depend on an answer from the witness. */
-const WITHOUT_WITNESS: ReadonlySet<string> = new Set([
-  "agent hang",
-  STUCK,
-  "power cut of both hosts",
-]);
+/** A node that follows its witness, and can neither reach it nor fence, runs nothing. */
+function whileApart(one: Coverage, { witness }: CoverageFacts, working: string): Coverage {
+  const mustLetGo = witness?.behindFencing !== undefined && witness.isSilent === true;
+  if (one.outageMs === WITHOUT_END_MS) return one;
+  if (mustLetGo) return openWithout("a witness that answers", one);
+  if (one.failure !== "all paths between the hosts cut") return one;
+  if (witness?.behindFencing === undefined) return openWithout(working, one);
+  return { ...one, by: "the witness lets one of them go on" };
+}
+
+function nameSecondWay({ witness }: CoverageFacts): string {
+  const isOff = witness?.keepsRecords === true && witness.behindFencing === undefined;
+  const other = isOff ? "witness-backs-fencing=true with both nodes updated" : "an etcd witness";
+  return `a second level of fencing, or ${other},`;
+}
+
+/** The row if the device fails and the witness decides; null: it does not. */
+function behindFencing(one: Coverage, facts: CoverageFacts): Coverage | null {
+  const { witness, tokenTimeoutMs } = facts;
+  if (witness?.behindFencing === undefined || one.failure === STUCK) return null;
+  const lacking = nameLacking(witness);
+  if (lacking !== null) return openWithout(lacking, one);
+  const { takeoverMaxMs, deviceMs } = witness.behindFencing;
+  const outageMs = Math.max(takeoverMaxMs, one.outageMs + deviceMs);
+  // A host whose clock stood still holds its address until it hears of the takeover.
+  const twoOwnersMs = one.failure === PAUSE ? tokenGapMs(tokenTimeoutMs) : 0;
+  return covered(one.failure, "fencing fails, and the witness decides", { twoOwnersMs, outageMs });
+}
+
+/** The witness that a takeover needs, if this one is not; null: it is. */
+function nameLacking({ isSilent, lacksRecord }: WitnessFacts): string | null {
+  if (isSilent === true) return "a witness that answers";
+  return lacksRecord === true ? "a witness with a record of both nodes" : null;
+}
 
 function openWithout(what: string, { failure, twoOwnersMs }: Coverage): Coverage {
   const worst = { twoOwnersMs, outageMs: WITHOUT_END_MS };
@@ -114,93 +168,91 @@ function openWithout(what: string, { failure, twoOwnersMs }: Coverage): Coverage
 }
 
 /** A node that hears neither the other one nor the witness runs nothing. */
-function withAnswers(
-  facts: CoverageFacts,
-  witness: NonNullable<CoverageFacts["witness"]>,
-): readonly Coverage[] {
-  const all = withWitness(facts, witness);
-  if (witness.isSilent !== true) return all;
-  return all.map((one) =>
-    WITHOUT_WITNESS.has(one.failure) ? one : openWithout("a witness that answers", one),
-  );
+function withAnswers(facts: CoverageFacts, witness: WitnessFacts): readonly Coverage[] {
+  const lacking = nameLacking(witness);
+  return withWitness(facts, witness).map((one) => {
+    // A missing record only forbids a takeover, and a node that is heard stops in an orderly way.
+    const isSpared = witness.isSilent !== true && one.outageMs === 0;
+    return lacking === null || isSpared || one.outageMs === WITHOUT_END_MS
+      ? one
+      : openWithout(lacking, one);
+  });
 }
 
 /** A crash and a cut look the same, so each takeover waits until the peer has surely let go. */
 function withWitness(
   { tokenTimeoutMs, aloneAfterMs }: CoverageFacts,
-  { takeoverMaxMs, startsAfterMs, keepsRecords }: NonNullable<CoverageFacts["witness"]>,
+  { takeoverMaxMs, startsAfterMs, keepsRecords }: WitnessFacts,
 ): readonly Coverage[] {
-  const taken = { outageMs: takeoverMaxMs };
+  const times = noticeTimes(tokenTimeoutMs);
+  const after = (noticedMs: number) => ({ outageMs: Math.max(noticedMs, takeoverMaxMs) });
   const startsMs =
-    aloneAfterMs === null ? WITHOUT_END_MS : Math.max(aloneAfterMs + tokenTimeoutMs, startsAfterMs);
-  const [, agentHang] = ofAgents(tokenTimeoutMs);
+    aloneAfterMs === null
+      ? WITHOUT_END_MS
+      : Math.max(aloneAfterMs + times.aloneMs, startsAfterMs + tokenTimeoutMs);
   return [
-    covered(HOST_CRASH, "the witness no longer hears it", taken),
-    covered("agent crash", "it is restarted, or its address expires", taken),
-    ...(agentHang === undefined ? [] : [agentHang]),
-    covered("pause of a host", "it gives way as soon as it hears the peer or the witness", {
-      twoOwnersMs: Math.ceil(tokenTimeoutMs / TOKENS_PER_TIMEOUT.calm),
-      ...taken,
+    covered(HOST_CRASH, "the witness no longer hears it", after(times.crashMs)),
+    covered("agent crash", "it is restarted, or its address expires", after(times.expiryMs)),
+    covered("agent hang", "its address is removed", { outageMs: times.hangMs }),
+    covered(PAUSE, "it gives way as soon as it hears the peer or the witness", {
+      twoOwnersMs: tokenGapMs(tokenTimeoutMs),
+      ...after(times.expiryMs),
     }),
     covered("heartbeat path cut", "the witness lets the active node carry on", {}),
-    covered("service link of the active host down", "it lets go, and the other node serves", taken),
-    covered("paths cut in one direction", "the node that is not heard gives way", taken),
+    covered(LINK_DOWN, `it lets go, ${IF_ONLY_LINK}`, {
+      outageMs: takeoverMaxMs + tokenTimeoutMs,
+    }),
+    covered(ONE_WAY, "the node that is not heard gives way", after(times.givesWayMs)),
     keepsRecords
       ? covered("all paths between the hosts cut", "the witness lets one of them go on", {})
       : cutOpen("fencing, or a witness that keeps records, would"),
-    {
-      ...covered(STUCK, "fencing would", {}),
-      isCovered: false,
-      outageMs: WITHOUT_END_MS,
-    },
-    covered("power cut of both hosts", "the first one waits for the other", { outageMs: startsMs }),
+    openWithout("fencing", covered(STUCK, "", {})),
+    covered("power cut of both hosts", FIRST_WAITS, { outageMs: startsMs }),
   ];
 }
 
 function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readonly Coverage[] {
-  const startsMs = aloneAfterMs === null ? WITHOUT_END_MS : aloneAfterMs + tokenTimeoutMs;
-  const tokenMs = Math.ceil(tokenTimeoutMs / TOKENS_PER_TIMEOUT.calm);
+  const times = noticeTimes(tokenTimeoutMs);
+  const startsMs = aloneAfterMs === null ? WITHOUT_END_MS : aloneAfterMs + times.aloneMs;
   return [
-    covered(HOST_CRASH, "its address is silent", { outageMs: tokenTimeoutMs }),
-    ...ofAgents(tokenTimeoutMs),
-    covered("pause of a host", "it gives way at the first token that it hears", {
-      twoOwnersMs: tokenMs,
-      outageMs: tokenTimeoutMs,
+    covered(HOST_CRASH, "its address is silent", { outageMs: times.crashMs }),
+    covered("agent crash", "it is restarted, or its address expires", { outageMs: times.expiryMs }),
+    covered("agent hang", "its address is removed", { outageMs: times.hangMs }),
+    covered(PAUSE, "it gives way at the first token that it hears", {
+      twoOwnersMs: tokenGapMs(tokenTimeoutMs),
+      outageMs: times.expiryMs,
     }),
     covered("heartbeat path cut", "the address answers, and stays where it is", {}),
-    covered("service link of the active host down", "it lets go, and the other node serves", {
-      outageMs: tokenTimeoutMs,
-    }),
-    covered("paths cut in one direction", "the node that is not heard gives way", {
-      outageMs: tokenTimeoutMs,
-    }),
+    covered(LINK_DOWN, `it lets go, ${IF_ONLY_LINK}`, { outageMs: times.crashMs }),
+    covered(ONE_WAY, "the node that is not heard gives way", { outageMs: times.givesWayMs }),
     cutOpen("fencing, or a witness, would"),
-    {
-      ...covered(STUCK, "fencing would", {}),
-      isCovered: false,
-      outageMs: WITHOUT_END_MS,
-    },
-    covered("power cut of both hosts", "the first one waits for the other", {
-      outageMs: startsMs,
-    }),
+    openWithout("fencing", covered(STUCK, "", {})),
+    covered("power cut of both hosts", FIRST_WAITS, { outageMs: startsMs }),
   ];
 }
 
 function withFencing({ tokenTimeoutMs }: CoverageFacts): readonly Coverage[] {
-  const fenced = { outageMs: tokenTimeoutMs, waitsForDevice: true };
+  const times = noticeTimes(tokenTimeoutMs);
+  const after = (noticedMs: number) => ({
+    outageMs: noticedMs + headStartMs(tokenTimeoutMs),
+    waitsForDevice: true,
+  });
+  const restartMs = Math.ceil(HELD_FOR_AGENT_MAX_MS / tokenTimeoutMs) * tokenTimeoutMs;
   return [
-    covered(HOST_CRASH, "it is fenced", fenced),
-    ...ofAgents(tokenTimeoutMs),
-    covered("pause of a host", "it is fenced", fenced),
+    covered(HOST_CRASH, "it is fenced", after(times.crashMs)),
+    covered(WITH_DEVICE, "the next level fences it, if that has power", after(times.crashMs)),
+    covered("agent crash", "it is restarted, or its node is fenced", after(restartMs)),
+    covered("agent hang", "its node is fenced", after(times.hangMs + tokenTimeoutMs)),
+    covered(PAUSE, "it is fenced", after(times.expiryMs)),
     covered("heartbeat path cut", "the address answers, and stays where it is", {}),
-    covered("service link of the active host down", "it lets go, or is fenced", fenced),
+    covered(LINK_DOWN, `it is fenced, ${IF_ONLY_LINK}`, after(times.crashMs)),
     covered(
-      "paths cut in one direction",
+      ONE_WAY,
       "the node that is not heard gives way, and is fenced",
-      fenced,
+      after(times.givesWayMs),
     ),
     covered("all paths between the hosts cut", "the node that does not serve is fenced", {}),
-    covered(STUCK, "its node is fenced", fenced),
+    covered(STUCK, "its node is fenced once the stop has failed", after(times.crashMs)),
     covered("power cut of both hosts", "the first one waits for the other", {
       outageMs: WITHOUT_END_MS,
     }),
@@ -212,16 +264,26 @@ function cutOpen(by: string): Coverage {
   return { ...covered("all paths between the hosts cut", by, worst), isCovered: false };
 }
 
-/** The host lives, so its address ends by itself. */
-function ofAgents(tokenTimeoutMs: number): readonly Coverage[] {
-  return [
-    covered("agent crash", "it is restarted, or its address expires", {
-      outageMs: Math.max(tokenTimeoutMs, leaseEndMaxMs(tokenTimeoutMs)),
-    }),
-    covered("agent hang", "its address is removed", {
-      outageMs: Math.max(HANG_NOTICED_MS, 2 * tokenTimeoutMs),
-    }),
-  ];
+/** Longest times until the other node knows that it may take over, without any protection. */
+function noticeTimes(tokenTimeoutMs: number) {
+  const probeMs = probeWaitMs(tokenTimeoutMs);
+  const probesMs = (SILENT_PROBES_NEEDED + 1) * probeMs;
+  // An address that has answered since the tokens stopped has to stay silent for longer.
+  const silenceMs = Math.max(tokenTimeoutMs, 1000 * leaseLifetimeSec(tokenTimeoutMs));
+  const afterAnswerMs = silenceMs + HELD_PROBE_GAP_MS + probesMs;
+  return {
+    crashMs: tokenTimeoutMs,
+    /** The host lives, so its address ends by itself. */
+    expiryMs: leaseEndMaxMs(tokenTimeoutMs) + afterAnswerMs,
+    hangMs: Math.max(HANG_NOTICED_MS, 2 * tokenTimeoutMs) + probeMs,
+    givesWayMs: tokenTimeoutMs,
+    /** Two nodes that start alone take turns. */
+    aloneMs: SURVEY_MS + 2 * tokenTimeoutMs + probesMs,
+  };
+}
+
+function tokenGapMs(tokenTimeoutMs: number): number {
+  return Math.ceil(tokenTimeoutMs / TOKENS_PER_TIMEOUT.calm);
 }
 
 function covered(failure: string, by: string, worst: Partial<Coverage>): Coverage {

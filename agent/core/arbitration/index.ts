@@ -24,3 +24,4 @@ export {
   type Veto,
 } from "./arbitration.ts";
 export { describeCoverage } from "./describe-coverage.ts";
+export { headStartMs } from "./head-start.ts";

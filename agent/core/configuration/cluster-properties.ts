@@ -217,6 +217,11 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     "0s",
     "delay before a transition, so that events close in time are handled together",
   ),
+  flag(
+    "witness-backs-fencing",
+    false,
+    "the witness decides when fencing fails; true in new clusters",
+  ),
 ];
 
 function integer(min: number): ValueType {

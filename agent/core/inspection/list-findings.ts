@@ -98,15 +98,15 @@ function tellMaintenance({ name }: NodeStatus): Finding {
 
 /**
  * True for a resource that a person took out of the cluster's control. Resources that a lost node
- * may still run are unmanaged too, but no command changes that.
+ * may still run, and blocked ones, are unmanaged too, but `resource manage` does not change that.
  */
 export function isUnmanagedByOperator(
-  { isManaged, nodes: activeOn }: ResourceStatus,
+  { isManaged, isBlocked, nodes: activeOn }: ResourceStatus,
   nodes: readonly NodeStatus[],
 ): boolean {
   const isLost = (name: string): boolean =>
     nodes.some((node) => node.name === name && !node.isOnline);
-  return !isManaged && (activeOn.length === 0 || !activeOn.every(isLost));
+  return !isManaged && !isBlocked && (activeOn.length === 0 || !activeOn.every(isLost));
 }
 
 /** One finding for all unmanaged resources, and one for all that are in maintenance. */
@@ -169,7 +169,7 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
   const { resources, nodes, quorum, dc } = status;
   const away = nodes.filter(({ isOnline }) => !isOnline);
   const stopped = resources.filter(({ role, isDisabled }) => role === "Stopped" && !isDisabled);
-  const failed = resources.filter(({ isFailed }) => isFailed);
+  const failed = resources.filter(({ isFailed, isBlocked }) => isFailed && !isBlocked);
   const blocked = resources.filter(({ isBlocked }) => isBlocked);
   return [
     ...(dc === "" ? [findingOf("no-dc", { text: "no DC" })] : []),
@@ -190,18 +190,27 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
       findingOf("failed-resource", {
         resource: id,
         text: `failed resource: ${id}`,
-        lookAt: "lbctl status",
+        lookAt: `lbctl explain ${id}`,
       }),
     ),
-    ...blocked.map(({ id }) =>
-      findingOf("blocked-resource", {
-        resource: id,
-        summary: `blocked resource: ${id}`,
-        text: `resource ${id} is blocked: a stop failed, so the cluster leaves it alone`,
-        lookAt: "lbctl status",
-      }),
-    ),
+    ...blocked.map((one) => tellBlocked(one, status)),
   ];
+}
+
+/** A stop that failed blocks a resource, and so does `on-fail=block` or `multiple-active=block`. */
+function tellBlocked({ id, nodes }: ResourceStatus, { failures }: StatusFacts): Finding {
+  const own = failures.filter(({ resource }) => withoutNumber(resource) === withoutNumber(id));
+  const failure = own.find(({ operation }) => operation === "stop") ?? own[0];
+  const why =
+    failure === undefined
+      ? `it was found on ${nodes.join(" and ")}; stop it where it must not run`
+      : `its ${failure.operation} failed on ${failure.node}; make sure that it is stopped there`;
+  return findingOf("blocked-resource", {
+    resource: id,
+    summary: `blocked resource: ${id}`,
+    text: `resource ${id} is blocked: ${why}`,
+    fix: `lbctl resource ${failure === undefined ? "refresh" : "cleanup"} ${withoutNumber(id)}`,
+  });
 }
 
 /** Lists what an online node could not do if it had to, each problem with its own remedy. */
@@ -214,9 +223,9 @@ function tellReadiness(
   const { nodes, resources } = status;
   const own = nodes.find(({ name }) => name === node);
   if (own?.isOnline === false) return [];
-  // Unmanaged resources are reported as such.
+  // Unmanaged and blocked resources are reported as such.
   const loose = resources
-    .filter((each) => isUnmanagedByOperator(each, nodes))
+    .filter((each) => each.isBlocked || isUnmanagedByOperator(each, nodes))
     .map(({ id }) => withoutNumber(id));
   const problems = findings
     .filter(({ resource, severity }) => severity === "warns" || !loose.includes(resource))

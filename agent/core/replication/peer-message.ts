@@ -50,6 +50,8 @@ export interface Hello {
   readonly takesBack?: true;
   /** The sender accepts `actions`; an older release does not say so, and gets one at a time. */
   readonly startsTogether?: true;
+  /** The sender follows `witness-backs-fencing`; an older release ignores its witness then. */
+  readonly backsFencing?: true;
   /** Digests of the ancestors of `stamp`; an older release does not send them. */
   readonly ancestors?: readonly string[];
 }

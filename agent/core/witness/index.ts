@@ -1,6 +1,7 @@
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
   initialWitness,
+  isPeerGone,
   keepsUntil,
   mayKeep,
   mayTakeOver,
@@ -15,4 +16,4 @@ export {
   type Witness,
   type WitnessFacts,
 } from "./witness.ts";
-export { takeoverMaxMs, witnessTimes } from "./witness-times.ts";
+export { FENCING_FIRST_MS, takeoverMaxMs, witnessTimes } from "./witness-times.ts";

@@ -12,6 +12,13 @@ const HOLD_MIN_MS = 1500;
  */
 const RESTART_GRACE_MS = 5000;
 
+/**
+ * Time that a fence device has to itself if the witness backs it, in milliseconds. Longer: a host
+ * that dies with its device is taken over later. Shorter: while the witness is down, the active
+ * node lets go before a device has switched the standby off.
+ */
+export const FENCING_FIRST_MS = 5000;
+
 /** The arithmetic of the witness (docs/decisions/0028), in milliseconds. */
 export interface WitnessTimes {
   /** After sending a renewal a node may keep what it has for this long. */
@@ -52,13 +59,18 @@ export function witnessTimes(tokenTimeoutMs: number): WitnessTimes {
   };
 }
 
-/** The longest time from the last sign of a node to the takeover by the other one. */
-export function takeoverMaxMs(tokenTimeoutMs: number): number {
+/**
+ * The longest time from the last sign of a node to the takeover by the other one, if a fence device
+ * has `graceMs` first.
+ */
+export function takeoverMaxMs(tokenTimeoutMs: number, graceMs = 0): number {
   const { leaseMs, apartMs, passesLostMs } = witnessTimes(tokenTimeoutMs);
   const halfMs = Math.ceil(tokenTimeoutMs / 2);
-  return Math.max(halfMs + leaseMs, tokenTimeoutMs + passesLostMs) + apartMs;
+  const passesMs = tokenTimeoutMs + passesLostMs + withDrift(graceMs);
+  return Math.max(halfMs + leaseMs, passesMs) + apartMs;
 }
 
-function withDrift(ms: number): number {
+/** A time of the other host's clock, as this one has to wait for it. */
+export function withDrift(ms: number): number {
   return Math.ceil((ms * (100 + DRIFT_PERCENT)) / 100);
 }

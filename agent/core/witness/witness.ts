@@ -24,7 +24,7 @@ import type {
   WitnessRecords,
   WitnessSpace,
 } from "../model/index.ts";
-import type { WitnessTimes } from "./witness-times.ts";
+import { type WitnessTimes, withDrift } from "./witness-times.ts";
 
 /**
  * How the peer left. `goodbye`: it holds nothing and is not there to start anything; `released`:
@@ -38,6 +38,8 @@ interface Loss {
   readonly ring: RingId;
   readonly reason: RingReason;
   readonly hasPeerReleased: boolean;
+  /** Extra time for which both nodes keep what they have, so that a fence device can act first. */
+  readonly graceMs?: number;
 }
 
 /** The time since the last ring of two. */
@@ -46,6 +48,8 @@ export interface Separation {
   readonly beganAt: Instant;
   /** The number of the last ring of two; what the peer wrote later concerns this separation. */
   readonly afterRing: number;
+  /** The extra time for a fence device, in milliseconds. */
+  readonly graceMs: number;
   /** Until then this node may keep what it has without a lease. */
   readonly keepsUntilAt: Instant;
   /** From then on a peer without a lease has surely let go. */
@@ -158,7 +162,7 @@ export function initialWitness(
     answeredAt: null,
     trouble: null,
   };
-  return part(first, { how: "started", afterRing: -1 }, now);
+  return part(first, { how: "started", afterRing: -1, graceMs: 0 }, now);
 }
 
 /** The nodes are members of one ring: from here on only what they tell each other counts. */
@@ -174,11 +178,12 @@ export function noteSuspected(state: Witness): Witness {
 /** The peer is no longer a member, or has said more since then. */
 export function noteApart(
   state: Witness,
-  { ring, reason, hasPeerReleased }: Loss,
+  { ring, reason, hasPeerReleased, graceMs = 0 }: Loss,
   now: Instant,
 ): Witness {
+  const how = howGone(reason, hasPeerReleased);
   // Its own ring of one has a higher number than the last ring of two.
-  return part(state, { how: howGone(reason, hasPeerReleased), afterRing: ring.seq - 1 }, now);
+  return part(state, { how, afterRing: ring.seq - 1, graceMs }, now);
 }
 
 function howGone(reason: RingReason, hasReleased: boolean): PeerGone {
@@ -189,24 +194,28 @@ function howGone(reason: RingReason, hasReleased: boolean): PeerGone {
 
 function part(
   state: Witness,
-  { how, afterRing }: Pick<Separation, "how" | "afterRing">,
+  { how, afterRing, graceMs }: Pick<Separation, "how" | "afterRing" | "graceMs">,
   now: Instant,
 ): Witness {
   const { times } = state;
   const keepsMs = { started: 0, goodbye: 0, lost: times.keepsLostMs };
   const isSpoken = how === "restarted" || how === "released";
+  const before = state.separation;
+  // The grace is given once: the peer counts it from the beginning of the separation.
+  const keepsFromAt = before === null ? now + graceMs : now;
+  const passesMs = how === "started" ? times.passesStartedMs : times.passesLostMs;
   const separation: Separation = {
     how,
+    graceMs,
     beganAt: now,
     afterRing,
-    keepsUntilAt: now + (isSpoken ? times.keepsRestartedMs : keepsMs[how]),
-    passesAt: now + (how === "started" ? times.passesStartedMs : times.passesLostMs),
+    keepsUntilAt: keepsFromAt + (isSpoken ? times.keepsRestartedMs : keepsMs[how]),
+    passesAt: now + passesMs + withDrift(graceMs),
     won: null,
     isPassed: false,
     isOverruled: false,
     letGoAt: null,
   };
-  const before = state.separation;
   if (before === null) return { ...state, separation, askedAt: null };
   // Still the same separation: what was won in it counts.
   const { afterRing: since, won, isPassed, isOverruled } = before;
@@ -218,7 +227,8 @@ function part(
 export function notePeerWord(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
   if (separation === null) return state;
-  const passesAt = Math.max(separation.passesAt, now + times.passesLostMs);
+  const passesMs = times.passesLostMs + withDrift(separation.graceMs);
+  const passesAt = Math.max(separation.passesAt, now + passesMs);
   return { ...state, separation: { ...separation, passesAt } };
 }
 

@@ -28,7 +28,8 @@ function renderOutage({ outageMs, waitsForDevice, isCovered }: Coverage): string
     return isCovered ? "no service until both are back" : "no service until an operator steps in";
   }
   if (outageMs === 0 && !waitsForDevice) return "";
-  return `outage at most ${outageMs} ms${waitsForDevice ? " and the time of the device" : ""}`;
+  const device = waitsForDevice ? ", the time of the device" : "";
+  return `outage at most ${outageMs} ms${device} and the start of the resources`;
 }
 
 /** One sentence for a token timeout in milliseconds. */

@@ -146,7 +146,7 @@ to fix: lbctl property set maintenance-mode=false`,
     });
     const worst = { twoOwnersMs: 0, waitsForDevice: false };
     const coverage = [
-      { failure: "host crash", isCovered: true, by: "its address is silent", outageMs: 1000 },
+      { failure: "host crash", isCovered: true, by: "it is silent", outageMs: 1000 },
       { failure: "stop that fails", isCovered: false, by: "fencing would", outageMs: -1 },
     ].map((one) => ({ ...one, ...worst }));
     const text = textOf({ ...status, coverage }, { isFull: true, daemon: DAEMON });
@@ -195,7 +195,7 @@ Timing (profile lan):
   * a token every 200 ms, 100 ms while something is wrong; a node is lost after 1000 ms without one
 
 Failures:
-  * host crash       covered: its address is silent; outage at most 1000 ms
+  * host crash       covered: it is silent; outage at most 1000 ms and the start of the resources
   * stop that fails  NOT COVERED: fencing would; no service until an operator steps in
 
 Daemon Status:

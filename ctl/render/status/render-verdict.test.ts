@@ -252,3 +252,10 @@ suite("clients that are not served", () => {
     });
   });
 });
+
+test("a lost node whose addresses are silent is not said to serve", () => {
+  const away = findingOf("peer-away", { node: "p1", text: "lost", affects: "service" });
+  const { text } = renderVerdict({ ...EXAMPLE_STATUS, findings: [away] });
+  assert.match(text, /were on p1, which is lost and does not answer/);
+  assert.doesNotMatch(text, /is ready/);
+});

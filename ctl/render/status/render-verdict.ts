@@ -119,16 +119,24 @@ function describeRunning(
   status: ClusterStatus,
   wanted: readonly ResourceStatus[],
 ): readonly string[] {
-  const active = wanted.filter(({ nodes }) => nodes.length > 0);
+  const lost = listLost(status);
+  const active = wanted
+    .filter(({ nodes }) => nodes.length > 0)
+    .map((one) => {
+      const nodes = one.nodes.filter((node) => !lost.has(node));
+      return nodes.length === 0 ? one : { ...one, nodes };
+    });
   const places = groupBy(active, ({ nodes }) => nodes.join(" and "));
   const trouble = findingsOf(status).find(
-    (one) => one.affects === "service" && one.code !== "stopped-resource" && !isAboutClients(one),
+    (one) =>
+      one.affects === "service" &&
+      !["stopped-resource", "peer-away"].includes(one.code) &&
+      !isAboutClients(one),
   );
-  const unclean = status.nodes.filter(({ state }) => state === "UNCLEAN").map(({ name }) => name);
   const clauses = [...places].map(([place, ones]) => {
-    if (unclean.includes(place)) {
+    if (lost.has(place)) {
       const were = `${nameAll(ones, wanted)} ${ones.length === 1 ? "was" : "were"}`;
-      return `${were} on ${place}, which is lost and has to be fenced first`;
+      return `${were} on ${place}, which is lost and ${lost.get(place)}`;
     }
     const verb = ones.length === 1 ? "runs" : "run";
     return `${nameAll(ones, wanted)} ${verb} on ${place}${renderSince(status, ones)}`;
@@ -137,6 +145,17 @@ function describeRunning(
   // With nothing configured, there is no clause for "but" to follow.
   const hasBut = trouble !== undefined && isServed && clauses.length > 0;
   return hasBut ? [...clauses, `but ${trouble.text}`] : clauses;
+}
+
+/** The nodes that cannot be taken to serve any more, each with words that follow "is lost and". */
+function listLost(status: ClusterStatus): ReadonlyMap<string, string> {
+  const silent = findingsOf(status)
+    .filter(({ code, affects }) => code === "peer-away" && affects === "service")
+    .map(({ node }) => [node, "does not answer"] as const);
+  const unclean = status.nodes
+    .filter(({ state }) => state === "UNCLEAN")
+    .map(({ name }) => [name, "has to be fenced first"] as const);
+  return new Map([...silent, ...unclean]);
 }
 
 /** The time of the latest start among the resources; "" when the history lacks one of them. */
@@ -174,6 +193,7 @@ function describeStandby(status: ClusterStatus): readonly string[] {
     const absence = own === undefined ? null : describeAbsence(own);
     const why = apart?.summary ?? (absence === null ? reason || found : `it is ${absence}`);
     if (state === "notReady" || apart !== undefined) return `${node} could NOT take over: ${why}`;
+    if (listLost(status).size > 0) return `${node} has not taken over`;
     return state === "ready"
       ? `${node} is ready to take over${but === undefined ? "" : `, but ${but}`}`
       : `whether ${node} could take over is not known: ${why}`;

@@ -26,6 +26,11 @@ export function protectionOf(seed: number): Protection {
   return seed % 13 === 8 && seed % 7 !== 0 ? "fencing" : "nothing";
 }
 
+/** True for the seeds with fencing that also have a witness, which decides when fencing fails. */
+export function isBacked(seed: number): boolean {
+  return protectionOf(seed) === "fencing" && seed % 2 === 0;
+}
+
 /** True for the seeds whose hosts have watchdogs that reset them, whatever else protects them. */
 export function hasWatchdogs(seed: number): boolean {
   return !isDense(seed) && seed % 11 === 7 && protectionOf(seed) !== "fencing";

@@ -312,12 +312,12 @@ export class Checks {
    */
   #excuse(host: Host, other: Host, resource: ResourceId): string | null {
     const isAlone = !this.areMet();
+    const { fenceDevice, network, witness } = this.#sim;
+    const isFenced = fenceDevice.isInForce;
     const isParted =
-      isAlone &&
-      !this.#sim.fenceDevice.isInForce &&
-      this.#sim.network.wasApartWithin(PROBE_AGE_MAX_MS);
+      isAlone && (!isFenced || witness !== null) && network.wasApartWithin(PROBE_AGE_MAX_MS);
     // With a witness that is no excuse, unless a person has said that the other host is off.
-    if (isParted && (this.#letsBothServe(other) || this.wasOverruled)) {
+    if (isParted && (this.#letsBothServe(other) || (this.wasOverruled && !isFenced))) {
       this.#parted.add(resource);
       return "partition";
     }

@@ -4,7 +4,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { decidePresence } from "../../arbitration/index.ts";
+import { decidePresence, headStartMs } from "../../arbitration/index.ts";
 import { readDurationMs, readInteger } from "../../configuration/index.ts";
 import {
   beginFencing,
@@ -29,7 +29,7 @@ import { endAction } from "../operations/end-action.ts";
 import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { forgetGone } from "../operations/peer-history.ts";
 import { isServing } from "../queries/active.ts";
-import { findFencingDue } from "../queries/fencing-due.ts";
+import { findFencingDue, hasWitnessDecided } from "../queries/fencing-due.ts";
 import { hasPeer, isRingOfTwo } from "../queries/ring-members.ts";
 import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/self-fencing.ts";
 import { isLying, usableLevels } from "../queries/usable-devices.ts";
@@ -59,12 +59,6 @@ const WATCHDOG: FenceDevice = {
 /** Stands in for the incarnation of a lost node that may still be running. */
 const DOUBTED = "doubted";
 
-/**
- * Head start of the serving node, as a share of the token timeout. Two nodes that lose each other
- * may differ by this much in noticing it.
- */
-const HEAD_START = { part: 3, of: 10, leastMs: 250 } as const;
-
 export function fenceForPlan(
   state: AgentState,
   { task, node }: Pick<Action, "node"> & { readonly task: ActionTask & { readonly kind: "fence" } },
@@ -73,7 +67,8 @@ export function fenceForPlan(
 ): AgentStep {
   const { method, delayMs = 0 } = task;
   const letsTargetWin = isPeerToWin(state);
-  const delay = { delayMs: delayMs + (letsTargetWin ? headStartMs(state) : 0), isDelayed: true };
+  const behindMs = letsTargetWin ? headStartMs(state.identity.config.tokenTimeoutMs) : 0;
+  const delay = { delayMs: delayMs + behindMs, isDelayed: true };
   const request = { target: node, method, client: CLUSTER, ...delay, letsTargetWin };
   const fencing = beginFencing(state.fencing, request, now);
   const waiter: FencingWaiter = { kind: "action", purpose };
@@ -117,7 +112,8 @@ export function settleFencing(state: AgentState, now: Instant): AgentStep {
     isDue === state.isFencingDue ? state : withPlanDue({ ...state, isFencingDue: isDue });
   const answers = !hasPeer(noted) && noted.arbitration.answers.length > 0;
   // The peer answers again before a device was used: only the path between the agents is cut.
-  const needed = answers ? forgetFencing(noted) : noted;
+  const wanted = hasWitnessDecided(noted, now) ? leaveToWitness(noted) : noted;
+  const needed = answers ? forgetFencing(wanted) : wanted;
   const { open } = needed.fencing;
   if (open === null) return withoutEffects(needed);
   const facts = factsOf(needed, now);
@@ -147,7 +143,10 @@ export function fencingAfterRing(
 ): Partial<FencingPart> {
   const { selfFencing } = state;
   if (!isRingOfTwo(change)) {
-    return change.reason === "started" ? {} : { selfFencing: { ...selfFencing, heardUntil: now } };
+    // A pause of this node is no sign of life from a peer that is off.
+    const isStillOff = change.reason === "evicted" && state.arbitration.offSince !== null;
+    if (change.reason === "started" || isStillOff) return {};
+    return { selfFencing: { ...selfFencing, heardUntil: now } };
   }
   const { fencing, fencingWaiters } = forgetFencing(state);
   return { fencing, fencingWaiters, selfFencing: { ...selfFencing, peerResetsSince: null } };
@@ -158,6 +157,12 @@ function forgetFencing(state: AgentState): AgentState {
   const isAsked = state.fencingWaiters.some(({ kind }) => kind === "person");
   if (isAsked || state.fencing.open?.phase !== "waiting") return state;
   return { ...state, fencing: cancelFencing(state.fencing), fencingWaiters: [] };
+}
+
+/** An attempt that is under way runs to its end, or a host might stay off. No other one follows. */
+function leaveToWitness(state: AgentState): AgentState {
+  const fencingWaiters = state.fencingWaiters.filter(({ kind }) => kind === "person");
+  return forgetFencing({ ...state, fencingWaiters });
 }
 
 function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
@@ -197,7 +202,8 @@ function finish(state: AgentState, ended: FencingRecord, now: Instant): AgentSte
 /** Frees the resources of the fenced node for a takeover, unless it is back already. */
 function free(state: AgentState, now: Instant): AgentStep {
   if (hasPeer(state)) return endWaiters(state, now);
-  const freed = forgetGone(forgetPeerFacts(notePeerFenced({ ...state, isFencingDue: false })));
+  const fenced = notePeerFenced({ ...state, isFencingDue: false }, now);
+  const freed = forgetGone(forgetPeerFacts(fenced));
   const isWaitedFor = state.fencingWaiters.some(({ kind }) => kind === "action");
   // A plan that waits for this fencing goes on. Otherwise a new plan is needed.
   return endWaiters(isWaitedFor ? freed : withPlanDue(freed), now);
@@ -270,11 +276,6 @@ function isPeerToWin(state: AgentState): boolean {
   const serves = isServing(state, state.localHistory);
   const peerServes = isServing(state, state.peerHistory);
   return serves === peerServes ? state.identity.local.id > state.identity.peer.id : peerServes;
-}
-
-function headStartMs({ identity }: AgentState): number {
-  const { part, of, leastMs } = HEAD_START;
-  return Math.max(leastMs, Math.floor((identity.config.tokenTimeoutMs * part) / of));
 }
 
 /** Fences the peer, confirms that it is off, or clears the history of fencings. */

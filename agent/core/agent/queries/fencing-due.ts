@@ -1,24 +1,67 @@
-/** Decides whether and when the peer has to be fenced before a takeover. */
+/**
+ * Decides which evidence a takeover needs, strongest first (docs/decisions/0026):
+ *
+ * 1. The peer said goodbye, was fenced or confirmed to be off, and has not been heard since.
+ * 2. Fencing. If it fails, a witness that backs it decides as it would alone.
+ * 3. The witness.
+ * 4. Silent addresses, which all of the above need as well.
+ */
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent } from "../../arbitration/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import type { Cib, ProbeTarget } from "../../model/index.ts";
-import { mayKeep, type Witness } from "../../witness/index.ts";
+import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isServing } from "./active.ts";
 import { addressesElsewhere } from "./addresses-elsewhere.ts";
 import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
 import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
 
+/** The property that lets the witness decide when fencing fails. */
+export const BACKING_PROPERTY = "witness-backs-fencing";
+
 /**
- * True when a takeover needs fencing, and silent addresses are not enough. A node that was never
+ * True when a lost peer is fenced, and silent addresses are not enough. A node that was never
  * seen is not fenced if `startup-fencing` is off.
  */
 export function mustFencePeer({ cib, arbitration }: AgentState): boolean {
   if (!hasFencing(cib)) return false;
   return arbitration.reason !== "started" || readBoolean(cib.properties, "startup-fencing", true);
+}
+
+/** True when a takeover waits for a fence device: no other evidence has replaced it. */
+export function awaitsFencing(state: AgentState, now: Instant): boolean {
+  return mustFencePeer(state) && state.arbitration.offSince === null && !hasWonHere(state, now);
+}
+
+/** True when the witness decides if fencing fails. A gateway would let both nodes serve. */
+export function isFencingBacked({ cib, witness }: AgentState): boolean {
+  if (witness?.keepsRecords !== true || !hasFencing(cib)) return false;
+  return readBoolean(cib.properties, BACKING_PROPERTY, false);
+}
+
+/** True while the witness must not be asked for a takeover, because a device may still fence. */
+export function isFencingFirst(state: AgentState, now: Instant): boolean {
+  if (!isFencingBacked(state) || !awaitsFencing(state, now)) return false;
+  const { open } = state.fencing;
+  if (!state.isPeerBound) return true;
+  return open === null || (open.failedAttempts === 0 && now < open.beganAt + FENCING_FIRST_MS);
+}
+
+/** True when the witness has decided in place of a device, for either node. */
+export function hasWitnessDecided(state: AgentState, now: Instant): boolean {
+  const witness = witnessInForce(state);
+  if (witness === null || !mustFencePeer(state)) return false;
+  const hasLost = witness.separation?.isPassed === true && !isPeerGone(witness, now);
+  return hasLost || hasWonHere(state, now);
+}
+
+function hasWonHere(state: AgentState, now: Instant): boolean {
+  const witness = witnessInForce(state);
+  if (witness === null || !state.isPeerBound) return false;
+  return (witness.separation?.won ?? null) !== null && mayKeep(witness, now);
 }
 
 export function hasFencing(cib: Cib): boolean {
@@ -47,7 +90,8 @@ export function isPeerUnseen({ arbitration, wasUnblocked }: AgentState): boolean
 export function findFencingDue(state: AgentState, now: Instant): boolean {
   const { arbitration } = state;
   if (hasPeer(state) || isPeerUnseen(state) || arbitration.peer !== "lost") return false;
-  if (hasOtherFiles(state) || !mustFencePeer(state)) return false;
+  if (hasOtherFiles(state) || !awaitsFencing(state, now)) return false;
+  if (hasWitnessDecided(state, now)) return false;
   const isSilent = arbitration.peerVoice === "silent" && arbitration.answers.length === 0;
   return state.isFencingDue ? isSilent : isPeerSilent(arbitration, now);
 }
@@ -55,18 +99,21 @@ export function findFencingDue(state: AgentState, now: Instant): boolean {
 /**
  * Lists the addresses that are probed before a lost peer counts as gone: those that it may hold.
  * With fencing, a peer that holds none is probed by its host addresses. While these answer, the
- * peer can reach this node's addresses too, and will not fence it.
+ * peer can reach this node's addresses too, and will not fence it. A node without an answer from
+ * its witness cannot wait for that: it has to let go unless it fences.
  */
 export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
-  if (!mustFencePeer(state) || isServing(state, state.peerHistory)) {
+  const lacksWitness = (witnessInForce(state)?.trouble ?? null) !== null;
+  if (!awaitsFencing(state, now) || lacksWitness || isServing(state, state.peerHistory)) {
     return addressesElsewhere(state, now);
   }
   return state.identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
 }
 
-/** The witness, if it decides; null: there is none, or fencing decides instead. */
+/** The witness, if its consent counts; null: there is none, or fencing decides alone. */
 export function witnessInForce(state: AgentState): Witness | null {
-  return mustFencePeer(state) ? null : state.witness;
+  if (!mustFencePeer(state)) return state.witness;
+  return isFencingBacked(state) && state.arbitration.offSince === null ? state.witness : null;
 }
 
 /**
@@ -79,9 +126,10 @@ export function isStartDoubtful(state: AgentState, now: Instant): boolean {
   const { reason } = state.arbitration;
   const isUnsure = reason === "started" || reason === "evicted";
   const isHeld = decidePresence(state.arbitration) === "held";
-  // A peer that is fenced first has nothing any more.
-  const mayBeElsewhere = isUnsure && isHeld && !state.isFencingDue;
+  const mayBeElsewhere = isUnsure && isHeld;
   const witness = witnessInForce(state);
   const lacksWitness = witness !== null && !mayKeep(witness, now);
-  return mayBeElsewhere || lacksWitness || countVotes(state, now).isWaiting;
+  // A peer that is fenced first has nothing any more.
+  const isDoubtful = (mayBeElsewhere || lacksWitness) && !state.isFencingDue;
+  return isDoubtful || countVotes(state, now).isWaiting;
 }

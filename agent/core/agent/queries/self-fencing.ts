@@ -71,7 +71,7 @@ export function askedWaitMs(cib: Cib): number {
 
 /** True while a lost peer may still run what it could not stop: nothing of it may start here. */
 export function mayPeerStillRun(state: AgentState, now: Instant): boolean {
-  if (!usesWatchdog(state) || hasPeer(state) || isOverruled(state)) return false;
+  if (!usesWatchdog(state) || hasPeer(state) || isKnownOff(state)) return false;
   const untilAt = peerRunsUntilAt(state);
   return untilAt === null || now < untilAt;
 }
@@ -89,7 +89,9 @@ export function selfFencingDeadline(state: AgentState, now: Instant): Instant | 
   return mayPeerStillRun(state, now) ? peerRunsUntilAt(state) : null;
 }
 
-/** True when an operator has confirmed that a peer which was never heard is off. */
-function isOverruled({ arbitration, wasUnblocked }: AgentState): boolean {
-  return arbitration.reason === "started" && wasUnblocked;
+/** True for a peer that is known to be off, and has given no sign of life since. */
+function isKnownOff({ arbitration, selfFencing, wasUnblocked }: AgentState): boolean {
+  const { offSince, reason } = arbitration;
+  if (offSince !== null && selfFencing.heardUntil <= offSince) return true;
+  return reason === "started" && wasUnblocked;
 }

@@ -92,12 +92,32 @@ export function listUnfenceable(state: AgentState, now: Instant): readonly Unfen
     const failing = new Set(
       found.filter(({ findings }) => findings.length > 0).map(({ resource }) => resource),
     );
-    const levels = usableLevels(state, { by, target: node }, now).filter(
-      (level) =>
-        coversEveryLoss(level) && level.every(({ parameters }) => mayFence(parameters, node)),
-    );
+    const levels = levelsFor(state, { by, target: node }, now);
     if (levels.length === 0) return [{ node, why: "noDevice" }];
     const works = levels.some((level) => !level.some(({ device }) => failing.has(device)));
-    return works ? [] : [{ node, why: "noAnswer" }];
+    const { open } = state.fencing;
+    const hasFailed = open?.target === node && open.failedAttempts > 0;
+    return works && !hasFailed ? [] : [{ node, why: "noAnswer" }];
   });
+}
+
+/** True when each node can be fenced in a second way, such as a power switch behind its BMC. */
+export function hasSpareLevels(state: AgentState, now: Instant): boolean {
+  const [here, there] = [state.identity.local.name, state.identity.peer.name];
+  const ways = [
+    { by: here, target: there },
+    { by: there, target: here },
+  ];
+  return ways.every((way) => levelsFor(state, way, now).length > 1);
+}
+
+function levelsFor(
+  state: AgentState,
+  way: { readonly by: NodeName; readonly target: NodeName },
+  now: Instant,
+): readonly FencingLevel[] {
+  return usableLevels(state, way, now).filter(
+    (level) =>
+      coversEveryLoss(level) && level.every(({ parameters }) => mayFence(parameters, way.target)),
+  );
 }

@@ -49,6 +49,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     ...describeNewer(state.cib),
     takesBack: true,
     startsTogether: true,
+    backsFencing: true,
     ancestors: listAncestors(state.cib),
   };
   const greeted = { ...state, meeting: { ...state.meeting, sentHello: hello } };

@@ -11,6 +11,8 @@ export interface TakeoverPart {
   readonly arbitration: Arbitration;
   /** Null: none is configured. */
   readonly witness: Witness | null;
+  /** True if the lost peer lets go without a lease although fencing is on; known at its loss. */
+  readonly isPeerBound: boolean;
   /** The end of all leases that the heartbeat process was given; null: they have no end. */
   readonly leasesEndAt: Instant | null;
   /**
@@ -59,6 +61,7 @@ export function initialTakeover(identity: Identity, now: Instant): TakeoverPart 
   return {
     arbitration: initialArbitration(identity.config.tokenTimeoutMs, now),
     witness: witnessOf(identity, now),
+    isPeerBound: false,
     leasesEndAt: null,
     wouldTakeOver: false,
     ownAtLoss: { started: [], promoted: [] },

@@ -79,7 +79,11 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   const whyNever = ownReason ?? hold?.reason ?? null;
   const kept =
     whyNever === null
-      ? [...findUnmanaged(standby), ...findForbidden(state, { node: name, ids, plan }, now)]
+      ? [
+          ...findUnmanaged(standby),
+          ...findBlocked(standby),
+          ...findForbidden(state, { node: name, ids, plan }, now),
+        ]
       : [];
   const slow = isActive
     ? []
@@ -128,6 +132,20 @@ function findUnmanaged({ node, loose }: Standby): readonly Finding[] {
       fix: isInMaintenance ? "" : `lbctl resource manage ${withoutNumber(id)}`,
     }),
   );
+}
+
+function findBlocked({ node, missing }: Standby): readonly Finding[] {
+  return missing
+    .filter(({ isBlocked }) => isBlocked)
+    .map(({ id }) =>
+      findingOf("blocked-resource", {
+        node: node.name,
+        resource: withoutNumber(id),
+        severity: "blocks",
+        text: "blocked, so it would not start there",
+        fix: `lbctl resource cleanup ${withoutNumber(id)}`,
+      }),
+    );
 }
 
 /** The last inspection may include resources that were deleted since. */

@@ -40,7 +40,7 @@ import { cloneOf, instanceIds } from "../queries/clone-instances.ts";
 import { migrationThreshold, nodeAttributes, propertiesOf } from "../queries/effective-values.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { isStonithEnabled, usesWatchdog } from "../queries/self-fencing.ts";
-import { listUnfenceable } from "../queries/usable-devices.ts";
+import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
@@ -60,6 +60,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const plan = scheduleTransition(schedulerInput(state, now));
   const resources = describeResources(state, plan).map((one) => withSlow(state, one, now));
   const nodes = config.nodes.map((node) => describeNode(state, node.name, now));
+  const isFenced = isStonithEnabled(state.cib) && !usesWatchdog(state);
   const facts: StatusFacts = {
     clusterName: config.clusterName,
     localNode: local.name,
@@ -95,7 +96,8 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     fencings: state.fencing.records,
     coverage: describeCoverage({
       tokenTimeoutMs: config.tokenTimeoutMs,
-      isFenced: isStonithEnabled(state.cib) && !usesWatchdog(state),
+      isFenced,
+      hasSpareLevels: isFenced && hasSpareLevels(state, now),
       unfenceable: listUnfenceable(state, now).map(({ node }) => node),
       aloneAfterMs: config.quorum.aloneAfterMs,
       witness: witnessCoverage(state),

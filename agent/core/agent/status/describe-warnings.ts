@@ -12,6 +12,7 @@ import {
   renderFinding,
   renderRing,
 } from "../../model/index.ts";
+import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
@@ -77,6 +78,7 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
     node: peer,
     summary: `offline node: ${peer}`,
     text: `${what}${held}`,
+    ...(isServiceSilent(state) ? ({ affects: "service" } as const) : {}),
     ...(hasLeft
       ? { fix: `on ${peer}: lbctl cluster start` }
       : { lookAt: `on ${peer}: ${isDeaf ? "nft list ruleset" : "lbctl status"}` }),
@@ -88,6 +90,12 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
     ...explainLeft(state),
     ...explainRefused(state),
   ];
+}
+
+/** True when a lost peer had an address, which no longer answers and is not taken over yet. */
+function isServiceSilent(state: AgentState): boolean {
+  const { peer, peerVoice, silentProbes } = state.arbitration;
+  return peer === "lost" && peerVoice === "silent" && silentProbes > 0 && hasPeerAddress(state);
 }
 
 /** Where a lost peer is fenced, one that was never seen is left alone until a person decides. */

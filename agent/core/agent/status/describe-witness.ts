@@ -4,13 +4,14 @@ import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent } from "../../arbitration/index.ts";
 import { type Finding, findingOf, type WitnessStatus } from "../../model/index.ts";
 import {
+  FENCING_FIRST_MS,
   mayKeep,
   mayTakeOver,
   peerPassesAt,
   takeoverMaxMs,
   type Witness,
 } from "../../witness/index.ts";
-import { witnessInForce } from "../queries/fencing-due.ts";
+import { isFencingBacked, mustFencePeer, witnessInForce } from "../queries/fencing-due.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -39,13 +40,37 @@ export function describeWitness(state: AgentState): WitnessStatus | null {
 }
 
 /** The facts about the witness that the coverage needs; null: there is none. */
-export function witnessCoverage({ witness, identity }: AgentState) {
+export function witnessCoverage(state: AgentState) {
+  const { witness, identity, meeting } = state;
   if (witness === null) return null;
   const { tokenTimeoutMs } = identity.config;
   const startsAfterMs = witness.times.passesStartedMs;
-  const { keepsRecords, trouble } = witness;
-  const isSilent = trouble !== null;
-  return { takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs), startsAfterMs, keepsRecords, isSilent };
+  const { keepsRecords, trouble, times } = witness;
+  const isBound = hasPeer(state) ? meeting.peerHello?.backsFencing === true : state.isPeerBound;
+  const behindFencing = {
+    takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs, FENCING_FIRST_MS),
+    deviceMs: FENCING_FIRST_MS + times.apartMs,
+  };
+  return {
+    takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs),
+    startsAfterMs,
+    keepsRecords,
+    isSilent: trouble !== null,
+    lacksRecord: lacksRecord(witness),
+    ...(isBound && isFencingBacked(state) ? { behindFencing } : {}),
+  };
+}
+
+/** Nothing is taken over from a node without a record: it may have said that it runs alone. */
+function lacksRecord({ keepsRecords, records }: Witness): boolean {
+  return keepsRecords && records !== null && records.peer === null;
+}
+
+/** The command with which an operator says that the peer is off. */
+function explainConfirming(state: AgentState): string {
+  const { name } = state.identity.peer;
+  const command = mustFencePeer(state) ? `stonith confirm ${name}` : "quorum unblock";
+  return `if you know that ${name} is off, run "lbctl ${command}"`;
 }
 
 function rightOf(record: { readonly right: string } | null | undefined): string {
@@ -54,11 +79,10 @@ function rightOf(record: { readonly right: string } | null | undefined): string 
 
 /** Explains why the witness holds back the takeover of what the peer had; null: it does not. */
 export function explainWitnessHold(state: AgentState, now: Instant): string | null {
-  const { arbitration, identity } = state;
+  const { arbitration } = state;
   const witness = witnessInForce(state);
   if (witness === null || mayTakeOver(witness, now) || !isPeerSilent(arbitration, now)) return null;
-  const why = explainRight(witness, now);
-  return `${why}; if you know that ${identity.peer.name} is off, run "lbctl quorum unblock"`;
+  return `${explainRight(witness, now)}; ${explainConfirming(state)}`;
 }
 
 function explainRight(witness: Witness, now: Instant): string {
@@ -83,7 +107,7 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
     const why = explainRight(witness, now);
     const text =
       `nothing may run on this node, which hears nothing from ${peer}: ${why}; ` +
-      `if you know that ${peer} is off, run "lbctl quorum unblock"`;
+      explainConfirming(state);
     return [
       findingOf("witness-withholds", {
         summary: "the witness does not allow resources here",
@@ -93,11 +117,12 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
   }
   const { trouble } = witness;
   if (trouble === null) return [];
+  const until = `until the witness answers${mustFencePeer(state) ? ` or ${peer} is fenced` : ""}`;
   const text =
     `the witness does not answer (${trouble.problem}): ` +
     (hasPeer(state)
-      ? `if ${peer} is lost now, nothing runs on this node until the witness answers`
-      : "nothing is taken over until the witness answers");
+      ? `if ${peer} is lost now, nothing runs on this node ${until}`
+      : `nothing is taken over ${until}`);
   const lookAt = "lbctl quorum device status";
   return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
 }
@@ -123,9 +148,16 @@ export function findWitnessTrouble(
   now: Instant,
 ): readonly Finding[] {
   const witness = witnessInForce(state);
-  if (witness === null) return [];
+  // A fence device needs no witness.
+  if (witness === null || mustFencePeer(state)) return [];
   const { trouble, peerSeenAt, times, separation } = witness;
   const isHere = node === state.identity.local.name;
+  const about = { node, resource: "witness", severity: "blocks" } as const;
+  const lookAt = "lbctl quorum device status";
+  if (isHere && trouble === null && lacksRecord(witness)) {
+    const text = `has no record of ${witness.peer}`;
+    return [findingOf("witness-withholds", { ...about, text, lookAt })];
+  }
   // A peer that has not said it writes its record at least once in that time.
   const said = separation === null ? witness.isPeerAnswered : null;
   const isPeerAnswered = said ?? now - peerSeenAt < times.leaseMs;
@@ -138,6 +170,5 @@ export function findWitnessTrouble(
   const doubt = node === local.name ? "" : `, so whether it answers ${node} is unknown`;
   const text =
     trouble === null ? `does not answer ${node}` : `does not answer ${local.name}${doubt}`;
-  const about = { node, resource: "witness", severity: "blocks" } as const;
-  return [findingOf("witness-silent", { ...about, text, lookAt: "lbctl quorum device status" })];
+  return [findingOf("witness-silent", { ...about, text, lookAt })];
 }

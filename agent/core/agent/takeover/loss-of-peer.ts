@@ -1,11 +1,11 @@
 import type { Instant } from "../../../../base/index.ts";
 import { type Loss, noteLoss, notePeerJoined } from "../../arbitration/index.ts";
 import { HELD_FOR_AGENT_MAX_MS, type RingReason } from "../../model/index.ts";
-import { noteApart, noteTogether } from "../../witness/index.ts";
+import { FENCING_FIRST_MS, noteApart, noteTogether } from "../../witness/index.ts";
 import { hasSucceeded, isActive, newestRecord } from "../queries/active.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
-import { listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
-import { hasPeer, isRingOfTwo } from "../queries/ring-members.ts";
+import { isFencingBacked, listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
+import { hasPeer, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import { usesWatchdog } from "../queries/self-fencing.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
@@ -33,19 +33,27 @@ export function takeoverAfterRing(
   }
   const own = hasPeer(state) ? noteOwn(state, now) : {};
   if (change.reason === "started") return own;
+  const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
   return {
     ...own,
     // An evicted node was away for a token timeout or longer: nothing is surely its own.
     ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
     arbitration: noteLoss(arbitration, lossOf(state, change, now), now),
-    witness: witness && noteApart(witness, change, now),
+    witness: witness && noteApart(witness, { ...change, graceMs }, now),
     lastRelease: change.hasPeerReleased ? releaseOf(state, now) : null,
   };
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
   const unmanagedAtLoss = state.witness === null ? null : listUnmanaged(state, now);
-  return { ownAtLoss: listOwn(state), unmanagedAtLoss };
+  return { ownAtLoss: listOwn(state), unmanagedAtLoss, isPeerBound: findPeerBound(state) };
+}
+
+/** Only a meeting that is over shows that the peer has the same properties. */
+function findPeerBound(state: AgentState): boolean {
+  const { peerHello } = state.meeting;
+  const isAble = peerHello === null || peerHello.backsFencing === true;
+  return isAble && isFencingBacked(state) && (isMeetingOver(state) || state.isPeerBound);
 }
 
 function releaseOf({ peerHistory }: AgentState, now: Instant): Release {

@@ -19,7 +19,7 @@ import { mayTakeOver, notePeerWord, noteSuspected } from "../../witness/index.ts
 import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
-import { listEvidence, mustFencePeer, witnessInForce } from "../queries/fencing-due.ts";
+import { awaitsFencing, listEvidence, witnessInForce } from "../queries/fencing-due.ts";
 import { markLeftThere } from "../queries/left-at-loss.ts";
 import { hasOtherFiles, hasPeer } from "../queries/ring-members.ts";
 import { mayPeerStillRun } from "../queries/self-fencing.ts";
@@ -104,7 +104,7 @@ function findVeto(state: AgentState, now: Instant): Veto {
   return {
     hasOtherFiles: hasOtherFiles(state),
     isDropping: state.isDropping,
-    mustFence: mustFencePeer(state),
+    mustFence: awaitsFencing(state, now),
     lacksWitness: witness !== null && !mayTakeOver(witness, now),
     mayStillRun: mayPeerStillRun(state, now),
     isLinkFlapping: isLinkFlapping(state, now),

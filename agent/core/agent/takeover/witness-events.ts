@@ -2,7 +2,8 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent, noteElsewhere } from "../../arbitration/index.ts";
-import type { WitnessAnswer } from "../../model/index.ts";
+import type { ResourceId, WitnessAnswer } from "../../model/index.ts";
+import { isWalkBusy } from "../../transition/index.ts";
 import {
   acceptAnswer,
   keepsUntil,
@@ -15,10 +16,10 @@ import {
   witnessDeadline,
 } from "../../witness/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { listActiveExclusive } from "../queries/active.ts";
+import { isFenceDevice, listActiveExclusive } from "../queries/active.ts";
 import { addressesElsewhere } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
-import { witnessInForce } from "../queries/fencing-due.ts";
+import { isFencingFirst, witnessInForce } from "../queries/fencing-due.ts";
 import { listLeftHere } from "../queries/left-at-loss.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -42,15 +43,24 @@ export function acceptWitness(
   }
   const witness = acceptAnswer(before, answered, now);
   const is = describeChange(before, witness);
-  const { peerSeenAt, records } = witness;
-  // A node that takes over also writes the record of the other one.
-  const isSign = peerSeenAt !== before.peerSeenAt && records?.peer?.by === witness.peer;
+  const isSign = isSignOfLife(before, witness);
   const signed = isSign && !hasPeer(state) ? notePeerSign(state, now) : state;
   const changed = { ...signed, witness };
   if (is === null) return withoutEffects(changed);
   const problem = witness.trouble === null ? {} : { problem: witness.trouble.problem };
   const isWell = witness.trouble === null;
   return perform(changed, log(isWell ? "info" : "warning", "witnessChanged", { is, ...problem }));
+}
+
+/**
+ * True when the peer has renewed a right, or a new agent of it has written. A node without a
+ * right goes on writing, and counts the time for its watchdog from its last renewal.
+ */
+function isSignOfLife(before: Witness, { peerSeenAt, records, peer }: Witness): boolean {
+  const record = records?.peer;
+  // A node that takes over also writes the record of the other one.
+  if (peerSeenAt === before.peerSeenAt || record?.by !== peer) return false;
+  return record.right !== "none" || record.life !== before.records?.peer?.life;
 }
 
 function describeChange(before: Witness, after: Witness): string | null {
@@ -117,7 +127,7 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   if (witnessInForce(state) === null) return withoutEffects(state);
   const isDone = separation.letGoAt !== null && now < separation.letGoAt + LET_GO_AGAIN_MS;
   if (isDone || state.isDropping || state.survey !== "done") return withoutEffects(state);
-  const active = listActiveExclusive(state);
+  const active = listLeased(state);
   if (active.length === 0) return withoutEffects(state);
   // Nothing would start unmanaged resources again, and no peer takes them over.
   const left = listLeftHere(state, now);
@@ -132,12 +142,30 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
   return {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
-    // A resource that is restarted in place also belongs to this node between stop and start.
-    hasOwn: listActiveExclusive(state).length > 0 || state.walk !== null,
+    hasOwn: listLeased(state).length > 0 || isActing(state) || isAboutToTake(state, now),
     isPeerSuspected: state.arbitration.isProbing,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
   };
+}
+
+/** Lists what needs a lease here. A fence device does not, or a standby would never yield. */
+function listLeased(state: AgentState): readonly ResourceId[] {
+  const devices = state.localHistory.resources.filter((entry) => isFenceDevice(state.cib, entry));
+  return listActiveExclusive(state).filter((id) => devices.every((one) => one.resource !== id));
+}
+
+/**
+ * A resource that is restarted in place also belongs to this node between stop and start. A plan
+ * that only waits for a fence device holds nothing, or neither node could win.
+ */
+function isActing({ walk, isFencingDue }: AgentState): boolean {
+  return walk !== null && (!isFencingDue || isWalkBusy(walk));
+}
+
+/** A winner keeps its right while it waits for the peer's watchdog, or the wait begins again. */
+function isAboutToTake({ witness, arbitration }: AgentState, now: Instant): boolean {
+  return (witness?.separation?.won ?? null) !== null && isPeerSilent(arbitration, now);
 }
 
 /** Everything except the witness allows this node to take over. */
@@ -146,7 +174,8 @@ function isTakeoverReady(state: AgentState, now: Instant): boolean {
   if (ring === null || isDropping || survey !== "done" || countVotes(state, now).isWaiting) {
     return false;
   }
-  return decidePresence(arbitration) === "offline" || isPeerSilent(arbitration, now);
+  if (decidePresence(arbitration) === "offline") return true;
+  return isPeerSilent(arbitration, now) && !isFencingFirst(state, now);
 }
 
 /** True when this node would run anything without the peer; always true once the peer is gone. */

@@ -2,12 +2,14 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, noteFenced } from "../../arbitration/index.ts";
-import { noteFound } from "../../witness/index.ts";
+import { noteFound, overrule } from "../../witness/index.ts";
+import { isFencingBacked } from "../queries/fencing-due.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/** The peer was fenced, and holds nothing. */
-export function notePeerFenced(state: AgentState): AgentState {
-  return { ...state, arbitration: noteFenced(state.arbitration) };
+/** The peer was fenced, and holds nothing. A witness that only backs the fencing is not needed. */
+export function notePeerFenced(state: AgentState, now: Instant): AgentState {
+  const witness = state.witness && isFencingBacked(state) ? overrule(state.witness) : state.witness;
+  return { ...state, arbitration: noteFenced(state.arbitration, now), witness };
 }
 
 /** The survey has ended, so the witness can be told what this node holds. */

@@ -15,6 +15,7 @@ export const NEWER_PROPERTIES: NameValues = {
   "auto-recovery": "true",
   "service-watch": "move",
   "service-watch-paths": "",
+  "witness-backs-fencing": "true",
 };
 
 /** The newer members of one configuration. */
