@@ -402,7 +402,7 @@ export class Checks {
   /** True while nothing is wrong with either host. */
   areHostsWell(): boolean {
     return this.#sim.hosts.every((host) => {
-      if (!host.isUp || host.isPaused || host.troubles.size > 0) return false;
+      if (!host.isUp || host.isPaused || host.freezes > 0 || host.troubles.size > 0) return false;
       const { agent, heartbeat, disk } = host;
       if (agent === null || heartbeat === null || disk.mood !== "well") return false;
       // What could not be stopped waits for its host to be off.
