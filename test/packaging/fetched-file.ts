@@ -26,6 +26,9 @@ export function fetchFile({ packageName, path }: PackagedFile): string {
     const unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -x "./$1"';
     execFileSync("sh", ["-c", unpack, archive, path], { cwd: fetched });
     renameSync(join(fetched, path), file);
+  } catch (error) {
+    // Test files run side by side, and another one may have fetched the same folder meanwhile.
+    if (!existsSync(file)) throw error;
   } finally {
     rmSync(fetched, { recursive: true });
   }
