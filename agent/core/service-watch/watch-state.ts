@@ -39,6 +39,8 @@ export interface ServiceWatch {
   readonly dueAt: Instant | null;
   /** The last verdict; it outlasts its cause, for damping. */
   readonly departure: Departure | null;
+  /** No verdict is made before this time, because an operator has just had the service. */
+  readonly quietUntilAt: Instant;
 }
 
 /** Nothing has been asked yet. */
@@ -51,6 +53,7 @@ export const NOT_WATCHED: ServiceWatch = {
   closeUntilAt: 0,
   dueAt: null,
   departure: null,
+  quietUntilAt: 0,
 };
 
 /** Takes in answers to this node's questions. */

@@ -14,6 +14,7 @@ import {
   type Subject,
   serviceCauseFields,
   subjectKey,
+  withoutNumber,
 } from "../../model/index.ts";
 import {
   decideMove,
@@ -26,6 +27,7 @@ import {
   verdictDeadline,
   type WatchedHost,
 } from "../../service-watch/index.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
 import { isDcHere, isMeetingOver } from "../queries/ring-members.ts";
@@ -34,6 +36,7 @@ import {
   hasClients,
   holdsAddress,
   isPeerWatching,
+  listAddressIds,
   listServiceFaults,
   watchMode,
 } from "../queries/watched-service.ts";
@@ -42,6 +45,9 @@ import type { OpenOrder } from "../state/operations-part.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+
+/** After maintenance the monitors get this long to put right in place what was left stopped. */
+const MONITORS_FIRST_MS = 3000;
 
 /** Takes in answers to this node's questions. */
 export function acceptAnswers(
@@ -145,8 +151,13 @@ function judge(state: AgentState, now: Instant): AgentStep {
   const hosts = [describeHost(state, true), describeHost(state, false)] as const;
   const departure = mayMove ? decideMove(before, hosts, now) : null;
   if (departure === before) return withoutEffects(state);
-  const noted = withWatch(state, { ...state.serviceWatch, departure });
   const isBegun = departure?.hold === "leaving" && before?.hold !== "leaving";
+  if (isBegun && isLeftToOperator(state, departure, now)) {
+    const quietUntilAt = now + MONITORS_FIRST_MS;
+    return withoutEffects(withWatch(state, { ...state.serviceWatch, quietUntilAt }));
+  }
+  if (isBegun && now < state.serviceWatch.quietUntilAt) return withoutEffects(state);
+  const noted = withWatch(state, { ...state.serviceWatch, departure });
   const fields = isBegun && { node: departure.node, ...serviceCauseFields(departure.cause) };
   const lines = fields ? [log("warning", "serviceLeaves", fields)] : [];
   const isPlanned = Boolean(departure?.hold) === Boolean(before?.hold);
@@ -154,6 +165,15 @@ function judge(state: AgentState, now: Instant): AgentStep {
     (next) => perform(next, ...lines),
     (next) => shareVerdict(next, departure, now),
   ]);
+}
+
+/** True in maintenance, and while an address or the server at fault is unmanaged. */
+function isLeftToOperator(state: AgentState, { node, cause }: Departure, now: Instant): boolean {
+  if (readBoolean(nodeAttributes(state, node), "maintenance", false)) return true;
+  const addresses = listAddressIds(state);
+  return [...listUnmanaged(state, now)].some(
+    (id) => addresses.has(id) || withoutNumber(id) === cause.subject.resource,
+  );
 }
 
 function shareVerdict(state: AgentState, verdict: Departure | null, now: Instant): AgentStep {

@@ -144,7 +144,7 @@ export function preferBetterHost(state: AgentState): readonly LocationConstraint
   });
 }
 
-function listAddressIds({ cib }: AgentState): ReadonlySet<ResourceId> {
+export function listAddressIds({ cib }: AgentState): ReadonlySet<ResourceId> {
   const addresses = listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
   return new Set(addresses.map(({ id }) => id).filter((id) => cloneOf(cib, id) === null));
 }
