@@ -148,7 +148,7 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   if (gradeOf(standing) < 2 || outcome === "unsent") return [];
   // The host's own questions explain it, and say more.
   const pages = listOf(own, "page", subject).filter((one) => one.subject.port === subject.port);
-  if (pages.some((one) => gradeOf(one) === 2 && one.outcome !== "serverError")) return [];
+  if (pages.some(explainsWay)) return [];
   // The files may name a port that the server opens only at its next reload.
   if (outcome === "refused" && pages.length === 0 && !standing.wasBetter) return [];
   const isCutOff = [...other.values()].some(
@@ -167,6 +167,12 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   const clients = own.get(subjectKey({ ...subject, kind: "clients" }));
   const isProven = [standing, clients].every((one) => one?.certainty === "proven");
   return [{ standing, isShared, isProven: isProven && isProvenGood(back) }];
+}
+
+/** A page that was always cut off wants a client certificate, for example, and explains nothing. */
+function explainsWay(page: Standing): boolean {
+  const isIntended = page.outcome === "cut" && !page.wasBetter;
+  return gradeOf(page) === 2 && page.outcome !== "serverError" && !isIntended;
 }
 
 /** Faults of the network also break questions between the hosts, in both directions. */

@@ -144,6 +144,12 @@ suite("service watch: one fault", () => {
     ]);
   });
 
+  test("a page that wants a client certificate does not hide a closed port", () => {
+    const cut = { page: "cut" } as const;
+    const hosts = new TwoHosts().run(5000, cut, cut);
+    assert.equal(hosts.run(3000, { ...cut, ...quiet }, { ...cut, ...closed }).movesAt.length, 1);
+  });
+
   test("a page that the standby gets first moves nothing; one that it lacks is its fault", () => {
     assert.deepEqual(new TwoHosts().run(9000, { page: "notFound" }).movesAt, []);
     assert.deepEqual(new TwoHosts().run(9000, {}, { page: "notFound" }).faults(1), ["page"]);

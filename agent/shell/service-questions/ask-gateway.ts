@@ -55,10 +55,15 @@ function parseRouter(hex: string): string {
   return canonicalAddress(hex.replace(/(.{4})(?=.)/g, "$1:"));
 }
 
+function readRoutes(family: Family): string {
+  return family === 4 ? readKernelFile("/proc/net/route") : readText("/proc/net/ipv6_route");
+}
+
 /** The default gateway of one family. */
 export class Gateway {
   readonly #family: Family;
   readonly #folder: string;
+  readonly #readTable: () => string;
   #table = "";
   #route: Route | null = null;
   /** The child writes to a file, because each line in a pipe would wake this process. */
@@ -66,11 +71,16 @@ export class Gateway {
   #child: ChildProcess | null = null;
   #startedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = 0;
+  /** True once arping has had a reply: from then on it asks that hardware address alone. */
+  #isBound = false;
+  /** The address in whose name arping asks; "": not known yet. */
+  #source = "";
   /** True once this gateway has answered a ping. */
   #answersPings = false;
 
   /** `folder` takes the child's output. */
-  constructor(family: Family, folder: string) {
+  constructor(family: Family, folder: string, readTable = () => readRoutes(family)) {
+    this.#readTable = readTable;
     this.#folder = folder;
     this.#family = family;
   }
@@ -90,6 +100,8 @@ export class Gateway {
     this.#readOutput();
     const silentMs = performance.now() - this.#heardAtMs;
     if (silentMs < SILENT_MS) return { outcome: "ok" };
+    // Another router may have taken over the gateway's address.
+    if (this.#isBound) this.#spawn(route);
     // A file that cannot be written is as silent as a dead gateway.
     if (this.#output?.position === 0) return null;
     const isSure = silentMs >= DEAD_MS || (count === 0 && this.#answersPings);
@@ -109,6 +121,16 @@ export class Gateway {
     return isSmallFine ? { outcome: "dropped", detail: String(bytes) } : null;
   }
 
+  /**
+   * Takes the service's addresses that this host does not hold. arping keeps its source when that
+   * address moves, and each of its requests would draw the gateway's traffic back here.
+   */
+  disown(addresses: readonly string[]): void {
+    if (this.#child === null || this.#route === null || addresses.length === 0) return;
+    if (this.#source === "") this.#readOutput();
+    if (addresses.includes(this.#source)) this.#spawn(this.#route);
+  }
+
   /** True once this gateway has answered a ping. */
   answersPings(): boolean {
     return this.#answersPings;
@@ -123,8 +145,7 @@ export class Gateway {
 
   /** Reads the route, and keeps the child that asks its router running. */
   #follow(): Route | null {
-    const table =
-      this.#family === 4 ? readKernelFile("/proc/net/route") : readText("/proc/net/ipv6_route");
+    const table = this.#readTable();
     const route = table === this.#table ? this.#route : parseDefaultRoute(table, this.#family);
     const nowMs = performance.now();
     this.#table = table;
@@ -139,25 +160,37 @@ export class Gateway {
     return route;
   }
 
-  /** Many routers ignore pings, and none ignores ARP. Those of IPv6 have to answer pings. */
-  #start({ ip, nic }: Route): void {
-    const words = ["-w", String(CHILD_SEC), "-I", nic, ip];
-    const [program, ...args] = this.#family === 4 ? ["arping", ...words] : ["ping", "-n", ...words];
+  #start(route: Route): void {
     const path = join(this.#folder, `gateway-${this.#family}`);
     this.close();
     this.#startedAtMs = performance.now();
     this.#heardAtMs = this.#startedAtMs;
     try {
-      const file = openSync(path, "w+", 0o600);
-      this.#output = { file, position: 0 };
+      this.#output = { file: openSync(path, "w+", 0o600), position: 0 };
       unlinkSync(path);
-      const child = spawn(program, args, { stdio: ["ignore", file, "ignore"] });
+      this.#spawn(route);
+    } catch {
+      // No file can be made now, so the gateway is not asked.
+    }
+  }
+
+  /** Replaces the child. Many routers ignore pings, and none ignores ARP; IPv6 has only pings. */
+  #spawn({ ip, nic }: Route): void {
+    if (this.#output === null) return;
+    const words = ["-w", String(CHILD_SEC), "-I", nic, ip];
+    const [program, ...args] = this.#family === 4 ? ["arping", ...words] : ["ping", "-n", ...words];
+    this.#child?.kill();
+    this.#child = null;
+    this.#isBound = false;
+    this.#source = "";
+    try {
+      const child = spawn(program, args, { stdio: ["ignore", this.#output.file, "ignore"] });
       const onEnd = (): void => {
         if (this.#child === child) this.#child = null;
       };
       this.#child = child.on("error", onEnd).on("exit", onEnd);
     } catch {
-      // No file or process can be made now, so the gateway is not asked.
+      // No process can be made now, so the gateway is not asked.
     }
   }
 
@@ -165,9 +198,11 @@ export class Gateway {
     if (this.#output === null) return;
     const length = readSync(this.#output.file, LINES, 0, LINES.length, this.#output.position);
     this.#output.position += length;
-    if (/(?:reply|bytes) from/.test(LINES.toString("latin1", 0, length))) {
-      this.#heardAtMs = performance.now();
-    }
+    const text = LINES.toString("latin1", 0, length);
+    this.#source = /^ARPING \S+ from (\S+)/m.exec(text)?.[1] ?? this.#source;
+    if (!/(?:reply|bytes) from/.test(text)) return;
+    this.#heardAtMs = performance.now();
+    this.#isBound = this.#family === 4;
   }
 
   /** The number of answers; null: ping could not be run. */

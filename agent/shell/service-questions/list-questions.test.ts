@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { suite, test } from "mocha";
 import type { ServedListener } from "../../../resource-agents/contract.ts";
 import type { WatchedService } from "../../core/model/index.ts";
@@ -52,6 +54,31 @@ suite("the questions of a node", () => {
     assert.ok(rate(100) <= rate(6));
     assert.equal(ofPorts(100)[0]?.subject.port, 80);
     assert.equal(ofPorts(1000).length, SUBJECTS_MAX);
+  });
+
+  test("the peer is not looked up for each port of a large range", () => {
+    let reads = 0;
+    const listeners = Array.from({ length: 5000 }, (_, port): ServedListener => {
+      return { host: "*", port, speaks: "tcp", pages: [] };
+    });
+    const peerAddresses = new Proxy([], { get: (all, name) => ++reads && Reflect.get(all, name) });
+    const server = { resource: "web", pid: null, listeners, groups: [] };
+    listQuestions({ ...SERVICE, peerAddresses }, [server], AROUND);
+    assert.ok(reads < listeners.length, `${reads}`);
+  });
+
+  test("pages are asked although the host cannot list its interfaces", () => {
+    const { networkInterfaces } = os;
+    os.networkInterfaces = () => {
+      throw Object.assign(new Error("too many open files"), { code: "ERR_SYSTEM_ERROR" });
+    };
+    syncBuiltinESMExports();
+    try {
+      assert.equal(listPages([{}]).length, 1);
+    } finally {
+      os.networkInterfaces = networkInterfaces;
+      syncBuiltinESMExports();
+    }
   });
 
   test("the peer is asked only at its own address in the network of the service", () => {

@@ -141,7 +141,10 @@ function askPage({ server, target, path, isOnLoopback }: Page, around: Surroundi
 function listWays(server: Server, service: WatchedService): readonly Way[] {
   const { addresses, peerAddresses, paths } = service;
   const { resource, runsHere, runsThere } = server;
-  const listeners = sortListeners(server.listeners);
+  // One line of a configuration may name thousands of ports.
+  const listeners = sortListeners(server.listeners)
+    .filter((one) => addresses.some(({ ip }) => isListening(one, ip)))
+    .slice(0, SUBJECTS_MAX);
   const held = addresses.filter(
     ({ holder }) => (holder === "here" && runsHere) || (holder === "there" && runsThere),
   );
@@ -182,7 +185,7 @@ interface Network {
 /** Networks of this host. A single address (/32 or /128), such as a service's, does not count. */
 function listNetworks(): readonly Network[] {
   const familyOf = (ip: string) => (isIPv6(ip) ? "ipv6" : "ipv4");
-  return Object.entries(networkInterfaces()).flatMap(([nic, all = []]) =>
+  return Object.entries(readInterfaces()).flatMap(([nic, all = []]) =>
     all.flatMap(({ internal, cidr, address }) => {
       if (internal || cidr === null || /\/(?:32|128)$/.test(cidr)) return [];
       const list = new BlockList();
@@ -190,6 +193,15 @@ function listNetworks(): readonly Network[] {
       return [{ nic, has: (ip: string) => isIP(ip) !== 0 && list.check(ip, familyOf(ip)) }];
     }),
   );
+}
+
+/** A host without files to spare cannot list them, which must not end its agent. */
+function readInterfaces(): ReturnType<typeof networkInterfaces> {
+  try {
+    return networkInterfaces();
+  } catch {
+    return {};
+  }
 }
 
 /**

@@ -70,6 +70,8 @@ export class RunningQuestions implements ServiceQuestions {
   #filesDueAtMs = 0;
   #dropsDueAtMs = 0;
   #lossAtMs = Number.NEGATIVE_INFINITY;
+  /** False also if the link was down when the questions were made, so they are made again. */
+  #asksPeer = false;
   #isReading = false;
   #isClosed = false;
 
@@ -113,7 +115,10 @@ export class RunningQuestions implements ServiceQuestions {
     const nowMs = performance.now();
     this.#follow();
     if (nowMs >= this.#filesDueAtMs && !this.#isReading) void this.#readFiles();
-    const held = this.#service?.addresses.filter(({ holder }) => holder === "here") ?? [];
+    const addresses = this.#service?.addresses ?? [];
+    const held = addresses.filter(({ holder }) => holder === "here");
+    const away = addresses.flatMap(({ ip, holder }) => (holder === "here" ? [] : [ip]));
+    this.#around.gateways[4].disown(away);
     if (held.length > 0 && this.#servers.length > 0 && nowMs >= this.#dropsDueAtMs) {
       this.#dropsDueAtMs = nowMs + BEAT_MS.calm - BEAT_MS.close / 2;
       const dropped = countDropped(held.some(({ ip }) => isIPv6(ip)));
@@ -147,6 +152,7 @@ export class RunningQuestions implements ServiceQuestions {
       peerAddresses: own,
       ports: [...ports],
     };
+    this.#asksPeer = questions.some(({ subject }) => ["wayIn", "wayBack"].includes(subject.kind));
     this.#turns.replace(questions);
   }
 
@@ -167,7 +173,7 @@ export class RunningQuestions implements ServiceQuestions {
       if (server !== undefined) servers.push(server);
     }
     this.#isReading = false;
-    if (JSON.stringify(servers) === JSON.stringify(this.#servers)) return;
+    if (this.#asksPeer && JSON.stringify(servers) === JSON.stringify(this.#servers)) return;
     this.#servers = servers;
     this.#list();
   }

@@ -147,7 +147,8 @@ function judge(state: AgentState, now: Instant): AgentStep {
   const before = state.serviceWatch.departure;
   if (!isDcHere(state)) return withoutEffects(state);
   const mayMove = watchMode(state, now) === "move";
-  if (mayMove && !state.isWatchShared) return withoutEffects(state);
+  // Without the peer's view no verdict is made, but the last one still has to end.
+  if (mayMove && !state.isWatchShared && !before?.hold) return withoutEffects(state);
   const hosts = [describeHost(state, true), describeHost(state, false)] as const;
   const departure = mayMove ? decideMove(before, hosts, now) : null;
   if (departure === before) return withoutEffects(state);

@@ -4,6 +4,7 @@ import { EXAMPLE_ADDRESS } from "../../../../test/agent/example-address.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type Cib, type Constraint, emptyCib, type NameValues } from "../../model/index.ts";
 import { NOT_WATCHED, noteLinkDown } from "../../service-watch/index.ts";
+import { settleServiceWatch } from "../checks/watch-service.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { placementsOf } from "./ask-scheduler.ts";
 import { describeWatched, isLinkFlapping } from "./watched-service.ts";
@@ -56,6 +57,24 @@ suite("the verdict of the service watch", () => {
     const count = (mode: string): number =>
       describeWatched(stateOf([], { "service-watch": mode }), 1).addresses.length;
     assert.deepEqual(["move", "warn", "off"].map(count), [2, 2, 0]);
+  });
+
+  test("the avoidance of a host also ends while no peer takes part in the watch", () => {
+    const state = stateOf([]);
+    const left = state.serviceWatch.departure ?? assert.fail();
+    const alone: AgentState = {
+      ...state,
+      ring: state.ring && { ...state.ring, hasPeer: false },
+      dc: "ip1",
+      serviceWatch: { ...NOT_WATCHED, departure: { ...left, hold: "away" } },
+    };
+    const { serviceWatch } = settleServiceWatch(alone, NOW + 60_000).state;
+    assert.equal(serviceWatch.departure?.hold, null);
+  });
+
+  test("two VLANs that go down with one cable are no flapping link", () => {
+    const serviceWatch = noteLinkDown(noteLinkDown(NOT_WATCHED, "eth0.1", NOW), "eth0.2", NOW);
+    assert.equal(isLinkFlapping({ ...stateOf([]), serviceWatch }, NOW + 1000), false);
   });
 
   // Seconds at which the link went down, the present second, and whether a takeover waits.

@@ -56,7 +56,8 @@ export function isTakeoverNear(state: AgentState): boolean {
 export function isLinkFlapping(state: AgentState, now: Instant): boolean {
   const { linkLosses: downs } = state.serviceWatch;
   const last = downs.at(-1);
-  if (last === undefined || downs.length < 2 || now - last.at >= FLAP_MS) return false;
+  const isRepeated = downs.some((one, at) => downs.findIndex(({ nic }) => nic === one.nic) < at);
+  if (last === undefined || !isRepeated || now - last.at >= FLAP_MS) return false;
   return now - state.meeting.beganAt < FLAP_WAIT_MAX_MS && watchMode(state, now) === "move";
 }
 
