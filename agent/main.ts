@@ -9,8 +9,8 @@ import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
-import { type OpenDisk, openDisk } from "./shell/disk/index.ts";
-import { openJournal } from "./shell/journal/index.ts";
+import { type ClusterDisk, openDisk } from "./shell/disk/index.ts";
+import { Journal } from "./shell/journal/index.ts";
 import { type EventLog, openLog } from "./shell/log/index.ts";
 import { type ClusterFiles, readClusterFiles } from "./shell/read-cluster-files.ts";
 import { isSupervised } from "./shell/supervisor/index.ts";
@@ -55,7 +55,7 @@ function main(): void {
     );
   }
   const { files } = read;
-  const journal = openJournal({
+  const journal = new Journal({
     folder: join(folders.stateFolder, "journal"),
     node: files.localNode,
     log: (line) => log.write(line),
@@ -77,7 +77,7 @@ function main(): void {
   runNode({ ...node, ...folders, programFolder });
 }
 
-function openDiskOrEnd(folder: string, log: EventLog): OpenDisk {
+function openDiskOrEnd(folder: string, log: EventLog): ClusterDisk {
   try {
     return openDisk({ folder, log: log.write });
   } catch (error) {
@@ -89,7 +89,7 @@ function openDiskOrEnd(folder: string, log: EventLog): OpenDisk {
  * The core's initial input. Its configuration is the one on disk, or else an empty one that any
  * other configuration replaces.
  */
-function startOf(files: ClusterFiles, disk: OpenDisk): AgentStart {
+function startOf(files: ClusterFiles, disk: ClusterDisk): AgentStart {
   const { config, localNode } = files;
   const { cib, problem } = readCib(
     disk,
@@ -110,7 +110,7 @@ function startOf(files: ClusterFiles, disk: OpenDisk): AgentStart {
 }
 
 function readCib(
-  disk: OpenDisk,
+  disk: ClusterDisk,
   nodes: readonly string[],
 ): { readonly cib: Cib; readonly problem: string | null } {
   const onDisk = disk.readCib();

@@ -1,5 +1,5 @@
 export { assert, assertNever, InvariantError } from "./assert.ts";
-export { addDuration, fieldsOf, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
+export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
 export { editDistance } from "./edit-distance.ts";
 export { earlier, earliest, type Instant } from "./instant.ts";
 export {

@@ -40,7 +40,7 @@ import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
 import { arrangeWords } from "./parse/arrange-words.ts";
 import { modernWords } from "./parse/old-words.ts";
 import { takeFile } from "./parse/take-file.ts";
-import type { Session } from "./session.ts";
+import { printError, type Session } from "./session.ts";
 
 /** The commands of the first word, in the order of the help. */
 const COMMANDS: readonly CommandSpec[] = [
@@ -117,6 +117,7 @@ function withoutGivenSecrets(session: Session, args: readonly string[]): Session
       ...terminal,
       out: (text) => terminal.out(withoutSecrets(text, secrets)),
       err: (text) => terminal.err(withoutSecrets(text, secrets)),
+      fail: (line) => printError(terminal, withoutSecrets(line, secrets)),
     },
   };
 }
@@ -167,18 +168,18 @@ export function buildProgram(given: Session, first?: string): Command {
 /** Prints the error that ended a command and returns its exit code. Rethrows unexpected errors. */
 export function report(error: unknown, { terminal }: Session): number {
   if (error instanceof CtlError) {
-    for (const line of error.lines) terminal.err(`Error: ${visibleLine(line)}`);
+    for (const line of error.lines) printError(terminal, visibleLine(line));
     return error.exitCode;
   }
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.done;
     // The parser puts a hint to the intended word on a line of its own.
-    terminal.err(`Error: ${error.message.replace(/^error: /, "").replace(/\s*\n\s*/g, " ")}`);
+    printError(terminal, error.message.replace(/^error: /, "").replace(/\s*\n\s*/g, " "));
     return EXIT.refused;
   }
   const code = systemCode(error);
   if (code === "" || !(error instanceof Error)) throw error;
   const { message, exitCode } = systemFailure(code, error.message);
-  terminal.err(`Error: ${message}`);
+  printError(terminal, message);
   return exitCode;
 }

@@ -18,10 +18,17 @@ export interface Terminal {
   data(text: string): void;
   /** Like `out`, but to standard error. */
   err(text: string): void;
+  /** Takes each line of the error that ends a command; absent: `err` prints it after `Error: `. */
+  readonly fail?: (line: string) => void;
   /** True for a screen on which a page can be redrawn. */
   readonly isDrawable?: boolean;
   /** Asks a person and waits: true for yes. Absent where no person can answer. */
   ask?(question: string): Promise<boolean>;
+}
+
+export function printError(terminal: Terminal, line: string): void {
+  if (terminal.fail === undefined) terminal.err(`Error: ${line}`);
+  else terminal.fail(line);
 }
 
 /** One run of `lbctl`. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { ended, exampleEvents } from "../../test/agent/example-events.ts";
 import type { OutageFacts } from "../core/journal/index.ts";
-import { type Journal, openJournal } from "../shell/journal/index.ts";
+import { Journal } from "../shell/journal/index.ts";
 import { openInterruptions, type TellInterruption } from "./open-events.ts";
 
 const FACTS: OutageFacts = {
@@ -23,7 +23,7 @@ suite("the last interruption, for a status", () => {
 
   setup(() => {
     folder = mkdtempSync(join(tmpdir(), "lb-interruption-"));
-    journal = openJournal({ folder, node: "ip1", log: () => {} });
+    journal = new Journal({ folder, node: "ip1", log: () => {} });
     [reads, isBusy] = [0, false];
     const read = journal.readNewest.bind(journal);
     journal.readNewest = (...given) => {

@@ -3,7 +3,7 @@ import type { AgentStart, AgentState } from "../core/agent/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
 import type { ApiServer } from "../shell/api/index.ts";
-import type { OpenDisk } from "../shell/disk/index.ts";
+import type { ClusterDisk } from "../shell/disk/index.ts";
 import type { Heartbeat } from "../shell/heartbeat-process/index.ts";
 import type { Hints } from "../shell/hints/index.ts";
 import type { Inspector } from "../shell/inspector/index.ts";
@@ -12,9 +12,9 @@ import type { OpenRequests } from "../shell/open-requests.ts";
 import type { ClusterFiles } from "../shell/read-cluster-files.ts";
 import type { RunningQuestions } from "../shell/service-questions/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
-import type { OpenTransport } from "../shell/transport/index.ts";
+import type { MessageTransport } from "../shell/transport/index.ts";
 import type { OpenEvents } from "./open-events.ts";
-import type { OpenRecorder } from "./open-recorder.ts";
+import type { ProcessRecorder } from "./open-recorder.ts";
 
 /** Everything that `main.ts` has read. */
 export interface NodeSettings {
@@ -22,7 +22,7 @@ export interface NodeSettings {
   readonly files: ClusterFiles;
   readonly log: EventLog;
   readonly events: OpenEvents;
-  readonly disk: OpenDisk;
+  readonly disk: ClusterDisk;
   readonly release: string;
   /** The folder that has cluster.yaml. */
   readonly configFolder: string;
@@ -40,9 +40,9 @@ export interface NodeParts {
   readonly settings: NodeSettings;
   readonly requests: OpenRequests;
   driver: Driver | null;
-  recorder: OpenRecorder | null;
+  recorder: ProcessRecorder | null;
   heartbeat: Heartbeat | null;
-  transport: OpenTransport | null;
+  transport: MessageTransport | null;
   hints: Hints | null;
   inspector: Inspector | null;
   questions: RunningQuestions | null;

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import type { AddressTable } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import {
-  type AgentStart,
   type AgentState,
   describeNode,
   hasSameStrayGrounds,
@@ -28,11 +27,10 @@ import { openDeepLooks } from "../shell/deep-looks.ts";
 import { openDrillFaults } from "../shell/drill-faults.ts";
 import { Executor } from "../shell/executor/index.ts";
 import { openFenceDevices } from "../shell/fence-devices.ts";
-import { type Hints, openHints } from "../shell/hints/index.ts";
+import { Hints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
-import type { EventLog } from "../shell/log/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials.ts";
-import { type OpenRequests, openAttributeWriter } from "../shell/open-requests.ts";
+import { openAttributeWriter } from "../shell/open-requests.ts";
 import { openReportParts } from "../shell/report-parts.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { closeNode } from "./end-node.ts";
@@ -40,22 +38,8 @@ import { type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
 import { openQuestions } from "./open-questions.ts";
-import { openRecorder } from "./open-recorder.ts";
+import { ProcessRecorder } from "./open-recorder.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
-
-interface OperationSurroundings {
-  readonly settings: {
-    readonly start: AgentStart;
-    readonly log: EventLog;
-    readonly runFolder: string;
-    readonly programFolder: string;
-  };
-  readonly addresses: AddressTable;
-  readonly agents: ResourceAgentCatalogue;
-  readonly requests: OpenRequests;
-  /** Hardware addresses of the other node; empty until it has reported them. */
-  readonly peerMacs: () => readonly string[];
-}
 
 /** Interval at which the supervisor's status line is computed. */
 const STATUS_EVERY_MS = 500;
@@ -87,13 +71,7 @@ export function openCore(
 ): void {
   const { settings, requests } = parts;
   const log = settings.log.write;
-  const given = operationPorts({
-    settings,
-    addresses,
-    agents,
-    requests,
-    peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
-  });
+  const given = operationPorts(parts, addresses, agents);
   const executor = openRunner(parts, given, addresses);
   const strays = openStrays(parts, addresses);
   parts.hints = openHostHints(parts, addresses, executor, strays);
@@ -103,7 +81,7 @@ export function openCore(
     onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
   });
   const clock = openClock(() => post(parts, { kind: "timePassed", wallMs: Date.now() }));
-  const recorder = openRecorder({ ...given, folder: settings.logFolder });
+  const recorder = new ProcessRecorder({ ...given, folder: settings.logFolder });
   parts.recorder = recorder;
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
     clock: withTurnEnds(clock, parts, strays),
@@ -181,7 +159,7 @@ function openHostHints(
   strays: StrayAddresses,
 ): Hints {
   const log = parts.settings.log.write;
-  return openHints({
+  return new Hints({
     addresses,
     onAddressShown: (shown) => strays.noteAdded(shown),
     onHint: (resource) => executor.noteEnd(resource),
@@ -229,8 +207,8 @@ function openRunner(
 }
 
 /** The parts of this host that an agent may use, and the way to find agents. */
-function operationPorts(given: OperationSurroundings) {
-  const { settings, addresses, agents, requests, peerMacs } = given;
+function operationPorts(parts: NodeParts, addresses: AddressTable, agents: ResourceAgentCatalogue) {
+  const { settings, requests } = parts;
   const { config, localNode } = settings.start;
   return {
     addresses,
@@ -245,7 +223,8 @@ function operationPorts(given: OperationSurroundings) {
     peer: config.nodes.find(({ name }) => name !== localNode)?.name ?? "",
     toolsFolder: join(settings.programFolder, "attribute-tools"),
     writeAttributes: openAttributeWriter(requests.handle, localNode),
-    peerMacs,
+    /** Hardware addresses of the other node; empty until it has reported them. */
+    peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
   };
 }
 

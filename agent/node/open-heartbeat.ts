@@ -9,7 +9,7 @@ import {
   stopLeftWatchdog,
 } from "../shell/heartbeat-process/index.ts";
 import { isSupervised } from "../shell/supervisor/index.ts";
-import { type OpenTransport, openTransport } from "../shell/transport/index.ts";
+import { type MessageTransport, openTransport } from "../shell/transport/index.ts";
 import { EXIT_UNUSABLE_HOST, failNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
 
@@ -64,7 +64,7 @@ function takeReport(parts: NodeParts, report: HeartbeatReport): void {
   post(parts, { kind: "heartbeat", report });
 }
 
-function openMessages(parts: NodeParts, incarnation: string): OpenTransport {
+function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
   const { config, localNode } = parts.settings.start;
   const local = config.nodes.find((node) => node.name === localNode);
   const peer = config.nodes.find((node) => node.name !== localNode);

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
-  type AgentStart,
   inspectedResources,
   isStoppedHere,
   isWorkUnderWay,
@@ -23,6 +22,7 @@ import {
   openInspector,
 } from "../shell/inspector/index.ts";
 import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files.ts";
+import type { NodeSettings } from "./node-parts.ts";
 
 /** No dead node stays a member for this many token timeouts. */
 const OUTLIVED_TIMEOUTS = 2;
@@ -30,12 +30,7 @@ const OUTLIVED_TIMEOUTS = 2;
 type InUse = Pick<ClusterFiles, "configHash" | "authkeys">;
 
 export interface InspectionParts {
-  readonly settings: Pick<InspectorPorts["host"], "stateFolder" | "logFolder"> & {
-    readonly start: AgentStart;
-    readonly configFolder: string;
-    /** The files as they were when the agent started. */
-    readonly files: InUse;
-  };
+  readonly settings: NodeSettings;
   /** The ports that resource agents are given, and the way to find agents. */
   readonly ports: Omit<
     InspectorPorts,

@@ -9,7 +9,7 @@ import { EXAMPLE_START } from "../../test/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import { replayFile } from "../replay-file.ts";
-import { openRecorder, type RecorderPorts } from "./open-recorder.ts";
+import { ProcessRecorder, type RecorderPorts } from "./open-recorder.ts";
 
 const RING: AgentEvent = {
   kind: "heartbeat",
@@ -38,7 +38,7 @@ suite("recorder of a process, with a real folder", () => {
   });
 
   const open = (more: Partial<RecorderPorts> = {}) => {
-    const recorder = openRecorder({
+    const recorder = new ProcessRecorder({
       folder,
       findResourceAgent: async () => null,
       log: ({ event, fields }) => void logged.push(`${event} ${fields["problem"]}`),

@@ -8,7 +8,7 @@ import type { StepRecorder } from "../driver/index.ts";
 import { Recorder } from "../recording/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 import type { WriteLog } from "../shell/log/index.ts";
-import { openRecordingFiles, type RecordingFiles } from "../shell/recording-files.ts";
+import { RecordingFiles } from "../shell/recording-files.ts";
 
 /** Longest time for which the event loop may be held up at once. */
 const TURN_MAX_MS = 1;
@@ -19,17 +19,6 @@ const END_MAX_MS = 1000;
 /** The same after a failure: the next agent has to be running before the lease ends. */
 const FAILED_END_MAX_MS = 100;
 
-export interface OpenRecorder extends StepRecorder {
-  /**
-   * Notes a fatal failure. If it happened in a step, that step's event is recorded with the reason.
-   */
-  fail(reason: string): void;
-  /** Writes all steps so far, so that the files can be read. Never rejects. */
-  flush(): Promise<void>;
-  /** Writes the remaining steps, as far as time allows. Never rejects. */
-  close(hasFailed: boolean): Promise<void>;
-}
-
 export interface RecorderPorts {
   readonly folder: string;
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
@@ -37,14 +26,10 @@ export interface RecorderPorts {
 }
 
 /**
- * Opens the recorder. It has no timer: it checks for pending work after each step, and an agent
- * steps at least once a second.
+ * The recorder has no timer: it checks for pending work after each step, and an agent steps at
+ * least once a second.
  */
-export function openRecorder(ports: RecorderPorts): OpenRecorder {
-  return new ProcessRecorder(ports);
-}
-
-class ProcessRecorder implements OpenRecorder {
+export class ProcessRecorder implements StepRecorder {
   readonly #files: RecordingFiles;
   readonly #recorder: Recorder;
   readonly #findResourceAgent: RecorderPorts["findResourceAgent"];
@@ -56,7 +41,7 @@ class ProcessRecorder implements OpenRecorder {
   #work: Promise<void> | null = null;
 
   constructor({ folder, findResourceAgent, log }: RecorderPorts) {
-    this.#files = openRecordingFiles({ folder, log });
+    this.#files = new RecordingFiles({ folder, log });
     this.#recorder = new Recorder(this.#files);
     this.#findResourceAgent = findResourceAgent;
     this.#log = log;
@@ -75,16 +60,21 @@ class ProcessRecorder implements OpenRecorder {
     else this.#work ??= this.#write(() => this.#recorder.isDue(this.#now));
   }
 
+  /**
+   * Notes a fatal failure. If it happened in a step, that step's event is recorded with the reason.
+   */
   fail(reason: string): void {
     this.#recorder.fail(reason);
   }
 
+  /** Writes all steps so far, so that the files can be read. Never rejects. */
   async flush(): Promise<void> {
     await this.#work;
     this.#work = this.#write(() => true);
     await this.#work;
   }
 
+  /** Writes the remaining steps, as far as time allows. Never rejects. */
   async close(hasFailed: boolean): Promise<void> {
     const maxMs = hasFailed ? FAILED_END_MAX_MS : END_MAX_MS;
     await withinMs(this.#end(maxMs), maxMs);

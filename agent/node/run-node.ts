@@ -10,7 +10,7 @@ import { type AgentState, looksTheSame } from "../core/agent/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
-import { openSupervisor, raisePriority, SignsOfLife } from "../shell/supervisor/index.ts";
+import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";
 import { type NodeParts, type NodeSettings, post } from "./node-parts.ts";
@@ -83,7 +83,7 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   writeFileSync(join(runFolder, "agent.pid"), `${process.pid}\n`);
   log.write({ level: "info", event: "agentStarted", fields: { release, pid: process.pid } });
   parts.heartbeat = openHeartbeat(parts);
-  parts.supervisor = openSupervisor({
+  parts.supervisor = new Supervisor({
     environment: settings.environment,
     isWell: () => parts.signs.isWell(),
     log: log.write,

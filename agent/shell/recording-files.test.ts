@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 
 import type { LogEvent } from "./log/index.ts";
-import { openRecordingFiles, type RecordingFiles } from "./recording-files.ts";
+import { RecordingFiles } from "./recording-files.ts";
 
 suite("files of recordings, with a real folder", () => {
   let folder: string;
@@ -34,7 +34,7 @@ suite("files of recordings, with a real folder", () => {
   const open = (path: string, bytesMax?: number) => {
     const log = (entry: LogEvent): void => void logged.push(entry);
     const more = bytesMax === undefined ? {} : { bytesMax };
-    const files = openRecordingFiles({ folder: path, log, ...more });
+    const files = new RecordingFiles({ folder: path, log, ...more });
     opened.push(files);
     return files;
   };

@@ -11,20 +11,6 @@ const BYTES_MAX = 24 * 1024 * 1024;
 /** An agent in a crash loop begins a small file each time. */
 const FILES_MAX = 100;
 
-/** The files that recordings are kept in. */
-export interface RecordingFiles {
-  /** Begins a new file for all later lines; the oldest files are deleted if there are too many. */
-  beginFile(): void;
-  write(lines: string): void;
-  /**
-   * Writes what was given, without waiting for the disk itself. False: it could not be written, and
-   * is lost; the log says why, once until it works again. Never rejects.
-   */
-  flush(): Promise<boolean>;
-  /** Closes the file that is open. What was not flushed is lost. */
-  close(): Promise<void>;
-}
-
 /** The folder of the recordings, its size limit, and the log for failures. */
 export interface RecordingPorts {
   readonly folder: string;
@@ -32,17 +18,13 @@ export interface RecordingPorts {
   readonly bytesMax?: number;
 }
 
-/** Opens the files. Their folder is made at the first write. */
-export function openRecordingFiles(ports: RecordingPorts): RecordingFiles {
-  return new Files(ports);
-}
-
 interface Batch {
   readonly isNew: boolean;
   readonly lines: string[];
 }
 
-class Files implements RecordingFiles {
+/** The files of the recordings. Their folder is made at the first write. */
+export class RecordingFiles {
   readonly #folder: string;
   readonly #bytesMax: number;
   readonly #log: WriteLog;
@@ -60,6 +42,7 @@ class Files implements RecordingFiles {
     this.#bytesMax = bytesMax;
   }
 
+  /** Begins a new file for all later lines; the oldest files are deleted if there are too many. */
   beginFile(): void {
     this.#batches.push({ isNew: true, lines: [] });
   }
@@ -70,6 +53,10 @@ class Files implements RecordingFiles {
     else last.lines.push(lines);
   }
 
+  /**
+   * Writes what was given, without waiting for the disk itself. False: it could not be written, and
+   * is lost; the log says why, once until it works again. Never rejects.
+   */
   async flush(): Promise<boolean> {
     const batches = this.#batches;
     this.#batches = [];
@@ -115,6 +102,7 @@ class Files implements RecordingFiles {
     this.#size = 0;
   }
 
+  /** Closes the file that is open. What was not flushed is lost. */
   async close(): Promise<void> {
     const file = this.#file;
     this.#file = null;

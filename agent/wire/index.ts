@@ -77,13 +77,7 @@ export {
   parseHeartbeatCommand,
   parseHeartbeatReport,
 } from "./packets/heartbeat-line.ts";
-export {
-  createMessageCodec,
-  decodeMessage,
-  encodeMessage,
-  FRAGMENT_BYTES_MAX,
-  type MessageCodec,
-} from "./packets/message-packet.ts";
+export { createMessageCodec, encodeMessage, type MessageCodec } from "./packets/message-packet.ts";
 export {
   AUTHKEY_BYTES_MIN,
   BODY_BYTES_MAX,
@@ -96,13 +90,7 @@ export {
   type PacketKind,
   PROTOCOL_VERSIONS,
   type RefusalCause,
-  type SealSettings,
 } from "./packets/seal.ts";
-export {
-  createTokenCodec,
-  decodeToken,
-  encodeToken,
-  type TokenCodec,
-} from "./packets/token-packet.ts";
+export { createTokenCodec, encodeToken, type TokenCodec } from "./packets/token-packet.ts";
 export { decodeSchedulerInput, encodeSchedulerInput } from "./scheduler-input.ts";
 export { GraphReader, GraphWriter } from "./value-graph.ts";

@@ -172,7 +172,8 @@ export async function captureWords(words: readonly string[], session: Session): 
       ...terminal,
       out: (text) => void out.push(text),
       data: (text) => void out.push(text),
-      err: (text) => void errors.push(text.replace(/^Error: /, "")),
+      err: (text) => void errors.push(text),
+      fail: (line) => void errors.push(line),
     },
   });
   return { exitCode, out: out.join("\n"), errors };

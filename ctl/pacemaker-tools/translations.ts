@@ -1,6 +1,6 @@
 /** Tools that mostly translate their options into `lbctl` commands. */
 import { renderFencing } from "../render/status/render-fencing.ts";
-import type { Session } from "../session.ts";
+import { printError, type Session } from "../session.ts";
 import {
   badUsage,
   COMMON_OPTIONS,
@@ -36,11 +36,12 @@ export const CRM_VERIFY: Tool = {
     }
     const words = ["verify", ...(file === undefined ? [] : [file])];
     let hasFailed = false;
-    const err = (text: string): void => {
-      hasFailed ||= text.startsWith("Error: ");
-      session.terminal.err(text);
+    const fail = (line: string): void => {
+      hasFailed = true;
+      printError(session.terminal, line);
     };
-    const status = await runAsWords(words, { ...session, terminal: { ...session.terminal, err } });
+    const terminal = { ...session.terminal, fail };
+    const status = await runAsWords(words, { ...session, terminal });
     // `verify` exits with 1 for warnings, which a cluster accepts, and when it could not check.
     // Only the latter prints an error on standard error.
     if (status === STATUS.error && !hasFailed) return STATUS.ok;

@@ -26,7 +26,6 @@ export {
   runSteps,
   type SimulatedStep,
   type Simulation,
-  type SimulationOptions,
   STEPS_MAX,
 } from "./run-steps.ts";
 export { supposeCommand, tellCommand } from "./suppose-command.ts";

@@ -203,16 +203,20 @@ const READS_SENTENCE = new RegExp(
 
 /** Files that may look into one, and why. The list may only shrink. */
 const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
-  "agent/core/agent/takeover/withheld.ts":
-    "compares two reasons without their digits, to log each once",
-  "agent/core/inspection/copy-command.ts": "looks for file names in a server's complaint",
-  "agent/core/scheduler/read/history/apply-failcounts.ts": "shortens a resource agent's reason",
+  "agent/core/agent/queries/without-numbers.ts":
+    "ours, without codes yet: reasons for a withheld takeover, and warnings of resource agents",
+  "agent/core/inspection/copy-command.ts":
+    "a server's complaint: released nodes send it without the names of its files",
+  "agent/core/scheduler/read/history/apply-failcounts.ts":
+    "a resource agent's reason: released histories and OCF have it as one text",
   "agent/shell/addresses/ask-link.ts": "the words of ip",
   "agent/wire/files/cluster-file.ts": "the words of the YAML parser",
-  "ctl/commands/asking/planning-session.ts": "notes come from the API as lines of pcs",
+  "ctl/commands/asking/planning-session.ts":
+    "the released API has notes as lines of pcs, without codes",
   "ctl/pacemaker-tools/tool.ts": "the words of commander",
   "ctl/program.ts": "the words of commander",
-  "ctl/render/transition/render-explanation.ts": "leaves out a line that the summary repeats",
+  "ctl/render/transition/render-explanation.ts":
+    "ours: leaves out a line that the summary repeats; the released JSON has both as texts",
   "resource-agents/haproxy/ask-haproxy.ts": "the words of Node.js",
   "resource-agents/nginx/server.ts": "the words of nginx",
   "xml/read-xml.ts": "the words of the XML parser",

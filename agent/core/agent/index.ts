@@ -1,6 +1,5 @@
 export {
   type AlertsEvent,
-  type AlertsState,
   lineOf,
   listCalls,
   listSilent,
@@ -28,6 +27,5 @@ export { type AgentState, initialAgent } from "./state/agent-state.ts";
 export type { AgentStart } from "./state/identity.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";
 export { describeStatus } from "./status/describe-status.ts";
-export { explainWarnings } from "./status/describe-warnings.ts";
 export { looksTheSame } from "./status/looks-the-same.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";

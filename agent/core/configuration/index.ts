@@ -10,7 +10,6 @@ export {
   type ChangeContext,
   type ChangeResult,
   editCib,
-  NOTHING_CHANGED,
 } from "./change/apply-changes.ts";
 export { nodeOf, resourcesNamedIn, rulesOf, setsOf } from "./change/named-in-constraint.ts";
 export { checkCib, checkSize } from "./check/check-cib.ts";

@@ -19,12 +19,11 @@ export {
 } from "./judge.ts";
 export {
   addLocks,
-  giveUpLeftActive,
   keepFormerLocks,
   keepLocks,
   markLeftActive,
   releaseLocks,
   unmarkLeftActive,
 } from "./locks.ts";
-export { type RecordOptions, recordResult } from "./record-result.ts";
+export { recordResult } from "./record-result.ts";
 export { estimateTimes, isTimed, usualTimeMs } from "./usual-time.ts";

@@ -8,15 +8,15 @@ import {
 } from "../model/index.ts";
 import {
   addLocks,
-  giveUpLeftActive,
   keepFormerLocks,
   keepLocks,
   markLeftActive,
-  type RecordOptions,
   recordResult,
   releaseLocks,
   unmarkLeftActive,
 } from "./index.ts";
+import { giveUpLeftActive } from "./locks.ts";
+import type { RecordOptions } from "./record-result.ts";
 
 const SINCE_S = 1_700_000_000;
 const OPTIONS: RecordOptions = { isStartFailureFatal: true, onFail: "restart" };

@@ -7,7 +7,8 @@ import {
   type OperationOutcome,
   type OperationRecord,
 } from "../model/index.ts";
-import { type RecordOptions, recordResult } from "./index.ts";
+import { recordResult } from "./index.ts";
+import type { RecordOptions } from "./record-result.ts";
 
 const OK: OperationOutcome = { kind: "exited", status: 0 };
 const ERROR: OperationOutcome = { kind: "exited", status: 1 };

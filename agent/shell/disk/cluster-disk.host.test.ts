@@ -17,7 +17,7 @@ import { setup, suite, teardown, test } from "mocha";
 
 import { type Cib, emptyCib, NO_NOTES, type UnsharedChange } from "../../core/model/index.ts";
 import { openRecord, sealRecord } from "../../wire/index.ts";
-import { type OpenDisk, openDisk } from "./cluster-disk.ts";
+import { type ClusterDisk, openDisk } from "./cluster-disk.ts";
 import { openCibCheck } from "./read-cib.ts";
 
 const KIND = "lb-cluster-cib";
@@ -71,7 +71,7 @@ suite("disk, with real files", () => {
   let base: string;
   let folder: string;
   let logged: string[];
-  let opened: OpenDisk[];
+  let opened: ClusterDisk[];
 
   setup(() => {
     base = mkdtempSync(join(tmpdir(), "lbt-disk-"));
@@ -85,17 +85,17 @@ suite("disk, with real files", () => {
     rmSync(base, { recursive: true });
   });
 
-  function open(): OpenDisk {
+  function open(): ClusterDisk {
     const disk = openDisk({ folder, log: ({ event }) => logged.push(event) });
     opened.push(disk);
     return disk;
   }
 
-  const write = (disk: OpenDisk, cib: Cib) =>
+  const write = (disk: ClusterDisk, cib: Cib) =>
     new Promise<string | null>((done) => disk.writeCib({ cib, notes: NO_NOTES }, done));
-  const setAside = (disk: OpenDisk, cib: Cib, label: string) =>
+  const setAside = (disk: ClusterDisk, cib: Cib, label: string) =>
     new Promise<string | null>((done) => disk.setAside({ cib, lost: [] }, label, done));
-  const writeSeq = (disk: OpenDisk, seq: number) =>
+  const writeSeq = (disk: ClusterDisk, seq: number) =>
     new Promise<string | null>((done) => disk.writeRingSeq(seq, done));
   const epochIn = (name: string): unknown => {
     const record = openRecord(KIND, readFileSync(join(folder, name), "utf8"));
@@ -392,7 +392,7 @@ suite("disk, with real files", () => {
 
   test("what no other node has is known after a restart, until another has it", async () => {
     const changes = [UNSHARED];
-    const put = (disk: OpenDisk, list: readonly UnsharedChange[]) =>
+    const put = (disk: ClusterDisk, list: readonly UnsharedChange[]) =>
       new Promise((done) => disk.writeUnshared(list, done));
     const disk = open();
     assert.deepEqual(disk.readUnshared(), []);

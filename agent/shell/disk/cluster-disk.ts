@@ -47,23 +47,6 @@ export interface DiskPorts {
   readonly log: WriteLog;
 }
 
-/** The disk port with what was on disk at the start. */
-export interface OpenDisk extends Disk {
-  readonly readCib: () => CibOnDisk;
-  /** The notes beside that CIB. */
-  readonly readNotes: () => CibNotes;
-  readonly readRingSeq: () => RingSeqOnDisk;
-  /** Changes of the CIB that no other node has. */
-  readonly readUnshared: () => readonly UnsharedChange[];
-  /**
-   * Copies that were set aside, by the names of their files; the previous list while the folder is
-   * unreadable.
-   */
-  readonly listSetAside: () => readonly SetAsideCopy[];
-  /** Resolves when all writes asked for have ended; later ones are refused. */
-  readonly close: () => Promise<void>;
-}
-
 /** The file of changes that may still reach the other node. */
 const UNSHARED_FILE = "unshared-changes.json";
 
@@ -71,7 +54,7 @@ const UNSHARED_FILE = "unshared-changes.json";
  * Opens the folder (made when missing), reads what is there, and removes unfinished files of a
  * crash. Blocks, so call it at the start only. Throws one clear line when the folder is unusable.
  */
-export function openDisk(ports: DiskPorts): OpenDisk {
+export function openDisk(ports: DiskPorts): ClusterDisk {
   try {
     mkdirSync(ports.folder, { recursive: true, mode: FOLDER_MODE });
     cleanLeftovers(ports);
@@ -81,7 +64,8 @@ export function openDisk(ports: DiskPorts): OpenDisk {
   }
 }
 
-class ClusterDisk implements OpenDisk {
+/** The disk port with what was on disk at the start. */
+export class ClusterDisk implements Disk {
   readonly #cibAtStart: CibOnDisk;
   readonly #notesAtStart: CibNotes;
   readonly #ringSeqAtStart: RingSeqOnDisk;
@@ -118,6 +102,7 @@ class ClusterDisk implements OpenDisk {
     return this.#cibAtStart;
   }
 
+  /** The notes beside that CIB. */
   readNotes(): CibNotes {
     return this.#notesAtStart;
   }
@@ -126,6 +111,7 @@ class ClusterDisk implements OpenDisk {
     return this.#ringSeqAtStart;
   }
 
+  /** Changes of the CIB that no other node has. */
   readUnshared(): readonly UnsharedChange[] {
     return readUnshared(this.#folder);
   }
@@ -178,6 +164,10 @@ class ClusterDisk implements OpenDisk {
     throw new Error(`${SAME_LABEL_MAX} other copies already have this name`);
   }
 
+  /**
+   * Copies that were set aside, by the names of their files; the previous list while the folder is
+   * unreadable.
+   */
   listSetAside(): readonly SetAsideCopy[] {
     const known = new Map(this.#copies.map((copy) => [copy.name, copy]));
     let names: readonly string[];
@@ -211,6 +201,7 @@ class ClusterDisk implements OpenDisk {
     this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);
   }
 
+  /** Resolves when all writes asked for have ended; later ones are refused. */
   close(): Promise<void> {
     return this.#writes.close();
   }

@@ -1,2 +1,2 @@
-export { type OpenDisk, openDisk } from "./cluster-disk.ts";
+export { type ClusterDisk, openDisk } from "./cluster-disk.ts";
 export { openCibCheck } from "./read-cib.ts";

@@ -8,7 +8,7 @@ import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 
 import type { Watch } from "../../../resource-agents/contract.ts";
 import { type OpenAddressTable, openAddressTable } from "../addresses/index.ts";
-import { type Hints, openHints } from "./hints.ts";
+import { Hints } from "./hints.ts";
 
 const NAMESPACE = `lbt-hints-${process.pid}`;
 const ADDRESS: Watch = { kind: "address", ip: "10.77.1.5", nic: "v0" };
@@ -55,7 +55,7 @@ suite("hints, on real NICs and processes", () => {
 
   setup(async () => {
     told.length = 0;
-    hints = openHints({
+    hints = new Hints({
       addresses: table,
       onHint: (owner, watch) =>
         told.push(`${owner}: ${watch.kind === "address" ? watch.ip : watch.kind}`),

@@ -28,17 +28,6 @@ export interface HintsPorts {
   readonly log: WriteLog;
 }
 
-/** The watches of all owners. */
-export interface Hints {
-  /** Replaces all watches of `owner`. An address that is missing already is reported soon. */
-  readonly watch: (owner: string, watches: readonly Watch[]) => void;
-  readonly processesOf: (owner: string) => readonly number[];
-  /** Ends all watches and the child; nothing is reported afterwards. */
-  readonly close: () => void;
-  /** Process id of the `ip monitor` child, null while there is none. */
-  readonly monitorPid: () => number | null;
-}
-
 /** Each folder costs one watch of the kernel, however many files of it are watched. */
 const FOLDERS_MAX = 64;
 
@@ -47,14 +36,10 @@ interface WatchedFolder {
   readonly listeners: Map<string, Set<() => void>>;
 }
 
-/** Starts watching: one `ip monitor` child, and aligned timers while processes are watched. */
-export function openHints(ports: HintsPorts): Hints {
-  return new Watcher(ports);
-}
-
 type AddressWatch = Extract<Watch, { kind: "address" }>;
 
-class Watcher implements Hints {
+/** Watches for all owners: one `ip monitor` child, and aligned timers for processes. */
+export class Hints {
   readonly #ports: HintsPorts;
   readonly #monitor: KernelMonitor;
   readonly #processes = new ProcessWatch();
@@ -78,10 +63,12 @@ class Watcher implements Hints {
     });
   }
 
+  /** Process id of the `ip monitor` child, null while there is none. */
   monitorPid(): number | null {
     return this.#monitor.pid;
   }
 
+  /** Replaces all watches of `owner`. An address that is missing already is reported soon. */
   watch(owner: string, watches: readonly Watch[]): void {
     if (this.#isClosed) return;
     if (watches.length > WATCHES_OF_OWNER_MAX) this.#refuse(owner, `${watches.length} watches`);
@@ -105,6 +92,7 @@ class Watcher implements Hints {
     return [...(this.#pids.get(owner)?.keys() ?? [])];
   }
 
+  /** Ends all watches and the child; nothing is reported afterwards. */
   close(): void {
     this.#isClosed = true;
     this.#monitor.close();

@@ -1,2 +1,2 @@
-export { type Hints, openHints } from "./hints.ts";
+export { Hints } from "./hints.ts";
 export { type AddedAddress, canonicalIp, type ShownAddress } from "./kernel-monitor.ts";

@@ -70,13 +70,6 @@ export interface InspectorPorts extends ActionPorts {
   readonly resourceMaxMs?: number;
 }
 
-/** The running inspector. */
-export interface Inspector {
-  /** Inspects everything again as soon as the node is not busy; ids grow. */
-  readonly inspectNow: (askId: number) => void;
-  readonly close: () => void;
-}
-
 /** Most addresses that are inspected together, or in one routine pass. Each costs a process. */
 const ADDRESSES_OF_TURN_MAX = 32;
 
@@ -97,7 +90,7 @@ interface LookHistory {
 
 /** Starts inspecting, a moment after it is called: the start of the agent must not wait for it. */
 export function openInspector(ports: InspectorPorts): Inspector {
-  const running = new RunningInspector(ports);
+  const running = new Inspector(ports);
   running.start();
   return running;
 }
@@ -110,7 +103,8 @@ interface WholeLook {
   readonly isRoutine: boolean;
 }
 
-class RunningInspector implements Inspector {
+/** The running inspector. */
+export class Inspector {
   readonly #ports: InspectorPorts;
   readonly #digests = new FileDigests();
   readonly #abort = new AbortController();
@@ -142,6 +136,7 @@ class RunningInspector implements Inspector {
     this.#timer = setTimeout(() => void this.#tick(), untilBeatMs(TICK_MS));
   }
 
+  /** Inspects everything again as soon as the node is not busy; ids grow. */
   inspectNow(askId: number): void {
     this.#askedId = askId;
     // A client is waiting. An inspection that is under way is followed by the next tick.

@@ -70,10 +70,6 @@ async function readNics(
 
 /** Drivers of virtual interfaces have no speed, or say -1; one that is down refuses to be read. */
 async function readSpeed(nic: string): Promise<number> {
-  try {
-    const speed = Number(await readFile(`/sys/class/net/${nic}/speed`, "utf8"));
-    return Number.isInteger(speed) && speed > 0 ? speed : 0;
-  } catch {
-    return 0;
-  }
+  const speed = Number(await readFile(`/sys/class/net/${nic}/speed`, "utf8").catch(() => ""));
+  return Number.isInteger(speed) && speed > 0 ? speed : 0;
 }

@@ -1,3 +1,3 @@
 export type { EventPage, EventQuery } from "./event-files.ts";
-export { type Journal, openJournal } from "./journal.ts";
+export { Journal } from "./journal.ts";
 export { openEventTeller, openPeerEvents, type PeerEvents } from "./peer-events.ts";

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 import { CRASH_AND_KILL, exampleEvents } from "../../../test/agent/example-events.ts";
 import type { ApiReply, ApiRequest } from "../../core/model/index.ts";
-import { type Journal, openEventTeller, openJournal, openPeerEvents } from "./index.ts";
+import { Journal, openEventTeller, openPeerEvents } from "./index.ts";
 
 const ALL = { after: 0, sinceMs: 0, countMax: 1000 };
 const LINK = { event: "linkChanged", fields: { nic: "eth0", isUp: false } } as const;
@@ -16,7 +16,7 @@ suite("journal", () => {
   let folder: string;
   const logged: string[] = [];
   const open = (node: string): Journal =>
-    openJournal({ folder: join(folder, node), node, log: ({ event }) => logged.push(event) });
+    new Journal({ folder: join(folder, node), node, log: ({ event }) => logged.push(event) });
 
   setup(async () => {
     logged.length = 0;

@@ -25,45 +25,17 @@ const WAITING_MAX = 5000;
 /** Longest time for the last events at the end of the process. */
 const CLOSE_MAX_MS = 500;
 
-/** The events of both nodes on this host. */
-export interface Journal {
-  /** Keeps an event of this node, if it is one of those that are kept. Returns at once. */
-  note(event: Pick<LogEvent, "event" | "fields">): void;
-  /** Keeps events that the other node has sent. Never rejects. */
-  keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void>;
-  /** Events of one node; none where the disk cannot be read. Never rejects. */
-  read(node: NodeName, query: EventQuery): Promise<EventPage>;
-  /** The newest events of one node, in their order; failures as in `read`. */
-  readNewest(node: NodeName, query: Omit<EventQuery, "after">): Promise<readonly ClusterEvent[]>;
-  /** The number of the last event that is kept of a node; 0: none. Never rejects. */
-  lastNumber(node: NodeName): Promise<number>;
-  /** Grows whenever events have been kept, of either node. */
-  keptCount(): number;
-  /** Delays writes while `isBusy` is true, for a bounded time. */
-  waitWhile(isBusy: () => boolean): void;
-  /** Calls back whenever events of this node have been written. */
-  onWritten(listener: (events: readonly ClusterEvent[]) => void): void;
-  /** Calls back whenever events of either node have been kept. */
-  onKept(listener: (events: readonly ClusterEvent[]) => void): void;
-  /** Writes the pending events, as far as time allows. Never rejects. */
-  close(): Promise<void>;
-}
-
 export interface JournalPorts {
   readonly folder: string;
   readonly node: NodeName;
   readonly log: WriteLog;
 }
 
-/** Opens the journal. Its folder is made when there is something to write. */
-export function openJournal(ports: JournalPorts): Journal {
-  return new DiskJournal(ports);
-}
-
 /** An event of this node that has no number yet. */
 type Noted = Omit<ClusterEvent, "id" | "node">;
 
-class DiskJournal implements Journal {
+/** The events of both nodes on this host. The folder is made when there is something to write. */
+export class Journal {
   readonly #ports: JournalPorts;
   readonly #files = new Map<NodeName, EventFiles>();
   #waiting: Noted[] = [];
@@ -84,6 +56,7 @@ class DiskJournal implements Journal {
     this.#ports = ports;
   }
 
+  /** Keeps an event of this node, if it is one of those that are kept. Returns at once. */
   note({ event, fields }: Pick<LogEvent, "event" | "fields">): void {
     if (!isEventCode(event)) return;
     this.#waiting.push(noted(event, fields));
@@ -92,6 +65,7 @@ class DiskJournal implements Journal {
     this.#timer ??= setTimeout(() => this.#writeWhenQuiet(performance.now()), QUIET_MS).unref();
   }
 
+  /** Keeps events that the other node has sent. Never rejects. */
   async keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
     const [first] = events;
     // After a pause, the other node sends again the events that are not on disk.
@@ -108,10 +82,12 @@ class DiskJournal implements Journal {
     this.#onKept(events);
   }
 
+  /** Grows whenever events have been kept, of either node. */
   keptCount(): number {
     return this.#keptCount;
   }
 
+  /** Events of one node; none where the disk cannot be read. Never rejects. */
   read(node: NodeName, query: EventQuery): Promise<EventPage> {
     // Pending events are written first, so that the answer includes them.
     const { length } = this.#waiting;
@@ -119,26 +95,32 @@ class DiskJournal implements Journal {
     return this.#inTurn(() => this.#filesOf(node).read(query), { events: [], hasMore: false });
   }
 
+  /** The newest events of one node, in their order; failures as in `read`. */
   readNewest(node: NodeName, query: Omit<EventQuery, "after">): Promise<readonly ClusterEvent[]> {
     return this.#inTurn(() => this.#filesOf(node).readNewest(query), []);
   }
 
+  /** The number of the last event that is kept of a node; 0: none. Never rejects. */
   lastNumber(node: NodeName): Promise<number> {
     return this.#inTurn(() => this.#filesOf(node).lastNumber(), 0);
   }
 
+  /** Delays writes while `isBusy` is true, for a bounded time. */
   waitWhile(isBusy: () => boolean): void {
     this.#isBusy = isBusy;
   }
 
+  /** Calls back whenever events of this node have been written. */
   onWritten(listener: (events: readonly ClusterEvent[]) => void): void {
     this.#onWritten = listener;
   }
 
+  /** Calls back whenever events of either node have been kept. */
   onKept(listener: (events: readonly ClusterEvent[]) => void): void {
     this.#onKept = listener;
   }
 
+  /** Writes the pending events, as far as time allows. Never rejects. */
   async close(): Promise<void> {
     await withinMs(this.#write(), CLOSE_MAX_MS);
   }

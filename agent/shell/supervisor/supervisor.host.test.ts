@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 
-import { isSupervised, openSupervisor, type Supervisor, watchdogIntervalMs } from "./supervisor.ts";
+import { isSupervised, Supervisor, watchdogIntervalMs } from "./supervisor.ts";
 
 /** Stands where systemd does: binds the socket and prints every datagram as one line. */
 const LISTENER = `
@@ -43,7 +43,7 @@ suite("supervisor", () => {
   test("without a socket nothing happens", async () => {
     const logged: string[] = [];
     const log = ({ event }: { event: string }) => logged.push(event);
-    const supervisor = openSupervisor({ environment: {}, isWell: () => true, log });
+    const supervisor = new Supervisor({ environment: {}, isWell: () => true, log });
     supervisor.ready("up");
     supervisor.status("well");
     await supervisor.stopping();
@@ -79,7 +79,7 @@ suite("supervisor", () => {
     test("ready, status, signs of life and the end are told in order", async function () {
       this.timeout(600_000);
       let isWell = true;
-      supervisor = openSupervisor({
+      supervisor = new Supervisor({
         environment: { NOTIFY_SOCKET: join(folder, "notify"), WATCHDOG_USEC: "200000" },
         isWell: () => isWell,
         log: ({ fields }) => heard.push(`log ${fields["reason"]}`),
@@ -106,7 +106,7 @@ suite("supervisor", () => {
     test("a socket that nobody listens on is said once", async function () {
       this.timeout(600_000);
       const logged: string[] = [];
-      supervisor = openSupervisor({
+      supervisor = new Supervisor({
         environment: { NOTIFY_SOCKET: join(folder, "nobody") },
         isWell: () => true,
         log: ({ event }) => logged.push(event),

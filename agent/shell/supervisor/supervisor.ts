@@ -17,17 +17,6 @@ export interface SupervisorPorts {
   readonly log: WriteLog;
 }
 
-/** The connection to systemd; without systemd all calls do nothing. */
-export interface Supervisor {
-  /** The agent serves; signs of life begin. */
-  readonly ready: (status: string) => void;
-  /** One line that `systemctl status` shows; the same one again is not sent. */
-  readonly status: (text: string) => void;
-  /** The agent is ending cleanly; signs of life go on until `close`. Resolves once it is sent. */
-  readonly stopping: (status?: string) => Promise<void>;
-  readonly close: () => void;
-}
-
 /** True under a supervisor that starts a dead agent again and waits for its signs of life. */
 export function isSupervised(environment: SupervisorEnvironment): boolean {
   return (environment["NOTIFY_SOCKET"] ?? "") !== "";
@@ -44,12 +33,11 @@ export function watchdogIntervalMs(environment: SupervisorEnvironment, pid: numb
   return forPid === undefined || forPid === String(pid) ? Math.floor(limitMs / 2) : null;
 }
 
-/** Opens the connection to systemd, through `systemd-notify`: the unit needs NotifyAccess=all. */
-export function openSupervisor(ports: SupervisorPorts): Supervisor {
-  return new NotifyLine(ports);
-}
-
-class NotifyLine implements Supervisor {
+/**
+ * The connection to systemd, through `systemd-notify`: the unit needs NotifyAccess=all. Without
+ * systemd all calls do nothing.
+ */
+export class Supervisor {
   readonly #ports: SupervisorPorts;
   readonly #socket: string;
   #last: Promise<void> = Promise.resolve();
@@ -63,6 +51,7 @@ class NotifyLine implements Supervisor {
     this.#socket = ports.environment["NOTIFY_SOCKET"] ?? "";
   }
 
+  /** The agent serves; signs of life begin. */
   ready(status: string): void {
     this.#told = statusLine(status);
     void this.#send(["READY=1", `STATUS=${this.#told}`]);
@@ -74,6 +63,7 @@ class NotifyLine implements Supervisor {
     }, intervalMs);
   }
 
+  /** One line that `systemctl status` shows; the same one again is not sent. */
   status(text: string): void {
     const line = statusLine(text);
     if (line === this.#told) return;
@@ -81,6 +71,7 @@ class NotifyLine implements Supervisor {
     void this.#send([`STATUS=${line}`]);
   }
 
+  /** The agent is ending cleanly; signs of life go on until `close`. Resolves once it is sent. */
   stopping(status = "stopping"): Promise<void> {
     return this.#send(["STOPPING=1", `STATUS=${status}`]);
   }

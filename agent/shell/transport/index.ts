@@ -1,1 +1,1 @@
-export { type OpenTransport, openTransport } from "./message-transport.ts";
+export { type MessageTransport, openTransport } from "./message-transport.ts";

@@ -29,28 +29,19 @@ export interface TransportSettings {
   readonly onWarning: (line: string) => void;
 }
 
-/** The transport, with its counts of refused packets. */
-export interface OpenTransport extends Transport {
-  /** Notes whether tokens come through on a link: messages take the first one that is up. */
-  readonly noteLink: (link: number, isUp: boolean) => void;
-  /** Takes a packet that came by the detour. */
-  readonly takeRelayed: (sealed: Uint8Array) => void;
-  readonly refused: () => Readonly<Partial<Record<RefusalCause, number>>>;
-  readonly close: () => void;
-}
-
 /**
  * Opens one socket for each link, bound to the link's own address, on the port after that of the
  * tokens.
  */
-export function openTransport(settings: TransportSettings): OpenTransport {
+export function openTransport(settings: TransportSettings): MessageTransport {
   const { config, authkeys, incarnation, local } = settings;
   const sender = { incarnation, nodeId: local.id };
   const codec = createMessageCodec({ ...authkeys, clusterName: config.clusterName }, sender);
   return new MessageTransport(settings, codec);
 }
 
-class MessageTransport implements OpenTransport {
+/** The transport, with its counts of refused packets. */
+export class MessageTransport implements Transport {
   readonly #refused: Partial<Record<RefusalCause, number>> = {};
   readonly #settings: TransportSettings;
   readonly #codec: MessageCodec;
@@ -85,10 +76,12 @@ class MessageTransport implements OpenTransport {
     this.#links.send(link, this.#codec.seal(link, packet));
   }
 
+  /** Takes a packet that came by the detour. */
   takeRelayed(sealed: Uint8Array): void {
     if (!this.#isClosed) this.#receive(sealed, { isDetour: true });
   }
 
+  /** Notes whether tokens come through on a link: messages take the first one that is up. */
   noteLink(link: number, isUp: boolean): void {
     if (isUp) this.#upLinks.add(link);
     else this.#upLinks.delete(link);

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { WitnessAnswer, WitnessConfig } from "../../core/model/index.ts";
-import { openEtcdWitness } from "./index.ts";
+import { openEtcdWitness } from "./etcd-witness.ts";
 
 const KEYS = { own: "/lb-cluster/web/ip1", peer: "/lb-cluster/web/ip2" };
 const NOTHING = JSON.stringify({ header: {}, succeeded: true, responses: [{}, {}] });

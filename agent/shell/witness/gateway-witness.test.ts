@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { suite, test } from "mocha";
 import type { WitnessAnswer } from "../../core/model/index.ts";
-import { openGatewayWitness } from "./index.ts";
+import { openGatewayWitness } from "./gateway-witness.ts";
 
 const OWN = { by: "ip1", life: "a1", count: 3, ring: 7, right: "lease" } as const;
 

@@ -16,7 +16,7 @@ import type {
   WitnessQuestion,
   WitnessRecord,
 } from "../../core/model/index.ts";
-import { openEtcdWitness } from "./index.ts";
+import { openEtcdWitness } from "./etcd-witness.ts";
 
 const KEYS = { own: "/lb-cluster/web/ip1", peer: "/lb-cluster/web/ip2" };
 const RECORD: WitnessRecord = { by: "ip1", life: "a1", count: 1, ring: 7, right: "lease" };

@@ -1,15 +1,15 @@
 /** Pages of `crm_mon` for people: the page of `lbctl mon`, with the parts that were asked for. */
+
 import { readBoolean, readText } from "../../../agent/core/configuration/index.ts";
 import type { FencingRecord, ResourceStatus } from "../../../agent/core/model/index.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
-import { titled } from "../../render/listing.ts";
+import { joinSections, titled } from "../../render/listing.ts";
 import { isActive, renderResourceList } from "../../render/render-resources.ts";
 import { renderFencing } from "../../render/status/render-fencing.ts";
 import { chosenParts } from "../../render/status/render-mon.ts";
 import { amissSection } from "../../render/status/render-readiness.ts";
 import {
   failedActions,
-  joinSections,
   nodeList,
   pendingActions,
   summaryParts,

@@ -1,4 +1,5 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
+import { isProbe } from "../../../agent/core/history/index.ts";
 import { listFindings } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
@@ -14,8 +15,6 @@ import { OCF_STATUS } from "../../../base/index.ts";
 import { bullet, counted, inParentheses, titled } from "../listing.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
-
-export { joinSections } from "../listing.ts";
 
 /** Attributes that are shown as the state of a node, not as attributes. */
 const STATE_ATTRIBUTES = ["standby", "maintenance", "shutdown"];
@@ -253,10 +252,6 @@ function renderOperation(operation: OperationStatus, withTiming: boolean): strin
   ];
   const suffix = details.length === 0 ? "" : `: ${details.join(" ")}`;
   return `(${callId}) ${name}${suffix}`;
-}
-
-function isProbe({ operation, intervalMs }: OperationStatus): boolean {
-  return operation === "monitor" && intervalMs === 0;
 }
 
 /** Actions under way. Empty when the cluster is stable. */

@@ -245,10 +245,7 @@ function remediesOfLeader(leader: ResourceId, place: CausePlace): readonly Remed
 /** Remedies for a leader that is disabled, unmanaged or blocked, which applies on every node. */
 function freeLeader(leader: ResourceId, place: CausePlace): readonly Remedy[] {
   const state = place.transition?.states.find((one) => withoutNumber(one.resource) === leader);
-  if (state === undefined) return [];
-  return remediesOfHold(place, state).map(({ command, effect }) => {
-    return { command, effect: effect.replace(/\bit\b/, leader) };
-  });
+  return state === undefined ? [] : remediesOfHold(place, state, leader);
 }
 
 function remedyOfProperty(name: string, { input, resource, node }: CausePlace): readonly Remedy[] {

@@ -18,7 +18,7 @@ export interface FailurePlace extends Pick<CausePlace, "input" | "readiness" | "
  * A cleanup helps only once the cause is gone. If the nodes have checked their readiness since the
  * failure, their findings say whether it is.
  */
-export function remediesOfFailures(place: FailurePlace): readonly Remedy[] {
+export function remediesOfFailures(place: FailurePlace, name = "it"): readonly Remedy[] {
   const { input, resource, node } = place;
   const own = withoutNumber(resource);
   const whole = findWhole(input.cib, own);
@@ -31,14 +31,15 @@ export function remediesOfFailures(place: FailurePlace): readonly Remedy[] {
       .map((failcount) => withoutNumber(failcount.resource)),
   );
   const meant = ids.has(own) ? [own] : related.filter((id) => ids.has(id));
-  return (meant.length === 0 ? [own] : meant).flatMap((id) => remediesOne(place, id));
+  return (meant.length === 0 ? [own] : meant).flatMap((id) => remediesOne(place, id, name));
 }
 
-function remediesOne({ readiness, node }: FailurePlace, id: ResourceId): readonly Remedy[] {
+function remediesOne(place: FailurePlace, id: ResourceId, name: string): readonly Remedy[] {
+  const { readiness, node } = place;
   const where = node === null ? "" : ` on ${node}`;
   const cleanup: Remedy = {
     command: `lbctl resource cleanup ${id}${node === null ? "" : ` node=${node}`}`,
-    effect: `tries it again${where}, once the cause is fixed`,
+    effect: `tries ${name} again${where}, once the cause is fixed`,
   };
   const found = readiness
     ?.filter((one) => one.node === node)
@@ -46,7 +47,7 @@ function remediesOne({ readiness, node }: FailurePlace, id: ResourceId): readonl
     .filter(({ resource, severity }) => resource === id && severity === "blocks");
   if (found === undefined || found.length === 0) return [cleanup];
   if (found.some(({ fix }) => fix === cleanup.command)) {
-    return [{ ...cleanup, effect: `forgets its failures${where}, so that it is tried again` }];
+    return [{ ...cleanup, effect: `forgets its failures${where}, so that ${name} is tried again` }];
   }
   const check = `lbctl resource check ${id}`;
   if (found.some(({ fix, lookAt }) => (fix || lookAt) === check)) {

@@ -20,24 +20,23 @@ export type HeldResource = Pick<
   "resource" | "activeOn" | "isDisabled" | "isManaged" | "isBlocked"
 >;
 
-/** The commands that would free it. */
+/** The commands that would free it. Their effects call it `name`. */
 export function remediesOfHold(
   facts: Pick<CausePlace, "input" | "readiness">,
   held: HeldResource,
+  name = "it",
 ): readonly Remedy[] {
   const { input } = facts;
-  const { cib } = input;
+  const { resource } = held;
   return [
-    ...(held.isDisabled ? enable(cib, held.resource) : []),
-    ...(held.isManaged ? [] : manage(input, held)),
-    ...(held.isBlocked
-      ? remediesOfFailures({ ...facts, resource: held.resource, node: null })
-      : []),
+    ...(held.isDisabled ? enable(input.cib, resource, name) : []),
+    ...(held.isManaged ? [] : manage(input, held, name)),
+    ...(held.isBlocked ? remediesOfFailures({ ...facts, resource, node: null }, name) : []),
     ...ofCluster(input),
   ];
 }
 
-function enable(cib: Cib, resource: ResourceId): readonly Remedy[] {
+function enable(cib: Cib, resource: ResourceId, name: string): readonly Remedy[] {
   const disables = ({ "target-role": role = "Started" }: NameValues): boolean =>
     !/^(?:started|promoted|master)$/i.test(role);
   return ownersOf(cib, resource)
@@ -45,24 +44,24 @@ function enable(cib: Cib, resource: ResourceId): readonly Remedy[] {
     .map(({ id }) => ({
       command:
         id === null ? "lbctl resource defaults update target-role=" : `lbctl resource enable ${id}`,
-      effect: "lets the cluster start it",
+      effect: `lets the cluster start ${name}`,
     }));
 }
 
-function manage(input: SchedulerInput, { resource, activeOn }: HeldResource): readonly Remedy[] {
+function manage(input: SchedulerInput, held: HeldResource, name: string): readonly Remedy[] {
   const { cib } = input;
   const remedies: Remedy[] = [];
   if (readBoolean(cib.properties, "maintenance-mode", false)) {
     const effect = "ends the maintenance of the whole cluster";
     remedies.push({ command: "lbctl property set maintenance-mode=false", effect });
   }
-  for (const node of activeOn) {
+  for (const node of held.activeOn) {
     if (!isSwitchedOn(input, node, "maintenance")) continue;
     const effect = `lets the cluster manage ${node} again`;
     remedies.push({ command: `lbctl node unmaintenance ${node}`, effect });
   }
-  const effect = "lets the cluster start, stop and monitor it again";
-  for (const { id, meta } of ownersOf(cib, resource)) {
+  const effect = `lets the cluster start, stop and monitor ${name} again`;
+  for (const { id, meta } of ownersOf(cib, held.resource)) {
     const owner = id === null ? "lbctl resource defaults update" : `lbctl resource meta ${id}`;
     if (meta["is-managed"] !== undefined && !readBoolean(meta, "is-managed", false)) {
       const command = id === null ? `${owner} is-managed=` : `lbctl resource manage ${id}`;

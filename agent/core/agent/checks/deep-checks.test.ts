@@ -9,11 +9,12 @@ import {
   emptyCib,
   type OperationReport,
   type OperationRequest,
+  renderFinding,
 } from "../../model/index.ts";
 import { planOperation } from "../../scheduler/index.ts";
 import { beginOperation } from "../operations/local-operations.ts";
 import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
-import { explainWarnings } from "../status/describe-warnings.ts";
+import { findTroubles } from "../status/describe-warnings.ts";
 import {
   acceptDeepAnswer,
   acceptDeepLook,
@@ -177,7 +178,9 @@ suite("a deep check that fails", () => {
       lines.map(({ event }) => event),
       ["deepCheckJudged", "operationFinished"],
     );
-    const words = explainWarnings(first.state, NOW).filter((line) => /degraded/.test(line));
+    const words = findTroubles(first.state, NOW)
+      .map(renderFinding)
+      .filter((line) => /degraded/.test(line));
     assert.match(words[0] ?? "", /^resource web is degraded on ip1: members of app .* both nodes/);
     const again = answered(reported(first.state, 1), DOWN);
     assert.deepEqual(again.effects, []);

@@ -17,6 +17,7 @@ import type { PeerMessage } from "../../replication/index.ts";
 import { watchAfterRing } from "../../service-watch/index.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { withoutNumbers } from "../queries/without-numbers.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { type Asker, withoutPeer } from "../state/asker.ts";
 import type { ChecksPart, Inspections, KnownInspection } from "../state/checks-part.ts";
@@ -186,7 +187,6 @@ function logReadiness(state: AgentState, before: Inspection | null, after: Inspe
  * Logs each warning once, even if its numbers change, such as the days until a certificate expires.
  */
 function logWarnings(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
-  const withoutNumbers = (text: string): string => text.replaceAll(/\d+/g, "");
   const was = new Set(listProblems(before?.resources ?? [], "warns").map(withoutNumbers));
   const fresh = listProblems(after.resources, "warns").filter(
     (problem) => !was.has(withoutNumbers(problem)),

@@ -36,8 +36,8 @@ import {
   hasClients,
   holdsAddress,
   isPeerWatching,
-  listAddressIds,
   listServiceFaults,
+  listWatchedIds,
   watchMode,
 } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -171,7 +171,7 @@ function judge(state: AgentState, now: Instant): AgentStep {
 /** True in maintenance, and while an address or the server at fault is unmanaged. */
 function isLeftToOperator(state: AgentState, { node, cause }: Departure, now: Instant): boolean {
   if (readBoolean(nodeAttributes(state, node), "maintenance", false)) return true;
-  const addresses = listAddressIds(state);
+  const addresses = listWatchedIds(state);
   return [...listUnmanaged(state, now)].some(
     (id) => addresses.has(id) || withoutNumber(id) === cause.subject.resource,
   );

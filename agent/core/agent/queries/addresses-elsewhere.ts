@@ -25,7 +25,7 @@ export function listAddresses(view: Viewpoint): readonly Primitive[] {
   return listPrimitivesFor(view).filter(({ agent }) => isAddressAgent(agent));
 }
 
-function listAddressIds(cib: Cib): readonly ResourceId[] {
+export function listAddressIds(cib: Cib): readonly ResourceId[] {
   return listPrimitives(cib).flatMap(({ id, agent }) => (isAddressAgent(agent) ? [id] : []));
 }
 

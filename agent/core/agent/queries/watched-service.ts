@@ -3,9 +3,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
   INFINITY_SCORE,
-  isAddressAgent,
   type LocationConstraint,
-  listPrimitives,
   type NodeHistory,
   ownConstraintId,
   type ResourceId,
@@ -16,6 +14,7 @@ import { listPrimitivesFor } from "../../scheduler/index.ts";
 import { type Fault, listFaults } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, historyOf, isActive, newestRecord } from "./active.ts";
+import { listAddressIds } from "./addresses-elsewhere.ts";
 import { cloneOf } from "./clone-instances.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
@@ -66,7 +65,7 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
   const now = wallMs - state.wallAheadMs;
   if (state.survey !== "done" || watchMode(state, now) === "off") return NOTHING;
   const primitives = listPrimitivesFor(viewAt(state, wallMs));
-  const ids = listAddressIds(state);
+  const ids = listWatchedIds(state);
   const holderOf = findHolders(state);
   const addresses = primitives.flatMap(({ id, parameters: { ip = "", nic = "" } }) =>
     ids.has(id) && ip !== "" ? [{ ip, nic: nic.replace(/:.*/, ""), holder: holderOf(id) }] : [],
@@ -98,14 +97,14 @@ export function hasSameWatchGrounds(a: AgentState, b: AgentState): boolean {
 
 /** True when a node has an address of the service, or is getting one. */
 export function holdsAddress(state: AgentState, isHere: boolean): boolean {
-  const ids = listAddressIds(state);
+  const ids = listWatchedIds(state);
   if (!isHere && !hasPeer(state)) return false;
   return historyOf(state, isHere).resources.some((one) => ids.has(one.resource) && isActive(one));
 }
 
 /** True while an address is on its way to a node. */
 export function awaitsAddress(state: AgentState, isHere: boolean): boolean {
-  const ids = listAddressIds(state);
+  const ids = listWatchedIds(state);
   return historyOf(state, isHere).resources.some((one) => {
     const record = ids.has(one.resource) ? newestRecord(one) : null;
     const isComing = record?.operation === "start" || record?.operation === "migrate_from";
@@ -137,7 +136,7 @@ export function preferBetterHost(state: AgentState): readonly LocationConstraint
   const { departure } = serviceWatch;
   if (departure === null || departure.hold === null) return [];
   const { name: node } = departure.node === identity.local.name ? identity.peer : identity.local;
-  const wholes = new Set([...listAddressIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
+  const wholes = new Set([...listWatchedIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
   const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
   return [...wholes].map((resource) => {
     const id = ownConstraintId(resource, "unserved", departure.node);
@@ -145,9 +144,9 @@ export function preferBetterHost(state: AgentState): readonly LocationConstraint
   });
 }
 
-export function listAddressIds({ cib }: AgentState): ReadonlySet<ResourceId> {
-  const addresses = listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
-  return new Set(addresses.map(({ id }) => id).filter((id) => cloneOf(cib, id) === null));
+/** The addresses that are in no clone. */
+export function listWatchedIds({ cib }: AgentState): ReadonlySet<ResourceId> {
+  return new Set(listAddressIds(cib).filter((id) => cloneOf(cib, id) === null));
 }
 
 /** An address has a holder while it runs on one node, and nothing is under way for it. */

@@ -3,9 +3,9 @@ import { suite, test } from "mocha";
 import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
-import type { OperationRecord } from "../../model/index.ts";
+import { type OperationRecord, renderFinding } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { explainWarnings } from "./describe-warnings.ts";
+import { findTroubles } from "./describe-warnings.ts";
 
 const MONITOR: OperationRecord = {
   operation: "monitor",
@@ -28,7 +28,9 @@ function withRecord(record: OperationRecord): AgentState {
 
 suite("what is not as it should be", () => {
   const degraded = (record: OperationRecord): readonly string[] =>
-    explainWarnings(withRecord(record), 0).filter((line) => line.includes("degraded"));
+    findTroubles(withRecord(record), 0)
+      .map(renderFinding)
+      .filter((line) => line.includes("degraded"));
 
   test("a service that works, but not fully, is named with the agent's words", () => {
     assert.deepEqual(degraded(MONITOR), [
@@ -57,7 +59,9 @@ suite("messages that are lost while tokens arrive", () => {
       peerIncarnation: "b",
     } as const;
     const meeting = { ...state.meeting, sentHello: EXAMPLE_HELLO, peerHello: EXAMPLE_HELLO };
-    return explainWarnings({ ...state, ring, meeting, channel }, 0).join("\n");
+    return findTroubles({ ...state, ring, meeting, channel }, 0)
+      .map(renderFinding)
+      .join("\n");
   };
 
   test("are named with their port, and one late packet is not", () => {
@@ -73,7 +77,7 @@ suite("a link that works one way", () => {
     const ring = { ring: { representative: 1, seq: 2 }, hasPeer: false, peerIncarnation: null };
     const arbitration = { ...state.arbitration, peer: "lost", peerVoice, reason } as const;
     const lost = { ...state, ring: { ...ring, reason }, wereBothSeen: true, arbitration } as const;
-    return explainWarnings(lost, 0).join("\n");
+    return findTroubles(lost, 0).map(renderFinding).join("\n");
   };
 
   test("is told by both nodes with the direction that is dead", () => {

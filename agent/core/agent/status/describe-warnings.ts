@@ -9,7 +9,6 @@ import {
   findingOf,
   KEPT_BY,
   type OperationRecord,
-  renderFinding,
   renderRing,
 } from "../../model/index.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
@@ -49,11 +48,6 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainPauses(state, now),
     ...explainLeftovers(state),
   ];
-}
-
-/** The same, with one sentence for each trouble. */
-export function explainWarnings(state: AgentState, now: Instant): readonly string[] {
-  return findTroubles(state, now).map(renderFinding);
 }
 
 function explainPeer(state: AgentState, now: Instant): readonly Finding[] {

@@ -6,6 +6,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, STILL_ASKING } from "../../arbitration/index.ts";
 import { hasPeer } from "../queries/ring-members.ts";
+import { withoutNumbers } from "../queries/without-numbers.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
@@ -40,9 +41,4 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   const noted = { ...state, withheld: { sinceAt, said: { reason, at: now } } };
   const fields = { peer, isOver: false, forMs: now - sinceAt, reason };
   return perform(noted, log("warning", "takeoverWithheld", fields));
-}
-
-/** Reasons that differ only in attempts or seconds count as the same. */
-function withoutNumbers(reason: string): string {
-  return reason.replaceAll(/\d+/g, "");
 }

@@ -16,7 +16,8 @@ import {
   renderProblem,
   renderResourceAgentName,
 } from "../../model/index.ts";
-import { applyChanges, checkCib, NOTHING_CHANGED } from "../index.ts";
+import { applyChanges, checkCib } from "../index.ts";
+import { NOTHING_CHANGED } from "./apply-changes.ts";
 
 const NODES = ["ip1", "ip2"];
 const CONTEXT = { stamp: { atWallMs: 1000, by: "root via lbctl on ip1" }, nodes: NODES };
