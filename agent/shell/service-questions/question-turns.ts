@@ -1,5 +1,6 @@
 /** Asks each question at its time, and reports the answers that the core has to know. */
 import { codeOf } from "../../../base/index.ts";
+import { LateAnswerError } from "../../../resource-agents/contract.ts";
 import {
   OUTCOME_GRADES,
   type ServiceAnswer,
@@ -170,7 +171,7 @@ type Told = Omit<Reply, "outcome"> & Pick<ServiceAnswer, "outcome">;
 
 /** A host without files or memory to spare cannot ask, which must not end its agent. */
 function ignoreSystemError(error: unknown): null {
-  if (codeOf(error) === "") throw error;
+  if (codeOf(error) === "" && !(error instanceof LateAnswerError)) throw error;
   return null;
 }
 
