@@ -69,8 +69,8 @@ export function hasPeerAddress({ cib, peerHistory }: AgentState): boolean {
 }
 
 /**
- * True when its last monitor or its start has failed: then it may be here or not. The stop that
- * follows says nothing before it has ended.
+ * True when its last monitor, start or stop has failed: then it may be here or not. A stop says
+ * nothing before it has ended.
  */
 function hasFailed(history: ResourceHistory): boolean {
   const ended = history.records.filter(
@@ -79,7 +79,7 @@ function hasFailed(history: ResourceHistory): boolean {
   const newest = newestRecord({ ...history, records: ended });
   if (newest === null || newest.outcome.kind === "pending") return false;
   const { operation, outcome } = newest;
-  if (operation === "start") return !hasSucceeded(newest);
+  if (operation === "start" || operation === "stop") return !hasSucceeded(newest);
   return operation === "monitor" && !(outcome.kind === "exited" && isFoundActive(outcome.status));
 }
 
