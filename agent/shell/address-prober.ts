@@ -1,6 +1,6 @@
 /** Asks the service network who has the addresses that the peer may still hold. */
 import { BlockList, isIPv6 } from "node:net";
-import type { AddressTable } from "../../resource-agents/contract.ts";
+import type { AddressTable, CommandResult } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import type { ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
@@ -46,7 +46,7 @@ async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promis
       : ports.ask({ ip, nic }, how));
     return { ip, answeredBy, couldAsk: true };
   } catch {
-    // The kernel's table could not be read: nothing is known.
+    // The kernel's table could not be read, or `ping` did not get to ask: nothing is known.
     return { ip, answeredBy: null, couldAsk: false };
   }
 }
@@ -71,10 +71,23 @@ async function findNic(ports: ProberPorts, ip: string): Promise<string | null> {
 async function askHost(ip: string, waitMs: number): Promise<string | null> {
   const answerMs = Math.max(GAP_MS, waitMs - QUESTIONS * GAP_MS);
   const seconds = (ms: number): string => (ms / 1000).toFixed(3);
-  const words = ["-n", "-q", "-c", String(QUESTIONS), "-i", seconds(GAP_MS)];
+  const words = ["-n", "-O", "-c", String(QUESTIONS), "-i", seconds(GAP_MS)];
   const result = await runCommand("ping", [...words, "-W", seconds(answerMs), ip], {
     timeoutMs: waitMs + SLACK_MS,
+    environment: { LC_ALL: "C" },
   });
-  if (result.kind === "notSpawned") throw new Error(result.reason);
-  return result.kind === "exited" && result.status === 0 ? ip : null;
+  const found = readPing(result);
+  if (found === "notAsked") throw new Error(`ping ${ip}: no question was sent`);
+  return found === "answered" ? ip : null;
+}
+
+/**
+ * Reads the result of `ping -O`. One that was killed counts by its output: on a busy host it may
+ * not have asked yet, and old iputils takes a `-W` below one second for no limit.
+ */
+export function readPing(result: CommandResult): "answered" | "silent" | "notAsked" {
+  if (result.kind === "notSpawned") return "notAsked";
+  if (result.kind === "exited") return result.status === 0 ? "answered" : "silent";
+  if (result.stdout.includes(" bytes from ")) return "answered";
+  return result.stdout.includes("no answer yet") ? "silent" : "notAsked";
 }
