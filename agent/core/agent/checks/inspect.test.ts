@@ -172,6 +172,20 @@ suite("what the nodes find out about themselves", () => {
     assert.deepEqual(logged(good.effects), ['readinessChanged {"isReady":true}']);
   });
 
+  test("a fence device that is disabled is not asked", () => {
+    const agent = { standard: "stonith", provider: null, type: "fence_ipmilan" } as const;
+    const device = { kind: "primitive", agent, parameters: {}, operations: [] } as const;
+    const resources = [
+      { ...device, id: "used", meta: {} },
+      { ...device, id: "disabled", meta: { "target-role": "Stopped" } },
+    ];
+    const asked = inspectedResources({ ...member(), cib: { ...CIB, resources } }, 0);
+    assert.deepEqual(
+      asked?.map(({ resource }) => resource),
+      ["used"],
+    );
+  });
+
   test("nothing is looked at while an operation is under way", () => {
     const state = member();
     assert.deepEqual(

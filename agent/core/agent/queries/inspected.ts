@@ -1,5 +1,6 @@
 /** What is to be inspected, and what the inspections of both nodes show. */
 
+import { listDevices } from "../../fencing/index.ts";
 import { type Comparison, compareInspections, listUnusedEntries } from "../../inspection/index.ts";
 import {
   type Cib,
@@ -30,7 +31,12 @@ export function inspectedResources(
   state: AgentState,
   wallMs: number,
 ): readonly OperationRequest[] | null {
-  return isWorkUnderWay(state) ? null : listProbes(viewAt(state, wallMs));
+  if (isWorkUnderWay(state)) return null;
+  // A disabled fence device is left alone: logins that fail can lock its account.
+  const devices = new Set(listDevices(state.cib).map(({ id }) => id));
+  return listProbes(viewAt(state, wallMs)).filter(
+    ({ resource, agent }) => agent.standard !== "stonith" || devices.has(withoutNumber(resource)),
+  );
 }
 
 /**
