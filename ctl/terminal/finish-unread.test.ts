@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "mocha";
+import { bundleLbctl } from "../../test/ctl/lbctl-bundle.ts";
 
 test("a command does its work to the end, though the reader of its pipe has gone", () => {
   // Once the reader has gone, each further write fails.
@@ -27,7 +28,7 @@ test("a command does its work to the end, though the reader of its pipe has gone
 
 test("the exit code is that of the command, also where its errors cannot be written", () => {
   const full = openSync("/dev/full", "w");
-  const { status } = spawnSync(process.execPath, ["--import=tsx", "ctl/main.ts", "no-command"], {
+  const { status } = spawnSync(process.execPath, [bundleLbctl(), "no-command"], {
     cwd: join(import.meta.dirname, "../.."),
     stdio: ["ignore", "ignore", full],
   });

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
+import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
 import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
 import { checkCounts } from "./count-contents.ts";
 import { readCibText, readTextFile } from "./read-text-file.ts";
@@ -103,7 +104,7 @@ test("the words of crmsh are no CIB file, and what makes one is named", () => {
 test("a hyphen in the place of a file is standard input", () => {
   const root = join(import.meta.dirname, "../../..");
   const run = (input: string, ...words: readonly string[]): string => {
-    const argv = ["--import=tsx", "ctl/main.ts", ...words];
+    const argv = [bundleLbctl(), ...words];
     const env = { ...process.env, ...NO_CLUSTER };
     const options = { cwd: root, env, input, encoding: "utf8" } as const;
     const { stdout, stderr } = spawnSync(process.execPath, argv, options);

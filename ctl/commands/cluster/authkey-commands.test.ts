@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { CLUSTER_TEXT } from "../../../test/ctl/cluster-folder.ts";
+import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
 import { ownPaths } from "../../../test/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
@@ -55,7 +56,7 @@ suite("lbctl cluster authkey", function () {
 
   /** The same as a process, which has a standard input. */
   function pipe(host: string, token: string): string {
-    const argv = ["--import=tsx", "ctl/main.ts", "cluster", "authkey", "add", "-"];
+    const argv = [bundleLbctl(), "cluster", "authkey", "add", "-"];
     const env = { ...process.env, LB_CLUSTER_ETC: etcOf(host), LB_CLUSTER_RUN: join(folder, host) };
     const { status, stdout, stderr } = spawnSync(process.execPath, argv, {
       cwd: ROOT,

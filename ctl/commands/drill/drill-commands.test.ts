@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { suite, test } from "mocha";
+import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
 import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
 
 /** A server on this machine for as long as `use` runs; each answer has the next status. */
@@ -41,7 +42,7 @@ suite("lbctl drill probe", () => {
 
   test("it ends with the reader of its pipe", async () => {
     await withServer([], async (url) => {
-      const line = `"$0" --import=tsx ctl/main.ts drill probe ${url} | head -1`;
+      const line = `"$0" "${bundleLbctl()}" drill probe ${url} | head -1`;
       const shell = spawn("sh", ["-c", line, process.execPath], {
         cwd: join(import.meta.dirname, "../../.."),
         stdio: "ignore",
