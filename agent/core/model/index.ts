@@ -231,6 +231,7 @@ export type {
   MonitorTrial,
 } from "./request.ts";
 export {
+  ADDRESS_ONLY,
   type Departure,
   OUTCOME_GRADES,
   parseServiceCause,

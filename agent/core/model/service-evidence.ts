@@ -75,6 +75,9 @@ export const OUTCOME_GRADES = {
 /** The result of one question. */
 export type ServiceOutcome = keyof typeof OUTCOME_GRADES;
 
+/** Detail of a good `wayIn`: the port is open at the service's address, not at the host's. */
+export const ADDRESS_ONLY = "addressOnly";
+
 /**
  * One answer. Three outcomes are no evidence: `late` (still awaited), `slow` (it came late, or the
  * server is busy) and `gone` (the subject is no longer asked about).

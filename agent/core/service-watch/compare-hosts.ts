@@ -1,6 +1,12 @@
 /** Compares the standings of the two hosts. Only a difference counts against a host. */
 import { compareText } from "../../../base/index.ts";
-import { type Standing, SUBJECT_KINDS, type Subject, subjectKey } from "../model/index.ts";
+import {
+  ADDRESS_ONLY,
+  type Standing,
+  SUBJECT_KINDS,
+  type Subject,
+  subjectKey,
+} from "../model/index.ts";
 import { gradeOf } from "./tracks.ts";
 
 /** The standings of one node, by the keys of their subjects. */
@@ -157,6 +163,8 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   if (isCutOff) return [];
   const back = own.get(subjectKey(counterpartOf(subject)));
   if (back === undefined) return [];
+  // Both firewalls open the port for the service's address alone, which the standby does not have.
+  if (back.detail === ADDRESS_ONLY && !standing.wasBetter) return [];
   const isShared = gradeOf(back) === 2 && back.outcome !== "unsent";
   if (isShared && !standing.wasBetter && !back.wasBetter) return [];
   if (outcome === "stalled") {

@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type Departure, type ServiceAnswer, type Subject, subjectKey } from "../model/index.ts";
+import {
+  ADDRESS_ONLY,
+  type Departure,
+  type ServiceAnswer,
+  type Subject,
+  subjectKey,
+} from "../model/index.ts";
 import {
   decideMove,
   listBlindSpots,
@@ -37,6 +43,8 @@ class TwoHosts {
   now = 0;
   isEligible = true;
   isBanned = false;
+  /** Detail of the standby's answers about the way in. */
+  wayDetail = "";
 
   run(ms: number, a: Answers = {}, b: Answers = {}): this {
     for (const end = this.now + ms; this.now < end; ) {
@@ -65,7 +73,8 @@ class TwoHosts {
     const answers = names.map((name): ServiceAnswer => {
       const told = name === "clients" && !isServing ? "gone" : (given[name] ?? "ok");
       const outcome = [told].flat().at((this.now / TICK_MS) % [told].flat().length) ?? "ok";
-      return { ...ANSWER, subject: subjectOf(name, isServing), outcome };
+      const detail = name === "way" && !isServing ? this.wayDetail : "";
+      return { ...ANSWER, subject: subjectOf(name, isServing), outcome, detail };
     });
     const former = { ...ANSWER, subject: subjectOf("way", !isServing), outcome: "gone" } as const;
     const noted = noteAnswers(this.watches[at], [former, ...answers], this.now);
@@ -130,6 +139,13 @@ suite("service watch: one fault", () => {
       if (faults !== undefined) assert.deepEqual(hosts.faults(0), faults);
     });
   }
+
+  test("a port that both hosts open for the address alone is no fault of the standby", () => {
+    assert.deepEqual(new TwoHosts().run(10_000, closed).faults(1), ["wayBack"]);
+    const hosts = Object.assign(new TwoHosts(), { wayDetail: ADDRESS_ONLY }).run(10_000, closed);
+    assert.deepEqual(hosts.faults(1), []);
+    assert.equal(hosts.run(3000, { ...closed, ...error }).movesAt.length, 1);
+  });
 
   test("a fault of less than a second is not one", () => {
     assert.deepEqual(settled().run(750, error).run(5000).movesAt, []);

@@ -1,5 +1,5 @@
 /** The way in: one host asks the other as a client would, and counts the requests of real ones. */
-import type { ResourceId, Subject } from "../../core/model/index.ts";
+import { ADDRESS_ONLY, type ResourceId, type Subject } from "../../core/model/index.ts";
 import type { Family, Gateway } from "./ask-gateway.ts";
 import { ServerLine, type Target } from "./ask-server.ts";
 import { type Counts, countKey } from "./count-requests.ts";
@@ -11,11 +11,15 @@ const DROPPED = { requests: 6, overMs: 900 } as const;
 const CLIENTS_MS = 1200;
 /** Time in which a question must have left this host, once it is counted. */
 const SENT_WITHIN_MS = 400;
+/** Time between two looks at whether a port is open at the peer's own address too. */
+const OWN_ADDRESS_MS = 30_000;
 
 /** A port of a service address, and the place at which this host asks the other for it. */
 export interface Way {
   readonly ip: string;
   readonly nic: string;
+  /** The peer's own address in that network. */
+  readonly peerIp: string;
   readonly holder: "here" | "there" | null;
   readonly resource: ResourceId;
   readonly target: Target;
@@ -43,6 +47,7 @@ export function askWay(way: Way, around: Surroundings): Omit<Question, "calmMs" 
   const { ip, nic, holder, resource, target, path, mustListen } = way;
   const kind = holder === "there" ? "wayIn" : "wayBack";
   const line = new ServerLine(target);
+  const isAddressOnly = kind === "wayIn" ? watchOwnAddress(way) : () => false;
   /** The last explanation of a silence. It holds until the next closer look. */
   let silence: Reply | null = null;
   let countedSince: number | null = null;
@@ -71,10 +76,26 @@ export function askWay(way: Way, around: Surroundings): Omit<Question, "calmMs" 
     }
     silence = null;
     const isWayBroken = ["stalled", "noRoute", "unsent"].includes(reply.outcome);
-    return isWayBroken ? reply : { outcome: "ok" };
+    if (isWayBroken) return reply;
+    return isAddressOnly() ? { outcome: "ok", detail: ADDRESS_ONLY } : { outcome: "ok" };
   };
   const subject: Subject = { kind, resource, name: ip, port: target.port };
   return { subject, form: JSON.stringify(way), isTimed: true, ask };
+}
+
+/** Tells whether the port was closed at the peer's own address; looks again when that is due. */
+function watchOwnAddress({ peerIp, target }: Way): () => boolean {
+  const line = new ServerLine({ ...target, ip: peerIp, speaks: "tcp" });
+  let isClosed = false;
+  let dueAtMs = 0;
+  return () => {
+    if (performance.now() < dueAtMs) return isClosed;
+    dueAtMs = performance.now() + OWN_ADDRESS_MS;
+    void line.ask({ path: "", waitMs: 0 }).then((reply) => {
+      if (reply !== null) isClosed = reply.outcome !== "ok";
+    });
+    return isClosed;
+  };
 }
 
 /** The question whether real clients get their connections at an address of this host. */

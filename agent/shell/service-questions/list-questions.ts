@@ -173,7 +173,8 @@ function listWays(server: Server, service: WatchedService): readonly Way[] {
     const ip = address.holder === "here" ? near.ip : address.ip;
     const target = { ip, port, site, speaks: isWhole ? listener.speaks : "tcp" } as const;
     const mustListen = address.holder === "there" || (runsThere && isWildcard(listener.host));
-    return [{ ...address, nic: address.nic || near.nic, resource, target, path, mustListen }];
+    const nic = address.nic || near.nic;
+    return [{ ...address, nic, peerIp: near.ip, resource, target, path, mustListen }];
   });
 }
 
