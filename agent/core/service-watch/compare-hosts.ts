@@ -117,7 +117,8 @@ function judgeOwn(standing: Standing, own: View, other: View): readonly Fault[] 
     const isProven = standing.certainty === "proven" && isUntouched(standing.subject, own, other);
     return [{ standing, isShared: twin !== undefined && gradeOf(twin) === 2, isProven }];
   }
-  if (twin !== undefined && gradeOf(twin) < grade) {
+  // A twin whose last answers are bad is no better: it may only have begun to ask later.
+  if (twin !== undefined && gradeOf(twin) < grade && twin.certainty !== "failing") {
     // A page may be missing on purpose, and the standby may have been given it first.
     const isServing = [...own.values()].some(({ subject }) => subject.kind === "wayBack");
     if (grade === 1 && isServing && !standing.wasBetter) return [];

@@ -147,6 +147,15 @@ suite("service watch: one fault", () => {
     assert.equal(hosts.run(3000, { ...closed, ...error }).movesAt.length, 1);
   });
 
+  test("what both hosts never had is no fault while a restarted peer still confirms it", () => {
+    const unrouted = { gateway: "noRoute" } as const;
+    const hosts = new TwoHosts().run(10_000, unrouted, unrouted);
+    hosts.watches[1] = NOT_WATCHED;
+    for (let tick = 0; tick < 20; tick++) {
+      assert.deepEqual(hosts.run(TICK_MS, unrouted, unrouted).faults(0), [], `tick ${tick}`);
+    }
+  });
+
   test("a fault of less than a second is not one", () => {
     assert.deepEqual(settled().run(750, error).run(5000).movesAt, []);
   });
