@@ -40,6 +40,7 @@ class Lab {
       runCommand: unused,
       readFiles: unused,
       drill: unused,
+      stepAside: unused,
       testAlerts: unused,
       listEvents: unused,
       watchStatus: unused,

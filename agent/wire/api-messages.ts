@@ -2,6 +2,10 @@
 
 import { asList, asObject, assert, type Obstacle } from "../../base/index.ts";
 import {
+  ASIDE_ORDER,
+  ASIDE_PROGRESS,
+  type AsideOrder,
+  type AsideProgress,
   CHANGE,
   type Change,
   CIB,
@@ -52,6 +56,17 @@ export function encodeCommand(command: Command): ApiMessage {
 /** The command of a message, or null when this release does not know it. */
 export function decodeCommand(message: unknown): Command | null {
   return decodeKnown(COMMAND, message);
+}
+
+/** The order of a message, or null when this release does not know its cause. */
+export function decodeAsideOrder(message: unknown): AsideOrder | null {
+  return decodeKnown(ASIDE_ORDER, message);
+}
+
+/** The progress of a message. One that this release does not know counts as a refusal. */
+export function decodeAsideProgress(message: ApiMessage): AsideProgress {
+  const unknown = { phase: "refused", reason: "", text: String(message["text"]) } as const;
+  return decodeKnown(ASIDE_PROGRESS, message) ?? { ...unknown, connections: 0 };
 }
 
 /** The message of a configuration. */

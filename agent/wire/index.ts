@@ -1,4 +1,6 @@
 export {
+  decodeAsideOrder,
+  decodeAsideProgress,
   decodeChange,
   decodeCib,
   decodeCommand,

@@ -10,6 +10,8 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import type {
+  AsideOrder,
+  AsideProgress,
   Change,
   Cib,
   ClusterEvent,
@@ -24,6 +26,7 @@ import type {
 import { isReleasedWord } from "../../agent/core/model/index.ts";
 import {
   type ApiMessage,
+  decodeAsideProgress,
   decodeCib,
   decodeDecision,
   decodeProblems,
@@ -99,6 +102,8 @@ export interface AgentClient {
   inspectNow(node: string): Promise<void>;
   /** Sends a drill order to `node`; returns the drill's progress. */
   drill(node: string, order: DrillOrder): Promise<string>;
+  /** Gives, renews or ends an order to step aside. Answers within about a second. */
+  stepAside(order: AsideWish): Promise<AsideProgress>;
   /** Has `node` fenced by the other node, or marks it as fenced; returns lines to print. */
   fence(node: string, what: FencingRequest): Promise<readonly string[]>;
   /** Events of a node since `sinceMs` that follow the one with the id `after`; "": all of them. */
@@ -112,6 +117,9 @@ export interface AgentClient {
   watchStatus(show: ShowStatus, signal: AbortSignal): Promise<void>;
   close(): void;
 }
+
+/** An order to step aside; the client adds who gives it. */
+export type AsideWish = Omit<AsideOrder, "by">;
 
 /** Receives each new status. */
 export type ShowStatus = (status: ClusterStatus, eventsKept: number) => void;
@@ -179,6 +187,10 @@ export async function connectAgent(
       const message = { node, orderJson: JSON.stringify(order), ...person };
       return String((await calls.unary("Drill", message, CHANGE_TIMEOUT_MS))["progress"]);
     },
+    stepAside: async (order) =>
+      decodeAsideProgress(
+        await calls.unary("StepAside", { ...order, ...person }, CHANGE_TIMEOUT_MS),
+      ),
     fence: async (node, what) => {
       return texts(
         (await calls.unary("Fence", { node, what, ...person }, LONG_TIMEOUT_MS))["notes"],

@@ -24,6 +24,7 @@ async function run(line: string): Promise<readonly [number, string, string]> {
     runCommand: unused,
     readFiles: unused,
     drill: unused,
+    stepAside: unused,
     testAlerts: unused,
     listEvents: unused,
     watchStatus: unused,

@@ -22,6 +22,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "clients-not-served":
     "the host that serves answers with errors, or cannot reach its gateway or its members",
   "standby-cannot-serve": "the same on the host that would take over",
+  "stepped-aside": "a host leaves the addresses to the other one during a restart or a deployment",
   "service-moved": "the service has just left a host that served badly, and keeps away from it",
   "cannot-ask": "one host cannot reach a port of the other, although that port is not closed",
   "switched-on": "`maintenance-mode` or `stop-all-resources` is on, or every resource is disabled",

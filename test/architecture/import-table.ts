@@ -73,7 +73,7 @@ const AGENT_LAYERS = [
   ["queries"],
   ["status", "updates"],
   ["operations"],
-  ["alerts", "changes", "checks", "drill", "fencing", "plan", "ring", "takeover"],
+  ["alerts", "aside", "changes", "checks", "drill", "fencing", "plan", "ring", "takeover"],
   ["dispatch"],
 ];
 

@@ -36,6 +36,7 @@ export function changingAgent(): ChangingAgent {
     drill: refuse,
     inspectNow: refuse,
     fence: refuse,
+    stepAside: refuse,
     testAlerts: refuse,
     listEvents: refuse,
     watchStatus: refuse,

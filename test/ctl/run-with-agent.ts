@@ -26,6 +26,7 @@ const NOBODY: AgentClient = {
   inspectNow: async () => {},
   fence: async () => [],
   listEvents: async () => ({ events: [], hasMore: false }),
+  stepAside: async () => ({ phase: "aside", reason: "", text: "", connections: 0 }),
   testAlerts: async () => [],
   watchStatus: async () => {},
   close: () => {},

@@ -224,6 +224,14 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
+    form: /^ask (a|b): (a|b) steps aside for (\d+) s(?:, drains (\d+) s)?(?:, as (\w+))?$/,
+    run: (sim, [asked, node = "", seconds, drainS = "0", id = node]) => {
+      const times = { forMs: 1000 * Number(seconds), waitMs: 8000, drainMs: 1000 * Number(drainS) };
+      const order = { id, node, cause: "unit-restart", by: "admin", ...times } as const;
+      ask(sim, sideOf(asked), { kind: "stepAside", order });
+    },
+  },
+  {
     form: /^ask (a|b): cleanup$/,
     run: (sim, [node]) => {
       const command = { kind: "cleanup", resource: null, node: null } as const;

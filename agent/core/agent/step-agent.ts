@@ -9,6 +9,7 @@ import { arbitrationDeadline } from "../arbitration/index.ts";
 import { fencingDeadline } from "../fencing/index.ts";
 import { nextDeadline as channelDeadline } from "../messaging/index.ts";
 import type { AgentEvent } from "../model/index.ts";
+import { asideDeadline, settleAsides } from "./aside/settle-asides.ts";
 import { settleCommits } from "./changes/commit.ts";
 import { takingBackDeadline } from "./changes/confirmation.ts";
 import { settleForwarded } from "./changes/forwarded-requests.ts";
@@ -78,6 +79,7 @@ const UPDATE_INPUT: readonly Pass[] = [
   settleDeepChecks,
   settleSlow, // Looks at the history, in which the pass before may have recorded a result.
   settleServiceWatch, // The two passes before are among its sources.
+  settleAsides, // Hands over only to a peer in which the pass before sees no fault.
 ];
 
 /** Starts and stops resources. Before all reports, because effects are performed in order. */
@@ -135,6 +137,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     ownLinkDeadline(state, now),
     deepDeadline(state),
     serviceWatchDeadline(state, now),
+    asideDeadline(state, now),
     settleWitnessAt(state, now),
     selfFencingDeadline(state, now),
     letGoDeadline(state, now),

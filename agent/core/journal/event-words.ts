@@ -1,7 +1,7 @@
 /** Events in a few plain words; the node is named beside them. */
 
 import type { ClusterEvent, EventCode } from "../model/index.ts";
-import { describeServiceCause, parseServiceCause } from "../model/index.ts";
+import { describeServiceCause, parseServiceCause, tellAside } from "../model/index.ts";
 import { numberOf, readOperation } from "./operation-end.ts";
 
 /** Shorter run times of operations are not shown. */
@@ -27,6 +27,8 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   addressAnnounced: DETAIL,
   agentFailed: ({ line = "" }) => `agent ended: ${line}`,
   agentStarted: ({ release = "" }) => `agent started (${release})`,
+  asideEnded: ({ node = "" }) => `${node} may have the addresses again`,
+  asideRefused: ({ node = "", text = "" }) => `${node} cannot step aside: ${text}`,
   changeMadeAgain: ({ command = "a change" }) => `reapplied after the split: ${command}`,
   changeSetAside: ({ command = "a change" }) => `lost in the split: ${command}`,
   channelBroken: DETAIL,
@@ -78,6 +80,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
   serverTakesConnections: ({ resource = "" }) => `${resource} serves its clients again`,
   serviceLeaves: (fields) => `the service is to move: ${causeOf(fields)}`,
+  stepsAside: ({ node = "", cause = "" }) => `${node} ${tellAside(cause)}`,
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
   takeoverAllowed: ({ peer = "" }) => `may take over from ${peer}`,

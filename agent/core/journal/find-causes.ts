@@ -46,6 +46,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
   operationFinished: { ...OF_PLAN, codes: ["transitionStarted", "resourcesDropped"] },
   transitionStarted: {
     codes: [
+      "asideEnded",
       "cibCommitted",
       "commandGiven",
       "dcChanged",
@@ -53,6 +54,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
       "fencingEnded",
       "operationFinished",
       "serviceLeaves",
+      "stepsAside",
       "stopping",
       "takeoverAllowed",
     ],

@@ -1,6 +1,17 @@
 export { isAddressAgent, isBuiltInAddressAgent } from "./address-agent.ts";
 export type { AlertCall, AlertMessage, News, NewsLetter } from "./alert-call.ts";
 export {
+  ASIDE_MAX_MS,
+  ASIDE_ORDER,
+  ASIDE_PROGRESS,
+  type Aside,
+  type AsideOrder,
+  type AsideProgress,
+  DRAIN_MAX_MS,
+  isAsideSettled,
+  tellAside,
+} from "./aside.ts";
+export {
   ALERT_AGENTS,
   ALERT_SUBJECTS,
   type Alert,

@@ -1,3 +1,4 @@
+import type { AsideOrder, AsideProgress } from "./aside.ts";
 import type { Change, Command } from "./configuration/change.ts";
 import type { Cib } from "./configuration/cib.ts";
 import type { ResourceAgentName } from "./configuration/resource.ts";
@@ -20,6 +21,8 @@ export type ApiRequest =
   | { readonly kind: "inspectNow"; readonly node: NodeName }
   /** One step of a failover drill; answered by `done`, with a `DrillProgress` as note. */
   | { readonly kind: "drill"; readonly node: NodeName; readonly order: DrillOrder }
+  /** Answered by `aside` once the order is settled, or after a second with its progress. */
+  | { readonly kind: "stepAside"; readonly order: AsideOrder }
   /** Carried out by the other node: a node cannot fence itself. */
   | {
       readonly kind: "fencing";
@@ -117,6 +120,7 @@ export type ApiReply =
     }
   | { readonly kind: "done"; readonly notes: readonly string[] }
   | { readonly kind: "files"; readonly files: readonly ShownFile[] }
+  | { readonly kind: "aside"; readonly progress: AsideProgress }
   /** A mistake of the person: nothing was changed. */
   | { readonly kind: "refused"; readonly problems: readonly Problem[] }
   /**

@@ -2,6 +2,8 @@ import type {
   Action,
   ApiReply,
   ApiRequest,
+  Aside,
+  AsideOrder,
   ChangeApart,
   Cib,
   CibNotes,
@@ -52,6 +54,8 @@ export interface Hello {
   readonly startsTogether?: true;
   /** The sender follows `witness-backs-fencing`; an older release ignores its witness then. */
   readonly backsFencing?: true;
+  /** The sender knows orders to step aside; with an older release they are refused. */
+  readonly stepsAside?: true;
   /** Digests of the ancestors of `stamp`; an older release does not send them. */
   readonly ancestors?: readonly string[];
 }
@@ -113,6 +117,10 @@ export type PeerMessage =
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
   /** Changes in what the service watch of the sender sees; an older release says nothing. */
   | ({ readonly kind: "serviceNews" } & ServiceNews)
+  /** To the DC, which answers with `asides`. */
+  | { readonly kind: "asideOrder"; readonly order: AsideOrder }
+  /** From the DC: all orders to step aside, whenever one has changed. */
+  | { readonly kind: "asides"; readonly asides: readonly Aside[] }
   /** Changes that the sender accepted and then lost in a split; an older release says nothing. */
   | { readonly kind: "lostChanges"; readonly lost: readonly LostChange[] }
   /** Fencings by the sender, failed ones included; an older release says nothing. */

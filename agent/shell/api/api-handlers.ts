@@ -27,6 +27,7 @@ import {
   API_PROTOCOL,
   type ApiMessage,
   checkProtocol,
+  decodeAsideOrder,
   decodeChange,
   decodeCommand,
   encodeCib,
@@ -85,6 +86,7 @@ export function apiHandlers(
     readFiles: checked(readFiles),
     inspectNow: checked(inspectNow),
     drill: checked(drill),
+    stepAside: checked(stepAside),
     fence: checked(fence),
     listAgents: checked(listResourceAgents),
     describeAgent: checked(describeResourceAgent),
@@ -281,6 +283,13 @@ async function drill(message: ApiMessage, parts: ApiServerParts): Promise<Answer
   if (order === null) return failedWith("an order that this release does not know");
   const reply = await parts.handle({ kind: "drill", node: textOf(message["node"]), order });
   return reply.kind === "done" ? answerWith({ progress: reply.notes[0] ?? "" }) : unexpected(reply);
+}
+
+async function stepAside(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {
+  const order = decodeAsideOrder(message);
+  if (order === null) return failedWith("an order that this release does not know");
+  const reply = await parts.handle({ kind: "stepAside", order });
+  return reply.kind === "aside" ? answerWith(reply.progress) : unexpected(reply);
 }
 
 async function fence(message: ApiMessage, parts: ApiServerParts): Promise<Answer> {

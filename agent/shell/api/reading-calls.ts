@@ -24,6 +24,7 @@ export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
   // Runs the agents' own checks of what is configured, as the cluster does every half minute.
   InspectNow: "read",
   Drill: "change",
+  StepAside: "change",
   Fence: "change",
   ListAgents: "read",
   DescribeAgent: "read",

@@ -48,6 +48,7 @@ class FakeAgent {
       },
       readFiles: unused,
       drill: unused,
+      stepAside: unused,
       testAlerts: unused,
       listEvents: unused,
       watchStatus: unused,

@@ -195,6 +195,8 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
         host.name,
         `reply: applied ${reply.cibVersion}, saved on ${reply.savedOn.join(" ")}`,
       );
+    } else if (reply.kind === "aside") {
+      sim.write(host.name, `reply: ${reply.progress.phase} ${reply.progress.reason}`.trimEnd());
     } else if (reply.kind === "refused") {
       sim.write(host.name, `reply: refused ${reply.problems[0]?.code ?? ""}`);
     } else {

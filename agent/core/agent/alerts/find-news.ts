@@ -36,7 +36,14 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
 };
 
 /** Root causes of interruptions that were intended. */
-const WANTED: readonly EventCode[] = ["cibCommitted", "commandGiven", "restarting", "stopping"];
+const WANTED: readonly EventCode[] = [
+  "asideEnded",
+  "cibCommitted",
+  "commandGiven",
+  "restarting",
+  "stepsAside",
+  "stopping",
+];
 
 export function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
   const subject = NEWS[event.code];

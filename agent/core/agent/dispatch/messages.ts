@@ -3,6 +3,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { Action } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
+import { acceptAsides } from "../aside/settle-asides.ts";
 import { acceptCib } from "../changes/adopt-cib.ts";
 import { noteWrittenThere } from "../changes/commit.ts";
 import { acceptForwardReply } from "../changes/forwarded-requests.ts";
@@ -21,6 +22,7 @@ import { acceptPeerPause } from "../ring/pauses.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { acceptPeerWitness } from "../takeover/witness-events.ts";
+import { noteAsideOrder } from "../updates/aside-updates.ts";
 import { notePeerLosses } from "../updates/changes-updates.ts";
 import { dropEvent, inTurn, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -59,6 +61,10 @@ export function acceptMessage(state: AgentState, message: PeerMessage, now: Inst
       return acceptPeerWaiting(state, message, now);
     case "serviceNews":
       return acceptServiceNews(state, message, now);
+    case "asideOrder":
+      return withoutEffects(noteAsideOrder(state, message.order, now));
+    case "asides":
+      return acceptAsides(state, message.asides, now);
     case "dropped":
       return notePeerDropped(state);
     case "forward":

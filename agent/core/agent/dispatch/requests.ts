@@ -2,6 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import type { ApiRequest, Command } from "../../model/index.ts";
+import { acceptAsideOrder } from "../aside/settle-asides.ts";
 import { enqueueCommit } from "../changes/commit.ts";
 import { refuseUnconfirmed } from "../changes/confirmation.ts";
 import { forward, isOfNode } from "../changes/forwarded-requests.ts";
@@ -38,6 +39,7 @@ export function acceptRequest(
     return answer(state, asker, { kind: "status", status: describeStatus(state, now) }, now);
   }
   if (request.kind === "getCib") return answer(state, asker, { kind: "cib", cib: state.cib }, now);
+  if (request.kind === "stepAside") return acceptAsideOrder(state, { requestId, ...request }, now);
   const unknown =
     request.kind === "apply"
       ? (refuseForPeer(state, request.changes) ?? refuseUnconfirmed(state, request.changes))

@@ -1,4 +1,5 @@
 /** The service as its watch sees it: what is asked, what is wrong, and where it should run. */
+
 import type { Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
@@ -15,6 +16,7 @@ import { type Fault, listFaults } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, historyOf, isActive, newestRecord } from "./active.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
+import { asideOf, isInForce } from "./asides.ts";
 import { cloneOf } from "./clone-instances.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
@@ -116,7 +118,8 @@ export function awaitsAddress(state: AgentState, isHere: boolean): boolean {
 export function hasClients(state: AgentState, isHere: boolean): boolean {
   const { departure } = state.serviceWatch;
   const { name } = isHere ? state.identity.local : state.identity.peer;
-  const isLeaving = departure?.hold === "leaving" && departure.node === name;
+  const isLeaving =
+    (departure?.hold === "leaving" && departure.node === name) || asideOf(state, name) !== null;
   return holdsAddress(state, isHere) && !(isLeaving && holdsAddress(state, !isHere));
 }
 
@@ -128,20 +131,31 @@ export function listServiceFaults({ serviceWatch }: AgentState, isHere: boolean)
 }
 
 /**
- * The verdict, as a preference of each address for the other node. All of them together weigh less
- * than one constraint with an infinite score, so that an operator has the last word.
+ * A preference of each address for the other node, if one serves badly or has stepped aside. All of
+ * them together weigh less than one constraint with an infinite score, so that an operator has the
+ * last word.
  */
 export function preferBetterHost(state: AgentState): readonly LocationConstraint[] {
-  const { cib, identity, serviceWatch } = state;
-  const { departure } = serviceWatch;
-  if (departure === null || departure.hold === null) return [];
-  const { name: node } = departure.node === identity.local.name ? identity.peer : identity.local;
+  const { cib, identity } = state;
+  const left = findLeftNode(state);
+  if (left === null) return [];
+  const { name: node } = left.node === identity.local.name ? identity.peer : identity.local;
   const wholes = new Set([...listWatchedIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
   const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
   return [...wholes].map((resource) => {
-    const id = ownConstraintId(resource, "unserved", departure.node);
+    const id = ownConstraintId(resource, left.cause, left.node);
     return { kind: "location", id, resource, node, score };
   });
+}
+
+/** The newer of the two counts: a verdict may have outlasted its cause, or have a new one. */
+function findLeftNode({ asides, serviceWatch: { departure } }: AgentState) {
+  const aside = asides.find(isInForce);
+  const verdict = departure?.hold ? departure : null;
+  if (verdict !== null && (aside === undefined || verdict.at > aside.sinceAt)) {
+    return { node: verdict.node, cause: "unserved" } as const;
+  }
+  return aside === undefined ? null : ({ node: aside.order.node, cause: "aside" } as const);
 }
 
 /** The addresses that are in no clone. */

@@ -50,6 +50,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     takesBack: true,
     startsTogether: true,
     backsFencing: true,
+    stepsAside: true,
     ancestors: listAncestors(state.cib),
   };
   const greeted = { ...state, meeting: { ...state.meeting, sentHello: hello } };

@@ -5,6 +5,7 @@
 
 import type { Instant, Step } from "../../../../base/index.ts";
 import type { AgentEffect, ClusterConfig, ClusterNode } from "../../model/index.ts";
+import { type AsidePart, NOBODY_ASIDE } from "./aside-part.ts";
 import { type ChangesPart, initialChanges } from "./changes-part.ts";
 import { type ChecksPart, NOTHING_CHECKED } from "./checks-part.ts";
 import { type DrillPart, NO_DRILL } from "./drill-part.ts";
@@ -24,6 +25,7 @@ export interface AgentState
     ChangesPart,
     ChecksPart,
     FencingPart,
+    AsidePart,
     DrillPart {
   readonly identity: Identity;
   /** The number that the next request, write or operation gets. */
@@ -57,6 +59,7 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
     ...initialChanges(start, now, wallMs),
     ...NOTHING_CHECKED,
     ...initialFencing(now),
+    ...NOBODY_ASIDE,
     ...NO_DRILL,
   };
 }

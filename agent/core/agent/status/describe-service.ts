@@ -1,14 +1,18 @@
 /** Findings of the service watch: one for a host, with the first of its causes. */
+
 import type { Instant } from "../../../../base/index.ts";
 import {
+  type Aside,
   describeServiceCause,
   type Finding,
   findingOf,
   isPortClosed,
   lookAtServiceCause,
   type NodeName,
+  tellAside,
 } from "../../model/index.ts";
 import { isWay, listBlindSpots } from "../../service-watch/index.ts";
+import { isInForce } from "../queries/asides.ts";
 import { hasClients, listServiceFaults, watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -17,6 +21,7 @@ export function explainService(state: AgentState, now: Instant): readonly Findin
   return [
     ...[true, false].flatMap((isHere) => explainUnserved(state, isHere, now)),
     ...explainDeparture(state),
+    ...state.asides.filter(isInForce).map(explainAside),
     ...[true, false].flatMap((isHere) => explainBlindSpot(state, isHere)),
   ];
 }
@@ -77,6 +82,12 @@ function explainDeparture(state: AgentState): readonly Finding[] {
   const text = `${summary}, because ${describeServiceCause(cause, node)}`;
   const lookAt = `on ${node}: ${lookAtServiceCause(cause)}`;
   return [findingOf("service-moved", { node, summary, text, lookAt })];
+}
+
+function explainAside({ order: { node, cause }, phase, connections }: Aside): Finding {
+  const summary = `${node} ${tellAside(cause)}`;
+  const left = phase === "draining" ? `; connections left: ${connections}` : "";
+  return findingOf("stepped-aside", { node, summary, text: `${summary}${left}` });
 }
 
 function explainBlindSpot(state: AgentState, isHere: boolean): readonly Finding[] {

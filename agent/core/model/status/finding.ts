@@ -56,6 +56,7 @@ const STAKES = {
   "stray-resource": "failover",
   "link-down": "failover",
   "service-moved": "nothing",
+  "stepped-aside": "nothing",
   "cannot-ask": "nothing",
   "clocks-apart": "nothing",
   "hosts-entry": "nothing",

@@ -1,0 +1,80 @@
+/** Has a host step aside while a command works on it, and shows how far the handover has got. */
+import { randomUUID } from "node:crypto";
+import { parseDuration } from "../../agent/core/configuration/index.ts";
+import {
+  type AsideOrder,
+  type AsideProgress,
+  DRAIN_MAX_MS,
+  isAsideSettled,
+} from "../../agent/core/model/index.ts";
+import { visibleLine } from "../../base/index.ts";
+import type { AgentClient, AsideWish } from "../agent-client/connect.ts";
+import { failed, orError, refused } from "../ctl-error.ts";
+
+/** A command that is killed leaves its host aside for this long. */
+const LEASE_MS = 10_000;
+const RENEW_MS = 2000;
+/** Longest wait for a peer that has stepped aside first. */
+const WAIT_MS = 60_000;
+
+/** The option of commands that hand the addresses over. */
+export const DRAIN = [
+  "--drain <time>",
+  "let open connections finish on the host that is left, for at most this time, such as 10m",
+] as const;
+
+/** Milliseconds of `--drain TIME`; 0 when it was not given. */
+export function parseDrain(text: string | undefined): number {
+  const ms = text === undefined ? 0 : parseDuration(text);
+  if (ms !== null && ms <= DRAIN_MAX_MS) return ms;
+  throw refused(`--drain ${visibleLine(text ?? "")}: expected a time up to 1h, such as 90s or 10m`);
+}
+
+/** Repeats an order until the node is aside, or that is refused. `show` gets each answer. */
+export async function stepAside(
+  agent: AgentClient,
+  order: AsideWish,
+  show: (progress: AsideProgress) => void = () => {},
+): Promise<AsideProgress> {
+  for (;;) {
+    const progress = await agent.stepAside(order);
+    show(progress);
+    if (isAsideSettled(progress)) return progress;
+  }
+}
+
+/** Does `work` while the node is aside. Throws, without the work, if it cannot step aside. */
+export async function whileAside<Result>(
+  agent: AgentClient,
+  wanted: Pick<AsideOrder, "node" | "cause" | "drainMs">,
+  print: (line: string) => void,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const order = { ...wanted, id: randomUUID(), forMs: LEASE_MS, waitMs: WAIT_MS };
+  let shown = "";
+  const { phase, text } = await stepAside(agent, order, (progress) => {
+    const line = describeProgress(order.node, progress);
+    if (line !== "" && line !== shown) print(line);
+    shown = line;
+  });
+  if (phase !== "aside") {
+    throw failed(
+      `${order.node} cannot step aside: ${visibleLine(text) || "the order has expired"}`,
+    );
+  }
+  // An agent that has gone is noticed by the work.
+  const renewing = setInterval(() => void orError(agent.stepAside(order)), RENEW_MS);
+  try {
+    return await work();
+  } finally {
+    clearInterval(renewing);
+    await orError(agent.stepAside({ ...order, forMs: 0 }));
+  }
+}
+
+function describeProgress(node: string, { phase, text, connections }: AsideProgress): string {
+  if (phase === "waiting") return text === "" ? "" : `Waiting: ${visibleLine(text)}`;
+  if (connections === 0) return "";
+  const count = connections === 1 ? "1 connection" : `${connections} connections`;
+  return phase === "draining" ? `${count} left on ${node}` : `${count} cut on ${node}`;
+}
