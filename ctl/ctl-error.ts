@@ -1,7 +1,7 @@
 import { type Problem, renderProblem } from "../agent/core/model/index.ts";
 import { visibleLine } from "../base/index.ts";
 
-/** Exit codes of `lbctl`, as docs/exit-codes.md lists them. */
+/** Exit codes of `lbctl`, as docs/reference/codes.md lists them. */
 export const EXIT = { done: 0, failed: 1, refused: 2, unreachable: 3, amiss: 4 } as const;
 
 /** Ends a command with an exit code and lines for standard error, each printed after `Error: `. */

@@ -68,6 +68,7 @@ rmSync(folder, { recursive: true, force: true });
 for (const [from, to] of COPIED) copy(join(root, from), to);
 for (const [from, to] of COMPLETIONS) copy(join(generated, "completion", from), to);
 stagePrograms();
+stageMovedPages();
 copy(join(root, "packaging/ocf"), "usr/lib/ocf/resource.d/lb");
 for (const name of readdirSync(join(generated, "man")).sort()) {
   const section = name.slice(name.lastIndexOf(".") + 1);
@@ -100,6 +101,14 @@ function stagePrograms() {
   mkdirSync(join(folder, "usr/bin"), { recursive: true });
   for (const name of ["lb-agent", "lbctl"]) {
     symlinkSync(`../lib/lb-cluster/${name}.cjs`, join(folder, "usr/bin", name));
+  }
+}
+
+/** Units and programs of earlier releases name these pages, and people have copied those units. */
+function stageMovedPages() {
+  const moved = JSON.parse(readFileSync(join(root, "packaging/moved-pages.json"), "utf8"));
+  for (const [old, path] of Object.entries(moved)) {
+    write(`${DOCS}/docs/${old}`, `This page has moved to [${path}](${path}).\n`);
   }
 }
 

@@ -2,32 +2,22 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { suite, test } from "mocha";
-import { renderDoctorPage } from "../packaging/generate/doctor-page.ts";
-import { renderExitCodesPage } from "../packaging/generate/exit-codes-page.ts";
 import { renderProtoFiles } from "../packaging/generate/message-fields.ts";
 import { renderPcsPage } from "../packaging/generate/pcs-page.ts";
 import {
-  renderClusterFileFields,
   renderCodesPage,
-  renderFindingsPage,
   renderJsonPage,
-  renderOptionsPage,
-  renderPropertyList,
+  renderSettingsPage,
 } from "../packaging/generate/reference-pages.ts";
 import { renderToolsPage } from "../packaging/generate/tools-page.ts";
 
 suite("generated pages", () => {
   for (const [path, text] of [
-    ["docs/cluster-yaml.md", renderClusterFileFields()],
-    ["docs/properties.md", renderPropertyList()],
-    ["docs/options.md", renderOptionsPage()],
-    ["docs/codes.md", renderCodesPage()],
-    ["docs/doctor.md", renderDoctorPage(readFileSync("docs/doctor.md", "utf8"))],
-    ["docs/exit-codes.md", renderExitCodesPage()],
-    ["docs/findings.md", renderFindingsPage()],
-    ["docs/json.md", renderJsonPage()],
-    ["docs/pacemaker-tools.md", renderToolsPage()],
-    ["docs/pcs.md", renderPcsPage()],
+    ["docs/reference/settings.md", renderSettingsPage()],
+    ["docs/reference/codes.md", renderCodesPage()],
+    ["docs/reference/json.md", renderJsonPage()],
+    ["docs/migrate/crm-tools.md", renderToolsPage()],
+    ["docs/migrate/pcs-commands.md", renderPcsPage()],
     ...renderProtoFiles(),
   ] as const) {
     test(`${path} says what the programs do`, () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { suite, test } from "mocha";
 import { PAGES } from "./page-list.ts";
@@ -34,4 +34,39 @@ suite("links between pages", () => {
       assert.deepEqual(dead, []);
     });
   }
+});
+
+/** Folders whose files are installed, or become the programs. */
+const SOURCES = ["agent", "base", "cockpit", "ctl", "examples", "packaging", "resource-agents"];
+
+suite("paths of pages", () => {
+  test("each one that a program, unit or comment names exists", () => {
+    const dead = [...SOURCES, "proto", "scripts"]
+      .flatMap((folder) => readdirSync(folder, { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name))
+      .flatMap((file) =>
+        (readFileSync(file, "utf8").match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+          .filter((path) => !existsSync(path))
+          .map((path) => `${file}: ${path}`),
+      );
+    assert.deepEqual(dead, []);
+  });
+
+  test("those that earlier releases name lead to a page", () => {
+    const moved = JSON.parse(readFileSync("packaging/moved-pages.json", "utf8"));
+    const named = ["drill", "fencing", "findings", "monitoring", "pacemaker-tools"];
+    assert.deepEqual(
+      named.filter((name) => !PAGES.includes(`docs/${moved[`${name}.md`]}`)),
+      [],
+    );
+  });
+
+  test("the index links to every page", () => {
+    const index = readFileSync("docs/README.md", "utf8");
+    const missing = PAGES.filter((page) => /^docs\/(?!decisions\/|README)/.test(page)).filter(
+      (page) => !index.includes(`](${page.slice("docs/".length)})`),
+    );
+    assert.deepEqual(missing, []);
+  });
 });

@@ -57,7 +57,7 @@ suite("commands in the documents", () => {
       );
     const quick = recipeOf("README.md");
     assert.ok(quick.length > 0);
-    assert.deepEqual(recipeOf("docs/install.md").slice(0, quick.length), quick);
+    assert.deepEqual(recipeOf("docs/start/install.md").slice(0, quick.length), quick);
   });
 
   // Decisions also name commands that only other programs call.

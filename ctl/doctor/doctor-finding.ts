@@ -14,7 +14,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { commandLine } from "../command-line.ts";
 
-/** By code: what is at stake, and why it matters. docs/doctor.md has the same table. */
+/** By code: what is at stake, and why it matters. docs/reference/codes.md is made from it. */
 export const DOCTOR_CODES = {
   "peer-silent": ["failover", "a node that hears nothing from the other one counts it as lost"],
   "not-a-node": ["service", "lb-agent does not start on a host that is not in cluster.yaml"],

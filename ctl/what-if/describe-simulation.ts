@@ -1,4 +1,4 @@
-/** A simulation as JSON: docs/json.md lists the members. */
+/** A simulation as JSON: docs/reference/json.md lists the members. */
 import type { Action, Decision, Transition } from "../../agent/core/model/index.ts";
 import type { Happening } from "./carry-out-transition.ts";
 import type { NodeSupposition } from "./change-input.ts";

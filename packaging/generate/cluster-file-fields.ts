@@ -1,6 +1,6 @@
 /**
  * The fields of cluster.yaml with their limits and defaults, for the manual page and for
- * docs/cluster-yaml.md. A field without a text does not compile.
+ * docs/reference/settings.md. A field without a text does not compile.
  */
 import { PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
 import {

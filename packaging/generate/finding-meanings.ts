@@ -1,4 +1,4 @@
-/** Meanings of the findings of `lbctl status`; docs/findings.md is made from this table. */
+/** Meanings of the findings of `lbctl status`; docs/reference/codes.md is made from this table. */
 import type { FindingCode } from "../../agent/core/model/index.ts";
 
 /** The meanings, by code. A code without a meaning does not compile. */
@@ -21,8 +21,8 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "clients-shut-out": "a port of the server is closed to clients on the host that serves",
   "clients-not-served":
     "the host that serves answers with errors, or cannot reach its gateway or its members",
-  "standby-cannot-serve": "the same on the host that would take over",
   "stepped-aside": "a host leaves the addresses to the other one during a restart or a deployment",
+  "standby-cannot-serve": "the host that would take over has a fault like `clients-not-served`",
   "service-moved": "the service has just left a host that served badly, and keeps away from it",
   "cannot-ask": "one host cannot reach a port of the other, although that port is not closed",
   "switched-on": "`maintenance-mode` or `stop-all-resources` is on, or every resource is disabled",
@@ -70,7 +70,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
     "a node, or its agent, stalled for longer than it may hold an address; shown for an hour",
   "alert-fails": "an alert has not reached a recipient three times in a row",
   "unconfirmed-change":
-    "the cluster will revert a change unless [somebody confirms it](undo.md) in time",
+    "the cluster will revert a change unless `lbctl config confirm` is run in time",
   "lost-change":
     "a change that was accepted during a split is not in force, and has not been reapplied",
   "set-aside": "a configuration from an earlier split is waiting for somebody to look at it",

@@ -1,6 +1,7 @@
 /**
- * The members of the JSON that commands print with `--output-format json`; docs/json.md is made
- * from these tables. In a table with a `Texts` type, a member without a text does not compile.
+ * The members of the JSON that commands print with `--output-format json`.
+ * docs/reference/json.md is made from these tables. In a table with a `Texts` type, a member
+ * without a text does not compile.
  */
 import type { Failover } from "../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../agent/core/model/index.ts";
@@ -101,8 +102,8 @@ const VERIFICATION = {
 const FINDING: Texts<ReturnType<typeof printedFinding>> = {
   severity: "`error` or `warning`",
   code:
-    "stays the same from release to release: one of the [error codes](codes.md), of " +
-    "[findings](findings.md), or of [`verify` itself](ask-first.md#is-the-configuration-right)",
+    "one of the [codes](codes.md), or of " +
+    "[`verify` itself](../operate/preview-and-undo.md#is-the-configuration-right)",
   path: 'name or path of the thing, such as `resource "web"`',
   found: "the value found, or an empty string",
   expected: "the value expected there, or a sentence that says what is wrong",
@@ -126,13 +127,13 @@ const EXPLANATION: Texts<
   remedies: "`command` and `effect`; without a command `effect` says what has to happen",
   parts: "the same members for each member of a group, or instance of a clone",
   cluster: "reasons that hold for the whole cluster: `matters`, `underWay`, `remedies`",
-  recheckAtWallMs: "the moment at which time alone changes something, in ms since 1970, or null",
+  recheckAtWallMs: "the moment at which time alone changes something, or null",
 };
 
 const FAILOVER: Texts<Failover & { readonly sentences: readonly string[] }> = {
   sentences: "the text; without an interruption there is one sentence, and no other member",
   outages: "the members of `outages` of `lbctl timeline`",
-  fromWallMs: "the last moment at which all was well, in ms since 1970",
+  fromWallMs: "the last moment at which all was well",
   untilWallMs: "the moment at which all was well again, or null",
   unsureMs: "the part of that time in which clients may have been served",
   chain: "the events that belong to it, from the first cause on",
@@ -151,7 +152,7 @@ const EVENT: Texts<ClusterEvent & { readonly cause: string | null }> = {
   id: "the node and a number that only grows",
   node: "the node that did it, or found it out",
   code: "stays the same from release to release, and is the `event` of the same line in its log",
-  atWallMs: "in ms since 1970, by the clock of the node that is asked",
+  atWallMs: "by the clock of the node that is asked",
   atMonotonicMs: "the same moment on the monotonic clock of `node`",
   clockAheadMs: "how far the clock of `node` is ahead of `atWallMs`; 0 or left out: none",
   fields: "all its details, as strings",
@@ -160,7 +161,7 @@ const EVENT: Texts<ClusterEvent & { readonly cause: string | null }> = {
 
 const KEPT = {
   number: "names the configuration in `config diff` and `config restore`; newest first",
-  atWallMs: "when it was made, in ms since 1970, or 0",
+  atWallMs: "when it was made, or 0",
   by: "who made it",
   command: "the command that was typed, or an empty string",
 };
@@ -191,7 +192,7 @@ const EXAMINATION: Texts<Examination> = {
 };
 
 const DOCTOR_FINDING: Texts<ReportedFinding> = {
-  code: "of [the doctor](doctor.md#findings) or of [the running cluster](findings.md)",
+  code: "one of the [codes](codes.md)",
   host: "the host that has it; empty if it lies between the hosts, or the text names it",
   affects: "`service`, `failover` or `nothing`",
   text: "the sentence for people",
@@ -217,7 +218,7 @@ const DRILL: Texts<DrillReport> = {
 
 const PROBE: Texts<ProbeSummary> = {
   url: "the page",
-  fromWallMs: "when it began, in ms since 1970",
+  fromWallMs: "when it began",
   untilWallMs: "when it ended",
   requests: "number of requests",
   lostRequests: "those that were not answered, or with a status from 500 on",
@@ -237,7 +238,7 @@ const PAST_FAILOVER: Texts<PastFailover> = {
   what: "the scenario, or the resources that were away",
   node: "the node that failed or was targeted",
   by: "who started the drill; empty for a real failover",
-  fromWallMs: "when it began, in ms since 1970",
+  fromWallMs: "when it began",
   outageMs: "time without service, or null when it is not known",
   promisedMs: "for a drill, the longest outage expected; otherwise null",
   problem: "why `outageMs` is unknown; empty if it is known",

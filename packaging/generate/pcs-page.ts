@@ -1,9 +1,9 @@
-/** docs/pcs.md: the equivalent of each pcs command. */
+/** docs/migrate/pcs-commands.md: the equivalent of each pcs command. */
 import { readFileSync } from "node:fs";
 import { findElsewhere } from "../../ctl/commands/known-elsewhere.ts";
 import { modernWords } from "../../ctl/parse/old-words.ts";
 import { readCommandTree, type TreeCommand } from "./command-tree.ts";
-import { page, table } from "./reference-pages.ts";
+import { codeList, page, table } from "./markdown.ts";
 
 /** Every command in the help of pcs 0.9, 0.10.8, 0.11.5, 0.12.0 and 0.12.3, a line each. */
 const COMMANDS = new URL("pcs-commands.txt", import.meta.url);
@@ -18,49 +18,29 @@ export function renderPcsPage(): string {
   const tree = readCommandTree();
   const lines = readFileSync(COMMANDS, "utf8").trimEnd().split("\n");
   const commands = lines.map((words) => readCommand(words, tree));
-  const families = new Set(commands.map(({ words }) => familyOf(words)));
+  const others = commands.filter(({ instead }) => instead !== null);
+  const rows = [...new Set(others.map(({ instead }) => instead ?? ""))].map((answer) => {
+    const some = others.filter(({ instead }) => instead === answer);
+    const names = new Set(some.map((command) => shortestName(command, commands)));
+    return [codeList([...names]), answer.replaceAll(/'([^']+)'/g, "`$1`")];
+  });
   return page([
     "# pcs commands",
     "",
-    "Type `lbctl` in place of `pcs`, or install the [Pacemaker-compatible",
-    "tools](pacemaker-tools.md) and keep typing `pcs`. This page lists every command of `pcs` 0.9",
-    "to 0.12. A command that does not apply to a two-node cluster is refused, with a hint about",
-    "what to use instead.",
+    "Type `lbctl` in place of `pcs`, or install [Pacemaker's tools](crm-tools.md) and keep typing",
+    "`pcs`. Every command of `pcs` 0.9 to 0.12 has the same syntax here, except those below.",
+    "A name stands for its subcommands too, unless they have a row. What does not apply to a",
+    "two-node cluster is refused with the hint shown.",
     "",
-    ...[...families].flatMap((family) =>
-      describeFamily(
-        family,
-        commands.filter(({ words }) => familyOf(words) === family),
-      ),
-    ),
+    ...table(["pcs", "lb-cluster"], rows),
   ]);
 }
 
-function familyOf(words: string): string {
-  return words.split(" ", 1).join("");
-}
-
-function describeFamily(family: string, commands: readonly PcsCommand[]): readonly string[] {
-  const same = commands.filter(({ instead }) => instead === null);
-  const others = commands.filter(({ instead }) => instead !== null);
-  const names = same.map(({ words }) => `\`${words}\``).join(", ");
-  return [
-    `## pcs ${family}`,
-    "",
-    ...(same.length === 0 ? [] : [`Same syntax: ${names}.`, ""]),
-    ...(others.length === 0 ? [] : describeOthers(others)),
-  ];
-}
-
-/** Commands with the same answer share a line. */
-function describeOthers(commands: readonly PcsCommand[]): readonly string[] {
-  const answers = new Set(commands.map(({ instead }) => instead ?? ""));
-  const rows = [...answers].map((answer) => {
-    const some = commands.filter(({ instead }) => instead === answer);
-    const words = some.map((each) => `\`${each.words}\``).join(", ");
-    return [words, answer.replaceAll(/'([^']+)'/g, "`$1`")];
-  });
-  return table(["pcs", "lb-cluster"], rows);
+/** The first words of a command, as few as have the same answer for all commands below them. */
+function shortestName({ words, instead }: PcsCommand, all: readonly PcsCommand[]): string {
+  const names = words.split(" ").map((_, at, each) => each.slice(0, at + 1).join(" "));
+  const below = (name: string) => all.filter((each) => `${each.words} `.startsWith(`${name} `));
+  return names.find((name) => below(name).every((each) => each.instead === instead)) ?? words;
 }
 
 /** Looks up a pcs command; throws when `lbctl` has neither the command nor a hint for it. */

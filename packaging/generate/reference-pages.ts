@@ -7,108 +7,133 @@ import {
   type ValueDefinition,
 } from "../../agent/core/configuration/index.ts";
 import { FINDING_CODES } from "../../agent/core/model/index.ts";
-import { exampleClusterFile, listClusterFileFields } from "./cluster-file-fields.ts";
+import { DOCTOR_CODES } from "../../ctl/doctor/doctor-finding.ts";
+import { listClusterFileFields } from "./cluster-file-fields.ts";
+import { describeExitCodes } from "./exit-codes.ts";
 import { FINDING_MEANINGS } from "./finding-meanings.ts";
 import { listPrintedObjects } from "./json-members.ts";
+import { codeList, meaningsTable, page, table } from "./markdown.ts";
 import { PROBLEM_CODES } from "./problem-codes.ts";
 
 /** Kinds of values that many rows share: a row names the kind, and the page explains it once. */
-const SHORT_TYPES: readonly string[] = ["duration", "score"];
-const SHORT_TYPES_NOTE = [
-  `- *duration*: ${renderValueType({ kind: "duration" })}`,
-  `- *score*: ${renderValueType({ kind: "score" })}`,
+const SHORT_TYPES: readonly string[] = ["boolean", "duration", "score"];
+
+/** Properties that tune parts of Pacemaker which this cluster does not have. */
+const WITHOUT_EFFECT: readonly string[] = [
+  "batch-limit",
+  "cluster-delay",
+  "cluster-ipc-limit",
+  "cluster-recheck-interval",
+  "dc-deadtime",
+  "election-timeout",
+  "enable-acl",
+  "fence-reaction",
+  "join-finalization-timeout",
+  "join-integration-timeout",
+  "load-threshold",
+  "migration-limit",
+  "node-action-limit",
+  "pe-error-series-max",
+  "pe-input-series-max",
+  "pe-warn-series-max",
+  "shutdown-escalation",
+  "transition-delay",
 ];
 
-export function renderClusterFileFields(): string {
-  const parts = listClusterFileFields().flatMap(({ of, fields }) => [
-    ...(of === null ? ["## Fields", ""] : [`## Fields of ${of}`, ""]),
-    ...meaningsTable(
-      "field",
-      fields.map(({ name, text }) => [name, text]),
-    ),
-  ]);
+export function renderSettingsPage(): string {
   return page([
-    "# cluster.yaml",
+    "# Settings",
     "",
-    "`/etc/lb-cluster/cluster.yaml` holds the settings that two nodes need to talk to each other.",
-    "`lbctl cluster setup` and `join` write it. It must be identical, byte for byte, on both",
-    "hosts: after an edit, copy it to the other host and restart `lb-agent` on both.",
+    `- *boolean*: ${renderValueType({ kind: "boolean" })}`,
+    `- *duration*: ${renderValueType({ kind: "duration" })}`,
+    `- *score*: ${renderValueType({ kind: "score" })}`,
     "",
-    "```yaml",
-    exampleClusterFile().trimEnd(),
-    "```",
+    "## Cluster properties",
     "",
-    ...parts,
-  ]);
-}
-
-export function renderPropertyList(): string {
-  return page([
-    "# Cluster properties",
+    "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default.",
     "",
-    "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default. Most",
-    "pairs need only the two that [install](install.md#7-the-service) sets. The names are the",
-    "same as in Pacemaker, except `auto-recovery`, `drift-ignore`, `witness-backs-fencing` and",
-    "those of the service watch.",
-    "",
-    ...SHORT_TYPES_NOTE,
-    "",
-    ...definitions(PROPERTIES),
-  ]);
-}
-
-export function renderOptionsPage(): string {
-  return page([
-    "# Options of resources and operations",
-    "",
-    "Every resource takes the options below, in addition to the parameters of its resource agent",
-    "(`lbctl resource describe AGENT`).",
-    "",
-    ...SHORT_TYPES_NOTE,
+    ...definitions(PROPERTIES.filter(({ name }) => !WITHOUT_EFFECT.includes(name))),
+    `These properties of Pacemaker are accepted and have no effect: ${codeList(WITHOUT_EFFECT)}.`,
     "",
     "## Meta attributes",
     "",
-    "Set them with `lbctl resource meta ID NAME=VALUE`, or as a default for all resources with",
+    "Set them with `lbctl resource meta ID NAME=VALUE`, or for all resources with",
     "`lbctl resource defaults update NAME=VALUE`.",
     "",
     ...definitions(META_ATTRIBUTES),
     "## Options of operations",
     "",
-    "Set them with `lbctl resource update ID op monitor NAME=VALUE`, or as a default for all",
-    "operations with `lbctl resource op defaults update NAME=VALUE`.",
+    "Set them with `lbctl resource update ID op monitor NAME=VALUE`, or for all operations with",
+    "`lbctl resource op defaults update NAME=VALUE`.",
     "",
     ...definitions(OPERATION_DEFAULTS),
-  ]);
-}
-
-export function renderCodesPage(): string {
-  return page([
-    "# Error codes of refused commands",
+    "## cluster.yaml",
     "",
-    "A refused command changes nothing, prints one line for each problem, and exits with 2. In",
-    "JSON and through the API each problem has a code, which stays the same from release to",
-    "release. The text may change.",
+    "`lbctl cluster setup` and `join` write `/etc/lb-cluster/cluster.yaml`, with comments;",
+    "lb-cluster.yaml(5) has an example. The file must be identical, byte for byte, on both",
+    "hosts. After an edit, copy it to the other host and restart `lb-agent` on both.",
     "",
-    ...meaningsTable("code", Object.entries(PROBLEM_CODES)),
-  ]);
-}
-
-/** The findings of `lbctl status`: what each code means, and what is at stake. */
-export function renderFindingsPage(): string {
-  const meanings = new Map(Object.entries(FINDING_MEANINGS));
-  return page([
-    "# Finding codes",
-    "",
-    "`lbctl status`, `mon -1` and `verify` print everything that is wrong as sentences. The JSON",
-    "of `lbctl status` has the same under `findings`, with a code for each kind of problem that",
-    "stays the same in every release. A finding that affects the service or the failover makes",
-    "[`lbctl mon -s`](monitoring.md) warn.",
-    "",
-    ...table(
-      ["code", "affects", "means"],
-      [...FINDING_CODES].map(([code, stake]) => [`\`${code}\``, stake, meanings.get(code) ?? ""]),
+    ...listClusterFileFields().flatMap(({ of, fields }) =>
+      meaningsTable(
+        of === null ? "field" : `field of ${of}`,
+        fields.map(({ name, text }) => [name, text]),
+      ),
     ),
   ]);
+}
+
+/** What a finding puts at stake, as the heading of a column. */
+const STAKES = [
+  ["service", "endangers the service"],
+  ["failover", "endangers a failover"],
+  ["nothing", "endangers nothing"],
+] as const;
+
+export function renderCodesPage(): string {
+  const meanings = new Map(Object.entries(FINDING_MEANINGS));
+  const ofStatus = [...FINDING_CODES].map(([code, stake]) => ({
+    code,
+    stake,
+    meaning: meanings.get(code) ?? "",
+  }));
+  const ofDoctor = Object.entries(DOCTOR_CODES).map(([code, [stake, meaning]]) => ({
+    code,
+    stake,
+    meaning,
+  }));
+  return page([
+    "# Codes",
+    "",
+    "Codes stay the same from release to release; the sentences beside them may change. To find a",
+    "fault by its symptom, see [troubleshooting](../operate/troubleshooting.md).",
+    "",
+    "## Findings",
+    "",
+    "`lbctl status` has these under `findings` in its JSON. Those of the first two tables make",
+    "[`lbctl mon -s`](../operate/monitoring.md) warn.",
+    "",
+    ...tablesByStake(ofStatus),
+    "## Findings of the doctor",
+    "",
+    ...tablesByStake(ofDoctor),
+    "## Refused commands",
+    "",
+    "A refused command changes nothing, prints one line for each problem, and exits with 2.",
+    "",
+    ...meaningsTable("code", Object.entries(PROBLEM_CODES)),
+    ...describeExitCodes(),
+  ]);
+}
+
+function tablesByStake(
+  findings: readonly { code: string; stake: string; meaning: string }[],
+): readonly string[] {
+  return STAKES.flatMap(([stake, heading]) =>
+    meaningsTable(
+      heading,
+      findings.filter((each) => each.stake === stake).map(({ code, meaning }) => [code, meaning]),
+    ),
+  );
 }
 
 const STATUS_MEMBERS = [
@@ -118,9 +143,9 @@ const STATUS_MEMBERS = [
     "that line as `state` and `past` (an interruption that is over), and its `tone`",
   ],
   ["`timeZone`", "the time zone of the times in `verdict`"],
-  ["`findings`", "[everything that is wrong](monitoring.md#for-programs)"],
-  ["`coverage`", "[which failures are covered](failures.md)"],
-  ["`nodes[].host`", "[memory, load and disks](monitoring.md#memory-and-disk-space)"],
+  ["`findings`", "[everything that is wrong](../operate/monitoring.md#for-programs)"],
+  ["`coverage`", "[which failures are covered](../configure/failures.md)"],
+  ["`nodes[].host`", "[memory, load and disks](../operate/monitoring.md#memory-and-disk-space)"],
   [
     "`lastInterruption`",
     "null, or `resources`, `fromWallMs`, `untilWallMs` (0: not over), `unsureMs` and `cause`, " +
@@ -134,30 +159,19 @@ export function renderJsonPage(): string {
     "# JSON output",
     "",
     "With `--output-format json` a command prints its result as JSON. Members stay the same from",
-    "release to release, and new ones may be added.",
+    "release to release, and new ones may be added. Members that end in `WallMs` are milliseconds",
+    "since 1970.",
     "",
     "## lbctl status",
     "",
     ...table(["member", "meaning"], STATUS_MEMBERS),
-    "With `--follow`, each document is one line.",
-    "",
+
     ...listPrintedObjects().flatMap(({ of, members }) => [
       `## ${of}`,
       "",
       ...meaningsTable("member", Object.entries(members)),
     ]),
   ]);
-}
-
-/** A page of lines that ends in one line feed. */
-export function page(lines: readonly string[]): string {
-  return `${lines.join("\n").trimEnd()}\n`;
-}
-
-/** A table of names, set as code, and their meanings. */
-function meaningsTable(noun: string, entries: readonly [string, string][]): readonly string[] {
-  const rows = entries.map(([name, meaning]) => [`\`${name}\``, meaning]);
-  return table([noun, "meaning"], rows);
 }
 
 function definitions(list: readonly ValueDefinition[]): readonly string[] {
@@ -170,14 +184,4 @@ function definitions(list: readonly ValueDefinition[]): readonly string[] {
       description,
     ]),
   );
-}
-
-/** The lines of a table, followed by an empty line. */
-export function table(
-  head: readonly string[],
-  rows: readonly (readonly string[])[],
-): readonly string[] {
-  const line = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-  return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line), ""];
 }

@@ -93,7 +93,7 @@ async function actionsOf(wish: Parameters<typeof fence>[0]): Promise<string> {
 }
 
 suite("every fence agent of this host, with a host map", () => {
-  const manual = readFileSync(new URL("../../docs/fencing.md", import.meta.url), "utf8");
+  const manual = readFileSync(new URL("../../docs/configure/fencing.md", import.meta.url), "utf8");
   const types = readdirSync("/usr/sbin").filter((name) => name.startsWith("fence_"));
 
   test("the package is installed", () => assert.ok(types.includes("fence_ifmib")));

@@ -55,7 +55,11 @@ const FACTS = {
 } as const;
 
 suite("examples/monitoring", () => {
-  for (const file of ["lb-cluster-alerts.yml", "grafana.json", "../../docs/monitoring.md"]) {
+  for (const file of [
+    "lb-cluster-alerts.yml",
+    "grafana.json",
+    "../../docs/operate/monitoring.md",
+  ]) {
     test(`${file} names only metrics that lbctl prints`, () => {
       const named = readFileSync(join(FOLDER, file), "utf8").match(/\blb_cluster_\w+/g) ?? [];
       assert.ok(named.length > 0);

@@ -42,7 +42,7 @@ export interface Step {
 
 const OUR_FOLDERS = "/etc/lb-cluster /var/lib/lb-cluster /var/log/lb-cluster";
 const MAIN_HTTPD = "ps -o pid= -C apache2 --sort=start_time | head -n 1";
-/** What the table of docs/packages.md names; each is there by the end of the installation. */
+/** What docs/reference/packages-and-files.md names; each is there after the installation. */
 const VERSIONS =
   "dpkg-query --showformat '${Package} ${Version}\\n' --show" +
   " systemd iproute2 apache2 nginx-common haproxy nodejs lb-cluster-node 2>/dev/null | grep ' .'";

@@ -8,8 +8,8 @@ import type { Figures } from "./recorder.ts";
 /** After a case it is watched for so long whether something else comes of it. */
 export const AFTERWARDS_MS = 3000;
 /**
- * A move in order may take so long for the client on a busy machine; docs/measurements.md has what
- * it takes on a calm one.
+ * A move in order may take so long for the client on a busy machine;
+ * docs/reference/measurements.md has what it takes on a calm one.
  */
 const MOVE_MAX_MS = 5000;
 /** In the warm form both hold the address for a while on purpose, and one of them answers. */

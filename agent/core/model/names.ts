@@ -20,7 +20,7 @@ export function renderScore(score: number): string {
 
 /** One mistake of a person: where, what was found, what was expected. Printed one a line. */
 export interface Problem {
-  /** Stable code that programs read, `kebab-case`; listed in docs/codes.md. */
+  /** Stable code that programs read, `kebab-case`; listed in docs/reference/codes.md. */
   readonly code: string;
   /** Path or name of the thing, such as `resource "web"`. */
   readonly path: string;

@@ -88,7 +88,7 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
       "run there.",
     ({ failcounts }) => failcounts.map(({ resource, node, count }) => [{ resource, node }, count]),
   ),
-  gauge("findings", "Number of findings, by the codes in docs/findings.md.", countFindings),
+  gauge("findings", "Number of findings, by the codes in docs/reference/codes.md.", countFindings),
   gauge(
     "last_interruption_timestamp_seconds",
     "Start time of the last service interruption.",

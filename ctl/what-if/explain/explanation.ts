@@ -1,4 +1,4 @@
-/** The answer of `lbctl explain` as plain values: docs/json.md lists the members. */
+/** The answer of `lbctl explain` as plain values: docs/reference/json.md lists the members. */
 import type {
   ClusterStatus,
   NodeName,

@@ -225,9 +225,11 @@ suite("verify", () => {
     });
   }
 
-  test("every finding stands in docs/ask-first.md", () => {
+  test("every finding stands in docs/operate/preview-and-undo.md", () => {
     const page =
-      readFileSync("docs/ask-first.md", "utf8").split("## Is the configuration right?")[1] ?? "";
+      readFileSync("docs/operate/preview-and-undo.md", "utf8").split(
+        "## Is the configuration right?",
+      )[1] ?? "";
     const listed = [...(page.split("\n## ")[0]?.matchAll(/^\| `([a-z-]+)` \|/gm) ?? [])];
     const named = listed.map((match) => match[1]);
     const own = ROWS.flatMap(({ found }) => found.map(([kind]) => kind.split(" ")[1] ?? ""));

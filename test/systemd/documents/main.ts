@@ -65,7 +65,7 @@ async function runDocument(path: string, options: Options): Promise<string> {
   try {
     await Promise.all(machines.map((machine) => machine.boot()));
     for (const machine of machines) await makeRhelLike(machine);
-    const before = sectionsOf("docs/install.md").slice(0, INSTALLED_BEFORE.get(path) ?? 0);
+    const before = sectionsOf("docs/start/install.md").slice(0, INSTALLED_BEFORE.get(path) ?? 0);
     for (const section of [...before, ...sectionsOf(path)]) {
       say(`\n== ${path}: ${section.title}`);
       await run.section(section);

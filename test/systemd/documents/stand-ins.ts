@@ -8,19 +8,19 @@ import { readDocument, type Section } from "./document.ts";
  */
 export const DOCUMENTS: readonly string[] = [
   "README.md#A two-node cluster in five minutes",
-  "docs/install.md",
-  "docs/maintenance.md",
-  "docs/from-rhel6-cman.md",
-  "docs/monitoring.md#Are both hosts the same?",
+  "docs/start/install.md",
+  "docs/operate/maintenance.md",
+  "docs/migrate/from-rhel6-cman.md",
+  "docs/operate/monitoring.md#Are both hosts the same?",
   "test/systemd/forgotten-step.md",
 ];
 
-/** How many sections of docs/install.md come before a page, as it says. */
+/** How many sections of docs/start/install.md come before a page, as it says. */
 export const INSTALLED_BEFORE: ReadonlyMap<string, number> = new Map([
   ["README.md#A two-node cluster in five minutes", 5],
-  ["docs/maintenance.md", 8],
-  ["docs/from-rhel6-cman.md", 5],
-  ["docs/monitoring.md#Are both hosts the same?", 8],
+  ["docs/operate/maintenance.md", 8],
+  ["docs/migrate/from-rhel6-cman.md", 5],
+  ["docs/operate/monitoring.md#Are both hosts the same?", 8],
   ["test/systemd/forgotten-step.md", 8],
 ]);
 

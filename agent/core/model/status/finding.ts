@@ -76,7 +76,7 @@ const STAKES = {
 /** Code of one kind of problem, for programs. */
 export type FindingCode = keyof typeof STAKES;
 
-/** All codes, as docs/findings.md lists them. */
+/** All codes, as docs/reference/codes.md lists them. */
 export const FINDING_CODES: ReadonlyMap<string, FindingStake> = new Map(Object.entries(STAKES));
 
 /** One command of a fix, with its standard input; it runs without a shell. */
