@@ -10,6 +10,7 @@ import { openEvents } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
 import { type ClusterDisk, openDisk } from "./shell/disk/index.ts";
+import { takeFencedMark } from "./shell/fenced-mark.ts";
 import { Journal } from "./shell/journal/index.ts";
 import { type EventLog, openLog } from "./shell/log/index.ts";
 import { type ClusterFiles, readClusterFiles } from "./shell/read-cluster-files.ts";
@@ -71,7 +72,7 @@ function main(): void {
   log.hide(authkeyHex);
   if (otherAuthkeyHex !== null) log.hide(otherAuthkeyHex);
   const disk = openDiskOrEnd(folders.stateFolder, log);
-  const start = startOf(files, disk);
+  const start = { ...startOf(files, disk), isPeerFenced: takeFencedMark(folders.runFolder) };
   const node = { start, files, log, events, disk, release: RELEASE, environment: process.env };
   const programFolder = dirname(realpathSync(process.argv[1] ?? "."));
   runNode({ ...node, ...folders, programFolder });

@@ -2,7 +2,8 @@
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, visibleLine } from "../../base/index.ts";
-import { describeNode, isWorkUnderWay } from "../core/agent/index.ts";
+import { describeNode, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
+import { leaveFencedMark } from "../shell/fenced-mark.ts";
 import { endsInRestart } from "../shell/supervisor/index.ts";
 import type { NodeParts } from "./node-parts.ts";
 
@@ -69,6 +70,9 @@ export async function closeNode(
   setTimeout(() => process.exit(status), EXIT_MAX_MS).unref();
   await parts.supervisor?.stopping(describeEnd(parts, status, holdForSec));
   if (status === 0) await parts.heartbeat?.leave(holdForSec);
+  if (holdForSec !== undefined && parts.driver !== null && isPeerFenced(parts.driver.state())) {
+    leaveFencedMark(parts.settings.runFolder);
+  }
   parts.transport?.close();
   parts.hints?.close();
   parts.inspector?.close();

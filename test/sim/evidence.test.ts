@@ -4,7 +4,14 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { describeStatus } from "../../agent/core/agent/index.ts";
 import type { Change, ClusterStatus } from "../../agent/core/model/index.ts";
-import { ask, FENCE_DEVICE, FIRST_CHANGES, WARM, WATCHDOG_CHANGES } from "./faults/workload.ts";
+import {
+  ask,
+  FENCE_DEVICE,
+  FIRST_CHANGES,
+  PAIR,
+  WARM,
+  WATCHDOG_CHANGES,
+} from "./faults/workload.ts";
 import { explainUnstable } from "./judge/stability.ts";
 import { Simulation, type SimulationOptions, TWO_NODE } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
@@ -13,12 +20,16 @@ import { otherSide } from "./world/network.ts";
 const WITNESS = { witness: "etcd" } as const;
 
 /** A pair that serves. The simulator's own checks end a test in which an address has two owners. */
-function settled(first: readonly Change[], options: Partial<SimulationOptions> = {}) {
+function settled(
+  first: readonly Change[],
+  options: Partial<SimulationOptions> = {},
+  layout = WARM,
+) {
   const usual = { seed: 1, tokenTimeoutMs: 1000, isSupervised: false, quorum: TWO_NODE };
   const sim = new Simulation({ ...usual, onLine: null, ...options });
   for (const { side } of sim.hosts) sim.startNode(side);
   sim.runMs(3000);
-  const changes = [...first, ...WARM.changes];
+  const changes = [...first, ...layout.changes];
   ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "test", atWallMs: 0 });
   sim.fenceDevice.isInForce = first.includes(FENCE_DEVICE);
   sim.runMs(5000);
@@ -105,6 +116,20 @@ suite("a node that is known to be off stays so until it is heard", () => {
       thaw();
       sim.runMs(3000);
       assert.deepEqual([standby.active.has("ip"), sim.fenceDevice.fenced], [true, fenced]);
+    });
+
+    if (name === "stopped") continue;
+    test(`${name}: a restart of the survivor's agent does not forget that`, () => {
+      const { sim, standby } = begin();
+      sim.runMs(10_000);
+      const { fenced } = sim.fenceDevice;
+      for (const round of ["first", "second"]) {
+        sim.restartAgent(standby.side);
+        assert.ok(servesThroughout(sim, standby, 5000), round);
+      }
+      sim.killResource(standby.side, "copy");
+      sim.runMs(2000);
+      assert.deepEqual([standby.active.has("copy"), sim.fenceDevice.fenced], [true, fenced]);
     });
   }
 
@@ -195,6 +220,19 @@ suite("a witness backs fencing", () => {
     assert.ok(servesWithin(sim, active, 6000));
   });
 
+  test("a peer that came back and was lost before its hello may be of an older release", () => {
+    const { sim, active, standby } = settled([FENCE_DEVICE], WITNESS);
+    const cutTokens = (by: 1 | -1) => sim.hosts.map(({ side }) => sim.cutTokens(side, by));
+    sim.fenceDevice.mood = "fails";
+    cutTokens(1);
+    sim.runMs(2000);
+    sim.network.change(({ packets }) => packets.fill(1));
+    cutTokens(-1);
+    sim.runUntil(sim.timeline.nowMs + 5000, () => standby.agent?.state().ring?.hasPeer === true);
+    sim.crash(active.side);
+    assert.equal(servesWithin(sim, standby, 15_000), false);
+  });
+
   const off: Change = { kind: "setProperties", values: { "witness-backs-fencing": "" } };
   const without: Readonly<Record<string, () => ReturnType<typeof settled>>> = {
     "in a cluster without the property": () => settled([FENCE_DEVICE, off], WITNESS),
@@ -216,6 +254,32 @@ suite("a witness backs fencing", () => {
       assert.equal(statusOf(standby).readiness[standby.side]?.state, "notReady");
     });
   }
+});
+
+suite("an address that is started long after the peer was lost", () => {
+  test("is probed like at a takeover, because the peer may have started it meanwhile", () => {
+    const { sim, active, standby } = settled(FIRST_CHANGES, {}, PAIR);
+    const setStandby = (value: string): void => {
+      const changes: Change[] = [
+        { kind: "setNodeAttributes", node: active.name, values: { standby: value } },
+      ];
+      ask(sim, active.side, { kind: "apply", changes, isDryRun: false, by: "test", atWallMs: 0 });
+    };
+    for (const { side } of sim.hosts) sim.cutTokens(side, 1);
+    sim.runMs(3000);
+    setStandby("on");
+    assert.ok(servesWithin(sim, standby, 5000));
+    sim.runMs(2000);
+    // The questions of a start alone are over in this time.
+    sim.network.loseQuestions(1000);
+    setStandby("");
+    sim.runMs(120);
+    assert.notDeepEqual(statusOf(active).pending, []);
+    sim.network.loseQuestions(0);
+    assert.equal(servesWithin(sim, active, 3000), false);
+    sim.crash(standby.side);
+    assert.ok(servesWithin(sim, active, 3000));
+  });
 });
 
 suite("the status of a pair that cannot take over", () => {
@@ -241,7 +305,7 @@ suite("the status of a pair that cannot take over", () => {
     assert.deepEqual([found?.code, found?.severity], ["witness-withholds", "blocks"]);
   });
 
-  test("a resource whose stop failed has one finding, whose command ends the block", () => {
+  test("a resource whose stop failed is failed and blocked, and the fix ends the block", () => {
     const { sim, active } = settled(FIRST_CHANGES);
     active.troubles.set("ip stop", "fails");
     const meta = { "target-role": "Stopped" };
@@ -258,7 +322,11 @@ suite("the status of a pair that cannot take over", () => {
       statusOf(active)
         .findings.filter(({ code }) => /resource|ready/.test(code))
         .map(({ code, fix }) => [code, fix]);
-    assert.deepEqual(told(), [["blocked-resource", "lbctl resource cleanup ip"]]);
+    const fix = "lbctl resource cleanup ip";
+    assert.deepEqual(told(), [
+      ["failed-resource", fix],
+      ["blocked-resource", fix],
+    ]);
     active.troubles.clear();
     const command = { kind: "cleanup", resource: "ip", node: null } as const;
     ask(sim, 0, { kind: "command", command, by: "test", atWallMs: 0 });

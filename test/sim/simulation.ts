@@ -1,6 +1,7 @@
 // Two nodes in one process on virtual time: the production core, driver and membership machine; the
 // network, disks, operations, processes and clocks are simulated.
 
+import { isPeerFenced } from "../../agent/core/agent/index.ts";
 import {
   type ClusterConfig,
   isSameRing,
@@ -178,7 +179,7 @@ export class Simulation {
     agent?.restart(() => {
       if (host.agent !== agent) return;
       this.#endAgent(host);
-      this.#load(host, RESTART_WAIT_MS);
+      this.#load(host, RESTART_WAIT_MS, isPeerFenced(agent.state()));
     });
   }
 
@@ -282,18 +283,19 @@ export class Simulation {
   }
 
   /** Starts the agent's program, which takes a while to load. */
-  #load(host: Host, waitMs: number): void {
+  #load(host: Host, waitMs: number, wasPeerFenced = false): void {
     const loadMs = waitMs + this.dice.between(LOAD_LEAST_MS, LOAD_MOST_MS);
     host.kernel.after(loadMs, () => {
       if (host.agent !== null || this.#isStopped[host.side]) return;
       this.write(host.name, "agent starts");
-      host.agent = this.#makeAgent(host);
+      host.agent = this.#makeAgent(host, wasPeerFenced);
     });
   }
 
-  #makeAgent(host: Host): AgentProcess {
+  #makeAgent(host: Host, wasPeerFenced: boolean): AgentProcess {
     const { timeline, network, config, isSupervised, isRecorded, fenceDevice } = this;
     return new AgentProcess({
+      wasPeerFenced,
       fenceDevice,
       host,
       peerHost: () => this.hosts[otherSide(host.side)],

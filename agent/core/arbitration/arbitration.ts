@@ -79,6 +79,8 @@ export interface Arbitration {
   readonly isProbing: boolean;
   /** Time of its goodbye, fencing or confirmation; null: none, or it has been heard since. */
   readonly offSince: Instant | null;
+  /** Last time at which the peer's silence, or its word, freed its resources. */
+  readonly freedAt: Instant;
   readonly targets: readonly ProbeTarget[];
   readonly openProbeId: number | null;
   readonly nextProbeId: number;
@@ -119,6 +121,7 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     lostUntilAt: now + tokenTimeoutMs,
     leftUntilAt: null,
     offSince: null,
+    freedAt: now,
     isProbing: false,
     targets: [],
     openProbeId: null,
@@ -207,7 +210,7 @@ export function noteLoss(state: Arbitration, loss: Loss, now: Instant): Arbitrat
   const isFree = hasReleased && (reason === "goodbye" || reason === "peerUnwell");
   if (isFree) {
     const offSince = reason === "goodbye" ? now : null;
-    return { ...stopProbing(state), peer: "gone", reason, offSince };
+    return { ...stopProbing(state), peer: "gone", reason, offSince, freedAt: now };
   }
   // A node that is alone comes to these two reasons by itself, without a word from the peer.
   const offSince = reason === "evicted" || reason === "started" ? state.offSince : null;
@@ -324,7 +327,7 @@ export function stepArbitration(
 ): { readonly state: Arbitration; readonly probe: ProbeOrder | null } {
   const state = forgetOldSilence(given, now);
   if (!isForbidden(veto) && isPeerSilent(state, now)) {
-    return { state: { ...stopProbing(state), peer: "gone" }, probe: null };
+    return { state: { ...stopProbing(state), peer: "gone", freedAt: now }, probe: null };
   }
   const isDue = state.nextProbeAt !== null && now >= state.nextProbeAt;
   if (!state.isProbing || !isDue || state.openProbeId !== null || state.targets.length === 0) {
@@ -382,6 +385,13 @@ export function isAboutToDecide(state: Arbitration, now: Instant): boolean {
     return false;
   }
   return openProbeId !== null && !wasAnswered && couldAsk && !isSilentEnough(state, now);
+}
+
+/** True while the addresses of a lost peer are probed, and neither answer nor silence is found. */
+export function isUndecided(state: Arbitration, now: Instant): boolean {
+  const { peer, isProbing, targets, wasAnswered, couldAsk } = state;
+  const isAsking = peer === "lost" && isProbing && targets.length > 0;
+  return isAsking && !wasAnswered && couldAsk && !isSilentEnough(state, now);
 }
 
 /** Next time at which arbitration acts by itself; null: none. */

@@ -9,6 +9,7 @@ export {
   isForbidden,
   isPeerSilent,
   isSilentEarly,
+  isUndecided,
   type Loss,
   noteElsewhere,
   noteFenced,

@@ -169,7 +169,7 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
   const { resources, nodes, quorum, dc } = status;
   const away = nodes.filter(({ isOnline }) => !isOnline);
   const stopped = resources.filter(({ role, isDisabled }) => role === "Stopped" && !isDisabled);
-  const failed = resources.filter(({ isFailed, isBlocked }) => isFailed && !isBlocked);
+  const failed = resources.filter(({ isFailed }) => isFailed);
   const blocked = resources.filter(({ isBlocked }) => isBlocked);
   return [
     ...(dc === "" ? [findingOf("no-dc", { text: "no DC" })] : []),
@@ -186,11 +186,13 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
         lookAt: `lbctl explain ${one.id}`,
       }),
     ),
-    ...failed.map(({ id }) =>
+    ...failed.map(({ id, isBlocked }) =>
       findingOf("failed-resource", {
         resource: id,
         text: `failed resource: ${id}`,
-        lookAt: `lbctl explain ${id}`,
+        ...(isBlocked
+          ? { fix: `lbctl resource cleanup ${withoutNumber(id)}` }
+          : { lookAt: `lbctl explain ${id}` }),
       }),
     ),
     ...blocked.map((one) => tellBlocked(one, status)),

@@ -71,6 +71,7 @@ export function acceptAnswer(
     backAt: isOutOfSight(state, now) ? now : state.backAt,
     space: answer.space ?? null,
     surprises: 0,
+    askedAt: hasPeerMovedOn(state, records) ? null : state.askedAt,
   };
   if (wasWritten) return noteWritten(heard, open);
   // The peer wrote meanwhile, or an answer got lost: the current records are known now, so ask
@@ -106,6 +107,15 @@ function yieldBefore(state: Witness, { write }: WitnessQuestion): Witness {
   return won === "lease" && separation !== null
     ? { ...state, separation: { ...separation, won } }
     : state;
+}
+
+/** True when the peer's record has a new ring: a lease may be needed, so this node asks again. */
+function hasPeerMovedOn(
+  { separation, records: known }: Witness,
+  { peer }: WitnessRecords,
+): boolean {
+  const ringBefore = known?.peer?.ring;
+  return separation === null && ringBefore !== undefined && (peer?.ring ?? 0) > ringBefore;
 }
 
 /** The store was away, or has an older record of this node than the last one written. */
@@ -187,7 +197,15 @@ function isStillGood(state: Witness, facts: WitnessFacts, next: WitnessRecord): 
     return false;
   }
   if (separation !== null) return next.right === "sole" && records?.peer?.by !== peer;
-  return isPeerAnswered !== null && !(facts.isPeerSuspected && facts.hasOwn);
+  return isPeerAnswered !== null && !(isSplitNear(state, facts) && facts.hasOwn);
+}
+
+/**
+ * True when the peer is suspected, or has written from a later ring. A node whose heartbeat process
+ * hangs suspects nothing: only the store tells it that the peer has lost it.
+ */
+function isSplitNear({ records }: Witness, { isPeerSuspected, ringSeq }: WitnessFacts): boolean {
+  return isPeerSuspected || (records?.peer?.ring ?? 0) > ringSeq;
 }
 
 function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): WitnessRight {

@@ -80,6 +80,8 @@ export interface AgentPorts {
   readonly config: ClusterConfig;
   readonly isSupervised: boolean;
   readonly isRecorded: boolean;
+  /** The mark that a restarted agent leaves. */
+  readonly wasPeerFenced: boolean;
   readonly fenceDevice: FenceDevice;
   readonly witness: SimulatedWitness | null;
   readonly events: AgentEvents;
@@ -134,6 +136,7 @@ export class AgentProcess {
         setAside: [],
         unshared: host.disk.content.unshared,
         diskProblem: null,
+        isPeerFenced: ports.wasPeerFenced,
       },
       host.clockMs(),
       host.wallMs(),

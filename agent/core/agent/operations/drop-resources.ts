@@ -66,7 +66,7 @@ function isUnderWay({ orders }: AgentState, { resource, operation }: OperationRe
 }
 
 /** A stop with the parameters of the start, because the configuration may have changed since. */
-function planStop(state: AgentState, id: ResourceId, now: Instant): OperationRequest | null {
+export function planStop(state: AgentState, id: ResourceId, now: Instant): OperationRequest | null {
   const history = state.localHistory.resources.find((entry) => entry.resource === id);
   const { lastCall } = history ?? {};
   const what = lastCall === undefined ? "stop" : { stopAs: lastCall };

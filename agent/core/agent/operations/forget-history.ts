@@ -7,7 +7,8 @@ import {
   isProbedAgain,
 } from "../../history/index.ts";
 import { type ResourceHistory, type ResourceId, withoutNumber } from "../../model/index.ts";
-import { expandResource } from "../queries/clone-instances.ts";
+import { listActiveIds } from "../queries/active.ts";
+import { expandResource, findPrimitive } from "../queries/clone-instances.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -15,7 +16,8 @@ import { answer } from "../updates/answer.ts";
 import { inTurn, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { changeHistory, forgetHere } from "./local-operations.ts";
+import { planStop } from "./drop-resources.ts";
+import { beginOperation, changeHistory, forgetHere } from "./local-operations.ts";
 import { withPeerHistory } from "./peer-history.ts";
 
 /** Removes resources from the histories: their failures only, or everything. */
@@ -51,12 +53,24 @@ export function forget(
   now: Instant,
 ): AgentStep {
   const parts = targetsOf(state, resource).map((id) => (next: AgentState): AgentStep => {
-    if (isProbedAgain(next.localHistory, id, what)) return forgetHere(next, id, now);
+    if (isProbedAgain(next.localHistory, id, what)) return forgetWhole(next, id, now);
     const history = applyForgetting(next.localHistory, id, what);
     if (history === next.localHistory) return withoutEffects(next);
     return changeHistory(next, id, () => history, now);
   });
   return inTurn(state, [...parts, planAgain]);
+}
+
+/** No plan probes a deleted resource, so one that may still run is probed as it was last called. */
+function forgetWhole(state: AgentState, id: ResourceId, now: Instant): AgentStep {
+  const isLeft = !findPrimitive(state.cib, id) && listActiveIds(state.localHistory).includes(id);
+  const stop = isLeft ? planStop(state, id, now) : null;
+  if (stop === null) return forgetHere(state, id, now);
+  const probe = { ...stop, operation: "monitor", expectedStatus: null } as const;
+  return inTurn(state, [
+    (next) => forgetHere(next, id, now),
+    (next) => beginOperation(next, probe, { kind: "survey" }, now),
+  ]);
 }
 
 function forgetThere(

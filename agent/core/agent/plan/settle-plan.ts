@@ -23,9 +23,10 @@ import type { RingChange } from "../state/ring-part.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { endProspect } from "../updates/takeover-updates.ts";
+import { askAgain, endProspect } from "../updates/takeover-updates.ts";
 import { addressesAtOnce, startsBehind, startsForPeer } from "./addresses-at-once.ts";
 import { addressesStay } from "./addresses-stay.ts";
+import { listLateStarts } from "./late-starts.ts";
 import { isProbeOf, promoteAfterProbes } from "./promote-after-probes.ts";
 import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
 
@@ -72,6 +73,14 @@ function mayPlan(state: AgentState, now: Instant): boolean {
 
 function beginTransition(state: AgentState, now: Instant, begin: BeginAction): AgentStep {
   const whole = scheduleTransition(schedulerInput(state, now));
+  const late = listLateStarts(state, whole, now);
+  if (late.length > 0) {
+    return settlePlan(
+      late.reduce((next, id) => askAgain(next, id, now), state),
+      now,
+      begin,
+    );
+  }
   const scheduled = isAutoRecovering(state, now) ? addressesStay(state, whole) : whole;
   const plan = { ...scheduled, actions: addressesAtOnce(promoteAfterProbes(scheduled.actions)) };
   const { id: transitionId, taken } = takeId(endProspect(state));

@@ -36,6 +36,11 @@ export function awaitsFencing(state: AgentState, now: Instant): boolean {
   return mustFencePeer(state) && state.arbitration.offSince === null && !hasWonHere(state, now);
 }
 
+/** True for a peer that was fenced or confirmed to be off, and has not been heard since. */
+export function isPeerFenced({ arbitration: { offSince, reason } }: AgentState): boolean {
+  return offSince !== null && reason !== "goodbye";
+}
+
 /** True when the witness decides if fencing fails. A gateway would let both nodes serve. */
 export function isFencingBacked({ cib, witness }: AgentState): boolean {
   if (witness?.keepsRecords !== true || !hasFencing(cib)) return false;

@@ -40,4 +40,6 @@ export interface AgentStart {
   readonly diskProblem: string | null;
   /** True under a supervisor that starts the agent again; absent: there is none. */
   readonly isSupervised?: boolean;
+  /** True when the agent that this one replaces knew the peer to be fenced or confirmed off. */
+  readonly isPeerFenced?: boolean;
 }

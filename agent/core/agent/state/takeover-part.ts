@@ -57,9 +57,15 @@ interface Withheld {
   readonly said: { readonly reason: string; readonly at: Instant } | null;
 }
 
-export function initialTakeover(identity: Identity, now: Instant): TakeoverPart {
+/** A peer that was fenced is not waited for or fenced again, but its addresses are still probed. */
+export function initialTakeover(
+  identity: Identity,
+  now: Instant,
+  isPeerFenced: boolean,
+): TakeoverPart {
+  const arbitration = initialArbitration(identity.config.tokenTimeoutMs, now);
   return {
-    arbitration: initialArbitration(identity.config.tokenTimeoutMs, now),
+    arbitration: { ...arbitration, offSince: isPeerFenced ? now : null },
     witness: witnessOf(identity, now),
     isPeerBound: false,
     leasesEndAt: null,
@@ -70,7 +76,7 @@ export function initialTakeover(identity: Identity, now: Instant): TakeoverPart 
     withheld: null,
     announcing: null,
     repeatedAt: now,
-    wasUnblocked: false,
+    wasUnblocked: isPeerFenced,
     wasQuorate: false,
   };
 }

@@ -1,7 +1,7 @@
 /** The cluster as this node sees it, for people and programs. */
 
 import { compareText, type Instant, sortedText } from "../../../../base/index.ts";
-import { decidePresence, describeCoverage } from "../../arbitration/index.ts";
+import { decidePresence, describeCoverage, isUndecided } from "../../arbitration/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
 import { isFailure, isProbe } from "../../history/index.ts";
 import {
@@ -84,7 +84,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     failcounts: listFailcounts(state, now),
     links: describeLinks(state),
     counters: { ...state.heartbeat.counters, eventsDropped: state.droppedEvents },
-    pending: describePending(state, plan),
+    pending: describePending(state, plan, now),
     heartbeatScheduling: state.heartbeat.scheduling,
     isStonithEnabled: isStonithEnabled(state.cib),
     isMaintenance: readBoolean(propertiesOf(state, now), "maintenance-mode", false),
@@ -391,10 +391,11 @@ function describeLinks(state: AgentState): readonly LinkStatus[] {
   }));
 }
 
-function describePending(state: AgentState, plan: Transition): readonly string[] {
+function describePending(state: AgentState, plan: Transition, now: Instant): readonly string[] {
   const survey = state.survey === "done" ? [] : ["probing the resources of this node"];
   const meeting = isMeetingOver(state) ? [] : [`agreeing with ${state.identity.peer.name}`];
   const drop = state.isDropping ? ["stopping what the other node keeps"] : [];
+  const asking = isUndecided(state.arbitration, now) ? ["probing the addresses"] : [];
   const running = state.walk === null ? [] : actionsUnderWay(state.walk);
   const actions = running.flatMap(({ node, task }) =>
     task.kind === "operation" ? [describeRun(task.order, node)] : [],
@@ -406,7 +407,8 @@ function describePending(state: AgentState, plan: Transition): readonly string[]
   const commit = state.openCommit === null ? [] : ["a change of the configuration is being saved"];
   const stopping = state.stopping === null ? [] : ["this node is stopping"];
   const begun = new Set([...actions, ...histories(state).flatMap(listRunning)]);
-  return [...survey, ...meeting, ...drop, ...begun, ...new Set(planned), ...commit, ...stopping];
+  const preparing = [...survey, ...meeting, ...drop, ...asking];
+  return [...preparing, ...begun, ...new Set(planned), ...commit, ...stopping];
 }
 
 /** Lists the operations under way on a node; both nodes know them, not only the DC. */

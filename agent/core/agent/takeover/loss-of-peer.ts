@@ -51,9 +51,8 @@ function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
 
 /** Only a meeting that is over shows that the peer has the same properties. */
 function findPeerBound(state: AgentState): boolean {
-  const { peerHello } = state.meeting;
-  const isAble = peerHello === null || peerHello.backsFencing === true;
-  return isAble && isFencingBacked(state) && (isMeetingOver(state) || state.isPeerBound);
+  const isAble = state.meeting.peerHello?.backsFencing === true;
+  return isAble && isFencingBacked(state) && isMeetingOver(state);
 }
 
 function releaseOf({ peerHistory }: AgentState, now: Instant): Release {

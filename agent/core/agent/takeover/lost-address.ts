@@ -8,7 +8,7 @@ import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { OpenOrder } from "../state/operations-part.ts";
 import { withoutEffects } from "../updates/effects.ts";
-import { askAgain } from "./own-at-loss.ts";
+import { askAgain } from "../updates/takeover-updates.ts";
 
 /**
  * A monitor has failed and the address could not be repaired, or a start has failed, perhaps

@@ -3,12 +3,10 @@
  * peer applies the same rule to the same facts, so no resource is on both lists.
  */
 
-import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
-import { noteElsewhere } from "../../arbitration/index.ts";
+import { OCF_STATUS } from "../../../../base/index.ts";
 import { isFoundActive } from "../../history/index.ts";
-import type { LeftToOthers, ResourceHistory, ResourceId } from "../../model/index.ts";
+import type { LeftToOthers, ResourceHistory } from "../../model/index.ts";
 import { hasSucceeded, isPromoted, listOpenHandovers, newestRecord } from "../queries/active.ts";
-import { listEvidence } from "../queries/fencing-due.ts";
 import { isDcHere } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -59,14 +57,4 @@ function listRestarting(state: AgentState, up: "start" | "promote"): readonly st
     orders.filter((order) => order.operation === operation).map(({ resource }) => resource);
   const down = idsOf(up === "start" ? "stop" : "demote");
   return idsOf(up).filter((id) => down.includes(id));
-}
-
-/** An address is no longer surely here, so it is probed like those that the peer may hold. */
-export function askAgain(state: AgentState, resource: ResourceId, now: Instant): AgentState {
-  const { started, promoted } = state.ownAtLoss;
-  return {
-    ...state,
-    ownAtLoss: { started: started.filter((id) => id !== resource), promoted },
-    arbitration: noteElsewhere(state.arbitration, listEvidence(state, now), now),
-  };
 }

@@ -1,9 +1,10 @@
 /** Changes of `TakeoverPart` that other parts make. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { decidePresence, noteFenced } from "../../arbitration/index.ts";
+import { decidePresence, noteElsewhere, noteFenced } from "../../arbitration/index.ts";
+import type { ResourceId } from "../../model/index.ts";
 import { noteFound, overrule } from "../../witness/index.ts";
-import { isFencingBacked } from "../queries/fencing-due.ts";
+import { isFencingBacked, listEvidence } from "../queries/fencing-due.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** The peer was fenced, and holds nothing. A witness that only backs the fencing is not needed. */
@@ -23,4 +24,14 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
 export function endProspect(state: AgentState): AgentState {
   const wouldTakeOver = state.wouldTakeOver && decidePresence(state.arbitration) !== "offline";
   return { ...state, wouldTakeOver };
+}
+
+/** An address is no longer surely here, so it is probed like those that the peer may hold. */
+export function askAgain(state: AgentState, resource: ResourceId, now: Instant): AgentState {
+  const { started, promoted } = state.ownAtLoss;
+  return {
+    ...state,
+    ownAtLoss: { started: started.filter((id) => id !== resource), promoted },
+    arbitration: noteElsewhere(state.arbitration, listEvidence(state, now), now),
+  };
 }
