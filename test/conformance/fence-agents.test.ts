@@ -35,12 +35,16 @@ suite("fence agents", () => {
   });
   suiteTeardown(() => rmSync(folder, { recursive: true, force: true }));
 
-  async function fence(parameters: Record<string, string>, wish: Partial<FenceWish> = {}) {
+  async function fence(
+    parameters: Record<string, string>,
+    wish: Partial<FenceWish> = {},
+    run = runCommand,
+  ) {
     writeFileSync(join(folder, "told"), "");
     const base = { agentType: "fence_toy", node: "ip1", method: "off", timeoutMs: 30_000 } as const;
     const result = await fenceNode(
       { ...base, parameters, isDelayed: false, letsTargetWin: false, ...wish },
-      { run: runCommand, wait: waitMs, random: () => 0, onLeftOff: () => {}, folder },
+      { run, wait: waitMs, random: () => 0, onLeftOff: () => {}, folder },
     );
     const told = readFileSync(join(folder, "told"), "utf8").split("\n--\n");
     return { result, told: told.filter((each) => each !== "").map((each) => each.split("\n")) };
@@ -94,6 +98,28 @@ suite("fence agents", () => {
     while (!readFileSync(join(folder, "told"), "utf8").includes("action=on")) await waitMs(5);
     const cycle = await fence({ ...own, method: "cycle" }, { method: "reboot" });
     assert.equal(cycle.told[0]?.at(-1), "action=reboot");
+  });
+
+  test("the on of a reboot is not limited by the short time of an early level", async () => {
+    const limits: number[] = [];
+    const run: typeof runCommand = (program, words, options) => {
+      if (options.input?.includes("action=o")) limits.push(Math.ceil(options.timeoutMs / 10_000));
+      return runCommand(program, words, options);
+    };
+    const times = { timeoutMs: 10_000, onTimeoutMs: 60_000 };
+    await fence({ pcmk_host_list: "ip1" }, { method: "reboot", ...times }, run);
+    while (!readFileSync(join(folder, "told"), "utf8").includes("action=on")) await waitMs(5);
+    assert.deepEqual(limits, [1, 6]);
+  });
+
+  test("a hypervisor that reboots by itself gets one command, and then on", async () => {
+    writeFileSync(join(folder, "fence_xvm"), AGENT.replace("fence_toy", "fence_xvm"), {
+      mode: 0o755,
+    });
+    const wish = { method: "reboot", agentType: "fence_xvm" } as const;
+    const { result, told } = await fence({ pcmk_host_list: "ip1" }, wish);
+    assert.deepEqual([result.kind, told[0]?.at(-1)], ["done", "action=reboot"]);
+    while (!readFileSync(join(folder, "told"), "utf8").includes("action=on")) await waitMs(5);
   });
 
   test("the reason of a failure is the agent's own, in one line", async () => {

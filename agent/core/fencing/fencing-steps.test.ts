@@ -107,6 +107,8 @@ suite("fencing", () => {
       new Play([changed(level("a"), { agent }), level("b")]),
     ];
     assert.deepEqual(plays.map(timeoutOf), [10_000, 60_000, 60_000, 60_000, 60_000]);
+    const early = new Play([level("a"), level("b")]);
+    assert.equal(stepFencing(early.fencing, early.facts()).order?.order.onTimeoutMs, 60_000);
   });
 
   test("two power supplies are both off before one of them goes on", () => {

@@ -224,6 +224,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     timeoutMs: hasShortTime(open, step)
       ? Math.min(facts.timeoutMs, EARLY_LEVEL_MS)
       : facts.timeoutMs,
+    onTimeoutMs: facts.timeoutMs,
     isDelayed: isDelayed && isFirst,
     letsTargetWin: letsTargetWin && isDelayed && isFirst,
   };

@@ -22,6 +22,8 @@ export interface FenceOrder {
   readonly endsReboot?: true;
   /** For devices without a timeout of their own, in milliseconds. */
   readonly timeoutMs: number;
+  /** The same for the `on` that ends a reboot, for which no other level waits. */
+  readonly onTimeoutMs: number;
   /** True: the device's own delay is kept. */
   readonly isDelayed: boolean;
   /** True: the target may be fencing this node right now, and should win the race. */

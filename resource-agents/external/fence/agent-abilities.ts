@@ -45,6 +45,18 @@ export function chooseReboot(
   return !isOneAction && able.has("off") && able.has("on") ? "offThenOn" : "reboot";
 }
 
+/**
+ * True when the device's `reboot` can replace `off`: fence_virtd answers once the guest is gone,
+ * and starts it even if the node that asked has died. A guest that was off already needs the `on`.
+ */
+export function rebootsSafely(
+  { metadata }: FenceAgent,
+  parameters: Readonly<Record<string, string>>,
+): boolean {
+  const isOffTuned = Object.keys(parameters).some((name) => name.startsWith("pcmk_off_"));
+  return !isOffTuned && ["fence_virt", "fence_xvm"].includes(metadata.type);
+}
+
 /** True when a reboot leaves the node off: no `on` may follow, whatever other devices get. */
 export function leavesOff(
   agent: FenceAgent,

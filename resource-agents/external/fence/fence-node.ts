@@ -2,7 +2,7 @@
 
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
-import { chooseReboot, leavesOff } from "./agent-abilities.ts";
+import { chooseReboot, leavesOff, rebootsSafely } from "./agent-abilities.ts";
 import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
 import { type FenceAgent, findFenceAgent } from "./describe-agent.ts";
@@ -25,6 +25,8 @@ export interface FenceWish {
   /** True: the node may be fencing this one right now, and should win the race. */
   readonly letsTargetWin: boolean;
   readonly timeoutMs: number;
+  /** Time for the `on` that ends a reboot; absent: the same. */
+  readonly onTimeoutMs?: number;
 }
 
 /** `otherNodes`: the device is for other nodes. `failed`: the state of the node is unknown. */
@@ -57,17 +59,21 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
     wish.isDelayed ? ports.wait(delayOf(wish, ports.random)) : null,
     wish.letsTargetWin ? letTargetWin({ ...wish, agent }, run) : null,
   ]);
-  const tell = (action: DeviceAction) =>
-    callDevice({ ...wish, agent, action }, run).then(({ status, reason }) =>
+  const tell = (action: DeviceAction, timeoutMs = wish.timeoutMs) =>
+    callDevice({ ...wish, agent, action, timeoutMs }, run).then(({ status, reason }) =>
       status === 0 ? null : reason,
     );
   if (wish.method !== "reboot") return resultOf(await tell(wish.method));
   const way = chooseReboot(agent, wish.parameters);
   if (way === "reboot") return resultOf(await tell("reboot"));
-  const failure = await tell("off");
+  const failure = await tell(
+    way === "offThenOn" && rebootsSafely(agent, wish.parameters) ? "reboot" : "off",
+  );
   // It is off, which is what counts: there is no need to wait until it is on again.
   if (failure === null && way === "offThenOn") {
-    void tell("on").then((reason) => (reason === null ? undefined : ports.onLeftOff(reason)));
+    void tell("on", wish.onTimeoutMs).then((reason) =>
+      reason === null ? undefined : ports.onLeftOff(reason),
+    );
   }
   return resultOf(failure);
 }
