@@ -12,6 +12,7 @@ import {
   mayRepairHere,
   restingResources,
 } from "../core/agent/index.ts";
+import { listPrimitives } from "../core/model/index.ts";
 import { openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
 import { openProber } from "../shell/address-prober.ts";
@@ -54,6 +55,14 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
     releaseLease: (ip, nic) => parts.heartbeat?.releaseLease(ip, nic) ?? Promise.resolve(notYet),
     countRings: () => parts.heartbeat?.countRings() ?? 0,
     routesPath: join(parts.settings.runFolder, "source-routes.json"),
+    hasDefaultResource: (ip) =>
+      listPrimitives((parts.driver?.state() ?? parts.settings.start).cib).some(
+        ({ agent, parameters: { source, destination = "", table = "" } }) =>
+          agent.type === "Route" &&
+          source === ip &&
+          /^default$|\/0$/.test(destination) &&
+          table === "",
+      ),
     whoHas: link.whoHas,
     announce: link.announce,
     expect: link.expect,

@@ -55,6 +55,7 @@ suite("address table, on a real NIC in a namespace", () => {
         return leaseProblem === null ? null : { problem: leaseProblem, isLate };
       },
       routesPath: join(folder, "routes"),
+      hasDefaultResource: (source) => source === V4.ip,
       whoHas: async () => null,
       announce: () => {},
       log: ({ event }) => asked.push(event),
@@ -201,6 +202,12 @@ suite("address table, on a real NIC in a namespace", () => {
       await untilRoutes(OWN);
       assert.equal(await table.hold(V4, { lease: true }), null);
       await untilRoutes(CHANGED);
+    });
+
+    test("a default route that a resource has added is left to that resource", async () => {
+      ip("route", "add", ...`${gateway} src 10.77.0.5`.split(" "));
+      assert.equal(await table.release(V4), null);
+      assert.deepEqual(routes(), OWN);
     });
 
     test("a stop leaves the host its own, but none that was removed before", async () => {

@@ -21,6 +21,8 @@ export interface AddressTablePorts {
   readonly countRings?: () => number;
   /** File for the routes whose source is a leased address. */
   readonly routesPath?: string;
+  /** True when a resource adds a default route with this source. */
+  readonly hasDefaultResource?: (source: string) => boolean;
   readonly whoHas: AddressTable["whoHas"];
   readonly announce: AddressTable["announce"];
   readonly expect?: (place: Place) => void;
@@ -86,6 +88,7 @@ class Table {
     this.routes = new SourceRoutes({
       list: this.show,
       listLeased: () => [...this.#leased].map((key) => key.slice(key.indexOf(" ") + 1)),
+      hasDefaultResource: ports.hasDefaultResource ?? (() => false),
       path: ports.routesPath ?? null,
       log: ports.log,
     });

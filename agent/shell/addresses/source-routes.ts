@@ -31,6 +31,8 @@ export interface SourceRoutesPorts {
   readonly list: () => Promise<unknown>;
   /** The addresses that this agent has asked for and not released. */
   readonly listLeased: () => readonly string[];
+  /** True when a resource adds a default route with this source, and would find one in its way. */
+  readonly hasDefaultResource: (source: string) => boolean;
   /** File in which the next agent finds them, if this one is killed; null: none. */
   readonly path: string | null;
   readonly log: WriteLog;
@@ -69,7 +71,12 @@ export class SourceRoutes {
       if (this.#lost.has(ip) || addresses.some((each) => each.ip === ip)) continue;
       this.#lost.add(ip);
       this.#losses += 1;
-      const own = this.#routesOf(ip).flatMap((route) => asHostRoute(route, addresses) ?? []);
+      // `Route` gives its routes no metric.
+      const isOfResource = (route: string): boolean =>
+        /^default (?!.* metric )/.test(route) && this.#ports.hasDefaultResource(ip);
+      const own = this.#routesOf(ip)
+        .filter((route) => !isOfResource(route))
+        .flatMap((route) => asHostRoute(route, addresses) ?? []);
       void this.#inTurn(() => this.#put("add", own));
       // They are from an earlier agent, and no repair follows.
       if (!this.#ports.listLeased().includes(ip)) void this.#forget(ip);
