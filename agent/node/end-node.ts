@@ -76,8 +76,7 @@ export async function closeNode(
   parts.transport?.close();
   parts.hints?.close();
   parts.inspector?.close();
-  parts.questions?.close();
-  await parts.api?.close();
+  await Promise.all([parts.questions?.close(), parts.api?.close()]);
   if (parts.api !== null) removePidFile(parts.settings.runFolder);
   await parts.settings.disk.close();
   await Promise.all([parts.recorder?.close(status !== 0), parts.settings.events.close()]);

@@ -1,4 +1,4 @@
-import { networkInterfaces } from "node:os";
+import { readInterfaces } from "../../resource-agents/host-checks/index.ts";
 import { readText } from "../../resource-agents/host-checks/read-files.ts";
 
 /** The ids of a process's children; none if it has ended, or if the kernel does not list them. */
@@ -7,8 +7,6 @@ export function childrenOf(pid: number): readonly number[] {
 }
 
 /** The IP addresses of this host. Node.js leaves out an interface whose cable is unplugged. */
-export function listOwnAddresses(): string[] {
-  return Object.values(networkInterfaces()).flatMap((nic = []) =>
-    nic.map(({ address }) => address),
-  );
+export function listOwnAddresses(interfaces = readInterfaces()): string[] {
+  return Object.values(interfaces).flatMap((nic = []) => nic.map(({ address }) => address));
 }

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import { hostname } from "node:os";
+import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { codeOf, digestText } from "../../base/index.ts";
@@ -38,7 +38,8 @@ export type ReadClusterFiles =
 /** Reads and checks both files of a folder such as /etc/lb-cluster. */
 export function readClusterFiles(
   folder: string,
-  host: HostIdentity = { hostName: hostname(), addresses: listOwnAddresses() },
+  // A failure here ends the agent, which is started again; a refusal of its files would be final.
+  host: HostIdentity = { hostName: hostname(), addresses: listOwnAddresses(networkInterfaces()) },
 ): ReadClusterFiles {
   const configPath = join(folder, CLUSTER_FILE_NAMES.config);
   const keyPath = join(folder, CLUSTER_FILE_NAMES.authkey);

@@ -81,6 +81,8 @@ if [ -x /usr/bin/firewall-cmd ]; then firewall-cmd --reload --quiet || :; fi
 # A removal, not an upgrade: resources move to the other node first.
 if [ "$1" -eq 0 ]; then
   systemctl --no-reload disable --now lb-agent.service lb-watchdog.service >/dev/null 2>&1 || :
+  # An agent that was killed may have left its counters.
+  if [ -e /run/lb-cluster/watch-table ]; then nft delete table inet lb_cluster_watch 2>/dev/null || :; fi
 fi
 
 %postun

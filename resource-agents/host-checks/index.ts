@@ -28,6 +28,7 @@ export {
   isAddressHere,
   isReachedHere,
   NONLOCAL_BIND_SYSCTLS,
+  readInterfaces,
   readSysctl,
 } from "./local-addresses.ts";
 export { readMemory } from "./memory.ts";

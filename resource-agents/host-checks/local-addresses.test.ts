@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { suite, test } from "mocha";
 import {
   checkListenAddress,
   explainAbsentAddress,
   isAddressHere,
+  listOwnMacs,
   readSysctl,
 } from "./local-addresses.ts";
 
@@ -56,4 +59,18 @@ suite("addresses to listen on", () => {
   test("a switch that the kernel does not have is null", () => {
     assert.equal(readSysctl("net.ipv4.no_such_switch"), null);
   });
+});
+
+test("a host that cannot list its interfaces shows none, and nothing is thrown", () => {
+  const { networkInterfaces } = os;
+  os.networkInterfaces = () => {
+    throw Object.assign(new Error("too many open files"), { code: "ERR_SYSTEM_ERROR" });
+  };
+  syncBuiltinESMExports();
+  try {
+    assert.deepEqual([isAddressHere("192.0.2.1"), listOwnMacs()], [false, []]);
+  } finally {
+    os.networkInterfaces = networkInterfaces;
+    syncBuiltinESMExports();
+  }
 });

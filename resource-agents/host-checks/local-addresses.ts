@@ -27,11 +27,20 @@ export function readSysctl(name: string): string | null {
   return readText(`/proc/sys/${name.replaceAll(".", "/")}`).trim() || null;
 }
 
+/** The interfaces; none while the host has no file to spare, which must not end its agent. */
+export function readInterfaces(): ReturnType<typeof networkInterfaces> {
+  try {
+    return networkInterfaces();
+  } catch {
+    return {};
+  }
+}
+
 /** True when the address is on this host now. All of 127.0.0.0/8 is on every host. */
 export function isAddressHere(ip: string): boolean {
   const wanted = plainAddress(ip);
   if (wanted === "0.0.0.0" || wanted === "::" || /^127\./.test(wanted)) return true;
-  const all = Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
+  const all = Object.values(readInterfaces()).flatMap((nic) => nic ?? []);
   return all.some(({ address }) => plainAddress(address) === wanted);
 }
 
@@ -84,7 +93,7 @@ function findAbsence(ip: string, port: number) {
  * an address on whichever interface the request arrives.
  */
 export function listOwnMacs(): readonly string[] {
-  const nics = Object.entries(networkInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));
+  const nics = Object.entries(readInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));
   const macs = nics.flatMap(
     ([, addresses]) => addresses?.map(({ mac }) => mac.toLowerCase()) ?? [],
   );

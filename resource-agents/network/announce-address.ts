@@ -5,12 +5,13 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import type { NetworkInterfaceInfo } from "node:os";
 import { messageOf } from "../../base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
 import type { AddressRequest } from "../contract.ts";
 import { isDone } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
+import { readInterfaces } from "../host-checks/local-addresses.ts";
 import {
   type Announcer,
   announceDetached,
@@ -125,7 +126,7 @@ async function repeat(
 function isHere({ ip, nic }: AddressRequest): boolean {
   const now = performance.now();
   if (ownPlaces === null || now - ownPlaces.readAt >= OWN_PLACES_FRESH_MS) {
-    const places = Object.entries(networkInterfaces()).flatMap(([name, found = []]) =>
+    const places = Object.entries(readInterfaces()).flatMap(([name, found = []]) =>
       found.map(({ address }) => `${nicOf(name)} ${address}`),
     );
     ownPlaces = { readAt: now, places: new Set(places) };
@@ -134,7 +135,7 @@ function isHere({ ip, nic }: AddressRequest): boolean {
 }
 
 function addressesOn(nic: string): readonly NetworkInterfaceInfo[] {
-  return Object.entries(networkInterfaces()).flatMap(([name, found = []]) =>
+  return Object.entries(readInterfaces()).flatMap(([name, found = []]) =>
     nicOf(name) === nic ? found : [],
   );
 }

@@ -3,9 +3,9 @@
  */
 
 import { isIPv6, SocketAddress } from "node:net";
-import { networkInterfaces } from "node:os";
 import { waitMs } from "../child-process.ts";
 import { parseJsonRecords } from "../contract.ts";
+import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 import { sendEmptyDatagram } from "./empty-datagram.ts";
 
@@ -204,7 +204,7 @@ function shownIpv6(ip: string): string {
 function findOwnMacs(): ReadonlySet<string> {
   const now = performance.now();
   if (ownMacs === null || now - ownMacs.readAt >= OWN_MACS_FRESH_MS) {
-    const addresses = Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
+    const addresses = Object.values(readInterfaces()).flatMap((nic) => nic ?? []);
     ownMacs = { readAt: now, macs: new Set(addresses.map(({ mac }) => mac)) };
   }
   return ownMacs.macs;

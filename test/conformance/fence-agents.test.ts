@@ -103,7 +103,8 @@ suite("fence agents", () => {
   test("the on of a reboot is not limited by the short time of an early level", async () => {
     const limits: number[] = [];
     const run: typeof runCommand = (program, words, options) => {
-      if (options.input?.includes("action=o")) limits.push(Math.ceil(options.timeoutMs / 10_000));
+      if (options?.input?.includes("action=o"))
+        limits.push(Math.ceil((options.timeoutMs ?? 0) / 10_000));
       return runCommand(program, words, options);
     };
     const times = { timeoutMs: 10_000, onTimeoutMs: 60_000 };

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { BlockList, isIP, isIPv6 } from "node:net";
-import { availableParallelism, loadavg, networkInterfaces } from "node:os";
+import { availableParallelism, loadavg } from "node:os";
 import { compareText } from "../../../base/index.ts";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
-import { readMemory } from "../../../resource-agents/host-checks/index.ts";
+import { readInterfaces, readMemory } from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, HostFacts, NicFacts } from "../../core/model/index.ts";
 
 /** The facts that are asked for, with the disks, which were just checked. */
@@ -35,7 +35,7 @@ export async function readHostFacts(
 /** The interfaces whose network has one of the addresses. */
 function findNics(addresses: readonly string[]): readonly string[] {
   const ips = addresses.flatMap((address) => address.split("%", 1)).filter((ip) => isIP(ip) !== 0);
-  return Object.entries(networkInterfaces()).flatMap(([name, found = []]) => {
+  return Object.entries(readInterfaces()).flatMap(([name, found = []]) => {
     const subnets = { ipv4: new BlockList(), ipv6: new BlockList() };
     for (const { cidr, internal } of found) {
       const [network = "", length = ""] = cidr?.split("/") ?? [];

@@ -50,6 +50,15 @@ suite("the child that asks the gateway", () => {
     assert.deepEqual(await ask(), { outcome: "ok" });
   });
 
+  test("a gateway that never answers is silent, although arping writes nothing", async () => {
+    gateway.close();
+    writeFileSync(join(folder, "arping"), "#!/bin/sh\nexec sleep 60\n");
+    gateway = new Gateway(4, folder, () => ROUTES);
+    let reply = await ask();
+    for (let round = 0; round < 400 && reply === null; round++) reply = await sleep(50).then(ask);
+    assert.match(reply?.outcome ?? "", /^(slow|noAnswer)$/);
+  });
+
   test("it stops asking in the name of an address that has left the host", async () => {
     await repeatUntilStarts(2, () => gateway.disown(["192.0.2.20"]));
   });

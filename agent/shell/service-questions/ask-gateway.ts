@@ -1,6 +1,6 @@
 /** Asks the default gateway: by ARP while all is well, with pings in a closer look. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync, readSync, unlinkSync } from "node:fs";
+import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { canonicalAddress } from "../../../base/index.ts";
 import { readText } from "../../../resource-agents/host-checks/index.ts";
@@ -71,6 +71,8 @@ export class Gateway {
   #child: ChildProcess | null = null;
   #startedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = 0;
+  /** True once this gateway has answered the child. */
+  #wasHeard = false;
   /** True once arping has had a reply: from then on it asks that hardware address alone. */
   #isBound = false;
   /** The address in whose name arping asks; "": not known yet. */
@@ -99,11 +101,10 @@ export class Gateway {
     if (this.#child === null) return null;
     this.#readOutput();
     const silentMs = performance.now() - this.#heardAtMs;
-    if (silentMs < SILENT_MS) return { outcome: "ok" };
+    if (silentMs < SILENT_MS) return this.#wasHeard ? { outcome: "ok" } : null;
     // Another router may have taken over the gateway's address.
     if (this.#isBound) this.#spawn(route);
-    // A file that cannot be written is as silent as a dead gateway.
-    if (this.#output?.position === 0) return null;
+    if (!this.#canBeWritten()) return null;
     const isSure = silentMs >= DEAD_MS || (count === 0 && this.#answersPings);
     return isSure ? { outcome: "noAnswer", detail } : { outcome: "slow" };
   }
@@ -152,6 +153,7 @@ export class Gateway {
     if (route?.ip !== this.#route?.ip || route?.nic !== this.#route?.nic) {
       this.close();
       this.#answersPings = false;
+      this.#wasHeard = false;
       this.#startedAtMs = Number.NEGATIVE_INFINITY;
       this.#route = route;
     }
@@ -202,7 +204,17 @@ export class Gateway {
     this.#source = /^ARPING \S+ from (\S+)/m.exec(text)?.[1] ?? this.#source;
     if (!/(?:reply|bytes) from/.test(text)) return;
     this.#heardAtMs = performance.now();
+    this.#wasHeard = true;
     this.#isBound = this.#family === 4;
+  }
+
+  /** A full file system is as silent as a dead gateway: arping writes nothing before a reply. */
+  #canBeWritten(): boolean {
+    try {
+      return this.#output !== null && writeSync(this.#output.file, "\n") === 1;
+    } catch {
+      return false;
+    }
   }
 
   /** The number of answers; null: ping could not be run. */

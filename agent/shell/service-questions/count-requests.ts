@@ -2,7 +2,10 @@
  * Counts connection requests in the kernel. This shows what no question from the same network can:
  * a rule that drops only clients from outside, and a question that never left its host.
  */
-import { isIPv6 } from "node:net";
+import { existsSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { join } from "node:path";
 import { isDone } from "../../../resource-agents/contract.ts";
 import { runCommand } from "../../../resource-agents/index.ts";
 import { readKernelFile } from "./kernel-file.ts";
@@ -43,6 +46,14 @@ export class RequestCounts {
   #work: Promise<unknown> = Promise.resolve();
   #reading: { readonly atMs: number; readonly counts: Promise<Counts | null> } | null = null;
 
+  /** This file exists while the table may, for the next agent and the removal of the package. */
+  readonly #mark: string;
+
+  constructor(runFolder: string) {
+    this.#mark = join(runFolder, "watch-table");
+    if (existsSync(this.#mark)) this.#work = this.#load("");
+  }
+
   /** Counts since the first reading; null: nft is missing or refuses. Callers share a reading. */
   read(places: CountedPlaces): Promise<Counts | null> {
     const atMs = performance.now();
@@ -56,10 +67,10 @@ export class RequestCounts {
   }
 
   /** Removes the table. */
-  stop(): void {
-    if (this.#reading === null) return;
+  stop(): Promise<unknown> {
+    if (this.#reading !== null) this.#work = this.#work.then(() => this.#load(""));
     this.#reading = null;
-    this.#work = this.#work.then(() => this.#load(""));
+    return this.#work;
   }
 
   async #list(rules: string): Promise<Counts | null> {
@@ -74,8 +85,11 @@ export class RequestCounts {
 
   async #load(rules: string): Promise<boolean> {
     const input = `${REMOVAL}${rules}`;
+    // Without the mark a killed agent leaves a table that only counts, and is replaced when needed.
+    if (rules !== "") await writeFile(this.#mark, "").catch(() => {});
     const isLoaded = isDone(await runCommand("nft", ["-f", "-"], { input, timeoutMs: NFT_MAX_MS }));
     this.#rules = isLoaded ? rules : null;
+    if (this.#rules === "") await rm(this.#mark).catch(() => {});
     return isLoaded;
   }
 }
@@ -83,8 +97,9 @@ export class RequestCounts {
 function renderRules({ addresses, peerAddresses, ports }: CountedPlaces): string {
   const listed = `{ ${ports.join(", ")} }`;
   const lines = (["ip", "ip6"] as const).flatMap((ip) => {
+    // The peer's addresses come from the network, and nft takes no zones.
     const ofFamily = (all: readonly string[]) =>
-      all.filter((one) => isIPv6(one) === (ip === "ip6"));
+      all.filter((one) => isIP(one) === (ip === "ip6" ? 6 : 4) && !one.includes("%"));
     if (ofFamily(addresses).length === 0) return [];
     const peers = ofFamily(peerAddresses);
     const count = (what: Counted, hook: string, [own, far]: readonly string[], flags: string) => {

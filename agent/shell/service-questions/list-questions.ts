@@ -1,7 +1,7 @@
 /** Makes the questions of one node from its servers' files and the state of the cluster. */
 import { BlockList, isIP, isIPv6 } from "node:net";
-import { networkInterfaces } from "node:os";
 import type { ServedListener, ServedParts } from "../../../resource-agents/contract.ts";
+import { readInterfaces } from "../../../resource-agents/host-checks/index.ts";
 import type { ResourceId, Subject, WatchedService } from "../../core/model/index.ts";
 import type { Family } from "./ask-gateway.ts";
 import { MemberSample } from "./ask-members.ts";
@@ -194,15 +194,6 @@ function listNetworks(): readonly Network[] {
       return [{ nic, has: (ip: string) => isIP(ip) !== 0 && list.check(ip, familyOf(ip)) }];
     }),
   );
-}
-
-/** A host without files to spare cannot list them, which must not end its agent. */
-function readInterfaces(): ReturnType<typeof networkInterfaces> {
-  try {
-    return networkInterfaces();
-  } catch {
-    return {};
-  }
 }
 
 /**

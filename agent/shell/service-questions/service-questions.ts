@@ -57,7 +57,7 @@ export interface ServiceQuestionPorts extends ActionPorts {
 export class RunningQuestions implements ServiceQuestions {
   readonly #ports: ServiceQuestionPorts;
   readonly #turns = new QuestionTurns((answer) => this.#gather(answer));
-  readonly #counts = new RequestCounts();
+  readonly #counts: RequestCounts;
   readonly #agents = new Map<string, ResourceAgent | null>();
   readonly #around: Surroundings;
   #service: WatchedService | null = null;
@@ -77,6 +77,7 @@ export class RunningQuestions implements ServiceQuestions {
 
   constructor(ports: ServiceQuestionPorts) {
     this.#ports = ports;
+    this.#counts = new RequestCounts(ports.runFolder);
     this.#around = this.#surroundings();
     this.#timer = setTimeout(() => this.#beat(), untilBeatMs(BEAT_MS.calm));
   }
@@ -88,7 +89,7 @@ export class RunningQuestions implements ServiceQuestions {
     if (this.#pace === "calm") this.#filesDueAtMs = 0;
     this.#pace = focus.pace;
     this.#turns.setFocus(focus);
-    if (focus.pace === "calm") this.#counts.stop();
+    if (focus.pace === "calm") void this.#counts.stop();
     if (!isFaster) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#beat(), 0);
@@ -99,11 +100,12 @@ export class RunningQuestions implements ServiceQuestions {
     this.#turns.release(resource);
   }
 
-  close(): void {
+  /** Resolves once the kernel has stopped counting. */
+  close(): Promise<unknown> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     this.#turns.replace([]);
-    this.#counts.stop();
+    return this.#counts.stop();
   }
 
   #beat(): void {
