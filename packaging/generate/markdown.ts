@@ -20,14 +20,11 @@ export function codeList(names: readonly string[]): string {
   return names.map((name) => `\`${name}\``).join(", ");
 }
 
-/** A table of names and their meanings. Names with the same meaning share a row. */
+/** A table of names and their meanings. Each name has its own row: programs look for it there. */
 export function meaningsTable(
   noun: string,
   entries: readonly (readonly [string, string])[],
 ): readonly string[] {
-  const rows = [...new Set(entries.map(([, meaning]) => meaning))].map((meaning) => [
-    codeList(entries.filter((entry) => entry[1] === meaning).map(([name]) => name)),
-    meaning,
-  ]);
+  const rows = entries.map(([name, meaning]) => [`\`${name}\``, meaning]);
   return table([noun, "meaning"], rows);
 }
