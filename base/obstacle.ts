@@ -20,6 +20,7 @@ export interface Obstacle {
   readonly code?:
     | "device-says-off"
     | "port-taken"
+    | "second-server"
     | "server-starts-itself"
     | "tool-missing"
     | "unknown-names";

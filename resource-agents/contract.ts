@@ -274,6 +274,8 @@ export interface ResourceAgentContext {
    * requests that it could finish. Absent: no.
    */
   readonly followsHang?: boolean;
+  /** True: systemd runs the agent, and this resource's server belongs in a unit. Absent: no. */
+  readonly usesUnit?: boolean;
   /** True when a stop or another change of this resource waits for this action. Absent: no. */
   readonly isChangeWaiting?: () => boolean;
   /**
@@ -349,7 +351,12 @@ export type Watch =
   | { readonly kind: "process"; readonly pid: number }
   | { readonly kind: "address"; readonly ip: string; readonly nic: string }
   /** An existing file or link; triggers when it is removed or replaced. */
-  | { readonly kind: "file"; readonly path: string };
+  | { readonly kind: "file"; readonly path: string }
+  /**
+   * The systemd service that it runs in, which others may stop or restart. `lingerMaxMs`: its
+   * watched processes are killed if they take longer to end. Absent: they never are.
+   */
+  | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs?: number };
 
 export type { Obstacle };
 
@@ -473,6 +480,8 @@ export interface ResourceAgent {
   readonly findDeep?: (context: ResourceAgentContext) => Promise<DeepFinding>;
   /** For the service watch, whether the resource runs here or not. Null: its files are broken. */
   readonly describeServed?: (context: ResourceAgentContext) => Promise<ServedParts | null>;
+  /** The distribution's unit that starts the same program on the same files; null: none does. */
+  readonly findUnit?: (context: ResourceAgentContext) => Promise<string | null>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */
   readonly listCompared?: (context: ResourceAgentContext) => Promise<readonly ComparedItem[]>;
 }

@@ -98,7 +98,7 @@ case $suite in
 esac
 packages+=,$fence_agent
 if [ "$installed" = yes ]; then
-  packages=systemd,systemd-sysv,dbus,iproute2,procps,apache2,nginx,haproxy
+  packages=systemd,systemd-sysv,dbus,iproute2,procps,apache2,nginx,haproxy,logrotate
   # One release is enough for what needs Python, and an older Ansible may not know a newer one.
   if [ "$suite" = trixie ]; then
     packages+=,openssh-server,python3-apt,$fence_agent
@@ -108,7 +108,8 @@ if [ "$installed" = yes ]; then
   needed=$(sed -n 's/^\(Depends\|Recommends\): //p' packaging/deb/control |
     sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g' | tr '\n' ' ')
   hook="chroot \"\$1\" sh -c 'apt-get clean && apt-get -q -y --download-only -o Acquire::Retries=3 \
-    -o APT::Install-Recommends=true install $needed'"
+    -o APT::Install-Recommends=true install $needed &&
+    apt-get -q -y --download-only --reinstall install apache2 apache2-bin nginx haproxy'"
   options+=(--skip=cleanup/apt "--customize-hook=$hook")
 fi
 
@@ -231,9 +232,9 @@ else
   arguments+=(--programs "$work/programs")
 fi
 mkdir -p "$layer/etc/systemd/system/multi-user.target.wants"
-# The cluster alone starts a server.
+# As after `systemctl disable`: the device 0:0 hides the tree's link in an overlay.
 for server in apache2 nginx haproxy; do
-  ln -s /dev/null "$layer/etc/systemd/system/$server.service"
+  mknod "$layer/etc/systemd/system/multi-user.target.wants/$server.service" c 0 0
 done
 # Core dumps are on, as on Enterprise Linux.
 mkdir -p "$layer/etc/systemd/system.conf.d"

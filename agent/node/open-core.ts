@@ -5,6 +5,7 @@ import type { AddressTable } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import {
   type AgentState,
+  belongsInUnit,
   describeNode,
   hasSameStrayGrounds,
   initialAgent,
@@ -232,6 +233,10 @@ function operationPorts(parts: NodeParts, addresses: AddressTable, agents: Resou
     peer: config.nodes.find(({ name }) => name !== localNode)?.name ?? "",
     toolsFolder: join(settings.programFolder, "attribute-tools"),
     writeAttributes: openAttributeWriter(requests.handle, localNode),
+    usesUnit: (resource: string): boolean => {
+      const state = settings.environment["LB_AGENT_UNIT"] ? parts.driver?.state() : undefined;
+      return state !== undefined && belongsInUnit(state, resource, Date.now() - state.wallAheadMs);
+    },
     /** Hardware addresses of the other node; empty until it has reported them. */
     peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
   };

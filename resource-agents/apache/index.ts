@@ -18,6 +18,7 @@ import { checkServerReadiness } from "./readiness/check-readiness.ts";
 import { listServerCompared } from "./readiness/list-compared.ts";
 import { reloadServer } from "./reload-server.ts";
 import { describeKnownServer, describeServer, findParent, type Server } from "./server.ts";
+import { findFittingUnit } from "./server-environment.ts";
 import { type ApacheSettings, neededFiles, readApacheSettings } from "./settings.ts";
 import { makeRunFolders, startServer, testConfig } from "./start-server.ts";
 import { findStatusPlace } from "./status-page.ts";
@@ -38,6 +39,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
       : known;
   },
   findProcesses: ({ settings }) => findServerProcesses(settings),
+  findUnit: ({ settings }) => findFittingUnit(settings),
   explainServing: explainStatus,
   statusUrlOf: (server) => findStatusPlace(server).url,
   checkDeep: (server, { endsAt }) => checkDeep(server, endsAt),

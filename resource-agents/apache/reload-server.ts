@@ -9,8 +9,8 @@ import {
   showHostPort,
 } from "../host-checks/index.ts";
 import { findComplaint, type LogMark, markLog, readSince } from "../server-process/log-mark.ts";
-import { signalAll } from "../server-process/processes/end-processes.ts";
 import { isAlive, type ServerProcess } from "../server-process/processes/find-processes.ts";
+import { askToReload } from "../server-process/server-unit.ts";
 import { explainEnd } from "../server-process/start-until-serving.ts";
 import { type Listen, toWantedPort } from "./config-facts.ts";
 import { findServerProcesses, readServerProcess } from "./processes.ts";
@@ -46,7 +46,8 @@ export async function reloadServer(
   }
   const before = new Set(workersOf(server, parent));
   const log = markLog(server.config?.errorLog ?? null);
-  signalAll([parent], "SIGUSR1");
+  const unheard = await askToReload(server.context, parent, "SIGUSR1");
+  if (unheard !== null) return failed(OCF_STATUS.error, unheard);
   return untilReloaded(server, parent, before, log);
 }
 

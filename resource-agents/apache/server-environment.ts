@@ -1,8 +1,14 @@
 import type { ResourceAgentContext } from "../contract.ts";
 import { isDone } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
+import { realPath } from "../server-process/processes/find-processes.ts";
 import { splitWords } from "../server-process/read-parameters.ts";
-import { readUnitEnvironment, type UnitEnvironment } from "../server-process/unit-environment.ts";
+import {
+  readUnitCommand,
+  readUnitEnvironment,
+  type UnitEnvironment,
+} from "../server-process/unit-environment.ts";
+import { isOfServer } from "./processes.ts";
 import type { ApacheSettings } from "./settings.ts";
 
 const SHELL_TIMEOUT_MS = 5000;
@@ -12,9 +18,16 @@ const CACHED_MAX = 64;
  * it puts on the command line. Debian's variable is set in /etc/apache2/envvars.
  */
 const LAYOUTS = [
-  { folder: "/etc/httpd/", unit: "httpd.service", optionsName: "OPTIONS" },
-  { folder: "/etc/apache2/", unit: "apache2.service", optionsName: "APACHE_ARGUMENTS" },
+  { folder: "/etc/httpd/", file: "conf/httpd.conf", unit: "httpd.service", optionsName: "OPTIONS" },
+  {
+    folder: "/etc/apache2/",
+    file: "apache2.conf",
+    unit: "apache2.service",
+    optionsName: "APACHE_ARGUMENTS",
+  },
 ] as const;
+/** The program that Debian's start script runs. */
+const DEBIAN_BINARY = "/usr/sbin/apache2";
 /** Tells Debian's start script that it need not ask systemd; never meant for the server. */
 const STARTED_BY_SYSTEMD = "APACHE_STARTED_BY_SYSTEMD";
 
@@ -75,6 +88,19 @@ export function findServerUnit(
   const unit = layoutOf(settings)?.unit;
   const environment = unit === undefined ? null : readUnitEnvironment(unit);
   return unit === undefined || environment === null ? null : { ...environment, unit };
+}
+
+/** The distribution's unit, if it starts this program on this configuration and nothing else. */
+export function findFittingUnit(settings: ApacheSettings): string | null {
+  const { binary, configFile, options } = settings;
+  const layout = layoutOf(settings);
+  if (layout === undefined || options.length > 0) return null;
+  const [program = "", ...args] = readUnitCommand(layout.unit)?.words ?? [];
+  const started = /\/apache2?ctl$/.test(program) ? DEBIAN_BINARY : program;
+  // httpd reads the file that it was built with, unless a later -f names another.
+  const words = [started, "-f", `${layout.folder}${layout.file}`, ...args];
+  const fits = realPath(started) === realPath(binary) && isOfServer(words, configFile);
+  return fits ? layout.unit : null;
 }
 
 function layoutOf({

@@ -40,7 +40,7 @@ export interface ApacheSettings {
   readonly hasOwnEnvironmentFiles: boolean;
   readonly isIpv6First: boolean;
   /** Longest time that requests under way may take to end when the server is stopped. */
-  readonly gracefulStopTimeoutMs: number;
+  readonly gracefulMs: number;
 }
 
 /** Reads the parameters. The host is consulted only to find defaults. */
@@ -57,8 +57,7 @@ export function readApacheSettings(context: ParameterSource): SettingsResult<Apa
     environmentFiles: readEnvironmentFiles(context.parameters["envfiles"]),
     hasOwnEnvironmentFiles: context.parameters["envfiles"] !== undefined,
     isIpv6First: readFlag(reading, "use_ipv6"),
-    gracefulStopTimeoutMs:
-      readDuration(reading, "graceful_stop_timeout") ?? GRACEFUL_STOP_DEFAULT_MS,
+    gracefulMs: readDuration(reading, "graceful_stop_timeout") ?? GRACEFUL_STOP_DEFAULT_MS,
   };
   return settingsUnlessRefused(settings, reading);
 }

@@ -5,11 +5,13 @@ import { failed, isDone } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { makeFolder, removeForeignPidFile } from "../server-process/processes/run-files.ts";
+import { launchServer } from "../server-process/server-unit.ts";
 import { startUntilServing } from "../server-process/start-until-serving.ts";
 import { explainStatus, refusesStatus } from "./check-server.ts";
 import { explainListenFaults, findConfigFaults, problemsOf } from "./readiness/find-faults.ts";
 import { explainRefusal } from "./run-config.ts";
 import { findParentOrLeft, type Server } from "./server.ts";
+import { findFittingUnit } from "./server-environment.ts";
 import { stopServer } from "./stop-server.ts";
 
 /** A process that was killed just now disappears from /proc before its sockets are closed. */
@@ -61,10 +63,12 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
   if (server.config?.pidFile != null) removeForeignPidFile(context, server.config.pidFile);
   const args = ["-f", settings.configFile, ...options, "-k", "start"];
   const log = markLog(server.config?.errorLog ?? null);
-  let result = await context.run(settings.binary, args, { environment });
+  const how = { binary: settings.binary, args, environment, reloadSignal: "SIGUSR1" } as const;
+  const unit = findFittingUnit(settings);
+  let result = await launchServer(context, how, unit);
   for (let again = 0; again < PORT_RETRIES_MAX && isPortInUse(result); again++) {
     await context.wait(PORT_RETRY_MS);
-    result = await context.run(settings.binary, args, { environment });
+    result = await launchServer(context, how, unit);
   }
   if (isDone(result)) return null;
   // The configuration was refused a moment ago: clients need not wait for another test.

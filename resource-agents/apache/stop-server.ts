@@ -5,8 +5,10 @@ import { signalAll, untilGone } from "../server-process/processes/end-processes.
 import { endServer, type Family } from "../server-process/processes/end-server.ts";
 import { allOf, isStopped } from "../server-process/processes/find-processes.ts";
 import { readPidFile } from "../server-process/processes/run-files.ts";
+import { stopUnits } from "../server-process/server-unit.ts";
 import { findServerProcesses } from "./processes.ts";
 import type { Server } from "./server.ts";
+import { findFittingUnit } from "./server-environment.ts";
 
 /** Longest time that a server may take to end by itself, at most half of the action's time. */
 const TERMINATE_MAX_MS = 5000;
@@ -24,10 +26,12 @@ const WORKERS_KILLED_MS = 500;
  * Ends the server and whatever it left behind; success only when none of its processes is alive.
  */
 export async function stopServer(server: Server): Promise<ResourceAgentResult> {
+  const { context, settings } = server;
+  await stopUnits(context, () => findServerProcesses(settings), findFittingUnit(settings));
   const ended: number[] = [];
-  const result = await endServer(server.context, {
+  const result = await endServer(context, {
     find: () => {
-      const found = findServerProcesses(server.settings);
+      const found = findServerProcesses(settings);
       ended.push(...allOf(found).map(({ pid }) => pid));
       return found;
     },
@@ -59,7 +63,7 @@ async function endWorkers(
   endsAt: number,
 ): Promise<"ended" | "late" | "notAsked"> {
   const { settings, context } = server;
-  const gracefulMs = Math.min(settings.gracefulStopTimeoutMs, context.timeoutMs / 2);
+  const gracefulMs = Math.min(settings.gracefulMs, context.timeoutMs / 2);
   if (gracefulMs <= 0) return "notAsked";
   signalAll([parent], "SIGWINCH");
   signalAll(workers.filter(isStopped), "SIGKILL");

@@ -11,6 +11,7 @@ import {
   describeHaproxy,
   explainListening,
   explainOutput,
+  findFittingUnit,
   prepareStart,
   testHaproxyConfig,
 } from "./server.ts";
@@ -31,6 +32,7 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   findParent: findMaster,
   findMasterOrLeft: ({ settings }) => findMasterOrLeft(settings),
   findProcesses: ({ settings }) => findHaproxyProcesses(settings),
+  findUnit: findFittingUnit,
   filesOf: ({ settings }) => ({ pidFile: settings.pidFile, errorLog: null }), // It logs to syslog.
   prepareStart,
   testConfig: testHaproxyConfig,

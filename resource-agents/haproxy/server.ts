@@ -6,11 +6,13 @@ import { readText } from "../host-checks/index.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
+import { realPath } from "../server-process/processes/find-processes.ts";
 import { makeFolder } from "../server-process/processes/run-files.ts";
 import { isAtLeast, readServerVersion } from "../server-process/server-version.ts";
-import { findHaproxyProcesses, findMaster, masterSocketOf } from "./processes.ts";
+import { readUnitCommand } from "../server-process/unit-environment.ts";
+import { findHaproxyProcesses, findMaster, isOfConfig, masterSocketOf } from "./processes.ts";
 import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
-import type { HaproxySettings } from "./settings.ts";
+import { HAPROXY_UNIT, type HaproxySettings } from "./settings.ts";
 
 const TEST_TIMEOUT_MS = 15_000;
 /**
@@ -56,6 +58,15 @@ async function serverWords({ context, settings }: HaproxyServer): Promise<string
     ...(isMade ? ["-S", `${socket},mode,600`] : []),
     ...options.filter((word) => !MODES.has(word)),
   ];
+}
+
+/** The distribution's unit, if it starts this program on these files and nothing else. */
+export function findFittingUnit({ context, settings }: HaproxyServer): string | null {
+  const isChanged = ["options", "envfiles", "pidfile"].some((name) => name in context.parameters);
+  const words = isChanged ? [] : (readUnitCommand(HAPROXY_UNIT)?.words ?? []);
+  const fits =
+    realPath(words[0] ?? "") === realPath(settings.binary) && isOfConfig(words, settings);
+  return fits ? HAPROXY_UNIT : null;
 }
 
 /** The socket of the running master, as its own command line says; null when it has none. */

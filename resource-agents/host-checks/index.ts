@@ -14,6 +14,7 @@ export { areUnchanged, type FileStamps, isOlder, stampFile, stampFiles } from ".
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {
   checkPorts,
+  checkSharedPorts,
   findSocketOwners,
   isInTheWay,
   type ListeningSocket,
@@ -36,9 +37,15 @@ export { plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts"
 export { listFolder, readLink, readText, statOf } from "./read-files.ts";
 export { shellWord } from "./shell-word.ts";
 export {
+  activeLinkOf,
   checkUnitDisabled,
+  handoverUnitOf,
   isMask,
+  isUnitActive,
+  OWN_UNIT_PREFIX,
   overridePath,
+  RUNTIME_UNITS,
   readUnitState,
   UNIT_FOLDERS,
+  unitOfProcess,
 } from "./systemd-units.ts";

@@ -10,11 +10,11 @@ import {
 } from "node:fs";
 import { endianness } from "node:os";
 import { codeOf } from "../../base/index.ts";
-import { blocks, type Obstacle } from "../contract.ts";
+import { blocks, type Obstacle, warns } from "../contract.ts";
 import { plainAddress, showHostPort } from "./plain-address.ts";
 import { readLink, readText } from "./read-files.ts";
 import { shellWord } from "./shell-word.ts";
-import { overridePath } from "./systemd-units.ts";
+import { handoverUnitOf, isUnitActive, overridePath, unitOfProcess } from "./systemd-units.ts";
 
 const STATE_LISTEN = "0A";
 const TABLES = [
@@ -127,18 +127,42 @@ export function checkPorts(
 }
 
 /**
+ * Finds a second program that listens where a running server does. SO_REUSEPORT allows that, and
+ * the kernel then shares the clients between both. `listOwn` names the server's processes.
+ */
+export function checkSharedPorts(listOwn: () => readonly number[]): Obstacle[] {
+  const sockets = readListening();
+  const twinsOf = ({ ip, port, inode }: ListeningSocket): ListeningSocket[] =>
+    sockets.filter((one) => one.ip === ip && one.port === port && one.inode !== inode);
+  const shared = sockets.filter((socket) => twinsOf(socket).length > 0);
+  if (shared.length === 0) return [];
+  const own = new Set(listOwn().flatMap((pid) => [...socketsOf(pid)]));
+  for (const socket of shared.filter(({ inode }) => !own.has(inode))) {
+    if (!twinsOf(socket).some(({ inode }) => own.has(inode))) continue;
+    // Asked again, because a reload may have brought new workers meanwhile.
+    const [rival] = findSocketOwners(socket.inode);
+    if (rival === undefined || listOwn().includes(rival.pid)) continue;
+    const holder = `${rival.name} (${rival.pid})`;
+    const problem = `port ${socket.port}: a second server, ${holder}, gets some of the clients`;
+    const end = endOf(rival);
+    const remedy = end ?? `ss -ltnp 'sport = :${socket.port}'`;
+    return [warns(problem, remedy, { code: "second-server", onlyShows: end === null })];
+  }
+  return [];
+}
+
+/**
  * The command that ends a process for good: systemd would restart a unit's process after a plain
  * kill. Null: the process may be a server that the cluster runs, as a child of this agent or as a
  * unit.
  */
 function endOf({ pid }: SocketOwner): string | null {
-  const group = readText(`/proc/${pid}/cgroup`);
-  if (group === readText("/proc/self/cgroup")) return null;
-  const unit = /\/system\.slice\/(?:.*\/)?([^/\n]+)\.service/.exec(group)?.[1];
-  if (unit === undefined) return `kill ${pid}`;
-  return existsSync(overridePath(`${unit}.service`))
+  if (readText(`/proc/${pid}/cgroup`) === readText("/proc/self/cgroup")) return null;
+  const unit = unitOfProcess(pid);
+  if (unit === null) return `kill ${pid}`;
+  return existsSync(overridePath(unit)) || isUnitActive(handoverUnitOf(unit))
     ? null
-    : `systemctl disable --now ${shellWord(unit)}`;
+    : `systemctl disable --now ${shellWord(unit.replace(/\.service$/, ""))}`;
 }
 
 function isListening({ inode }: ListeningSocket): boolean {

@@ -1,7 +1,7 @@
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
 import { type Obstacle, warns } from "../contract.ts";
-import { listFolder, readLink, statOf } from "./read-files.ts";
+import { listFolder, readLink, readText, statOf } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, highest priority first. */
 export const UNIT_FOLDERS = [
@@ -18,7 +18,10 @@ const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
 /** `enabled`: it starts at boot. `absent`: this host has no such unit. */
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";
 
-const FOLDER = "/run/systemd/system";
+/** Units and drop-ins that are gone after a boot. */
+export const RUNTIME_UNITS = "/run/systemd/system";
+/** Begins the names of the units that are written for servers without a fitting one. */
+export const OWN_UNIT_PREFIX = "lb-server-";
 const FILE_NAME = "50-lb-cluster.conf";
 
 /**
@@ -73,5 +76,30 @@ function isThere(path: string): boolean {
 
 /** The path of the drop-in that a unit has while the cluster runs it. */
 export function overridePath(unit: string): string {
-  return join(FOLDER, `${unit}.d`, FILE_NAME);
+  return join(RUNTIME_UNITS, `${unit}.d`, FILE_NAME);
+}
+
+/** The system service that a process belongs to; null: none, as for a process of a login. */
+export function unitOfProcess(pid: number): string | null {
+  const groups = readText(`/proc/${pid}/cgroup`);
+  const own = /^\d+:(?:name=systemd)?:\/system\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+\.service)/m;
+  return own.exec(groups)?.[1] ?? null;
+}
+
+/** The unit that holds up a stop of this service until the agent has handed the address over. */
+export function handoverUnitOf(unit: string): string {
+  return `lb-handover@${unit}`;
+}
+
+/**
+ * systemd keeps this link while a unit is active, and removes it when the unit stops or fails,
+ * whatever kind of unit it is: a watch that needs no bus and no child.
+ */
+export function activeLinkOf(unit: string): string {
+  return `/run/systemd/units/invocation:${unit}`;
+}
+
+/** True while the unit starts, runs or stops. */
+export function isUnitActive(unit: string): boolean {
+  return isThere(activeLinkOf(unit));
 }

@@ -11,7 +11,7 @@ import { findKnownParent, lastParentId } from "../server-process/processes/known
 import { readPidFile } from "../server-process/processes/run-files.ts";
 import type { NginxSettings } from "./settings.ts";
 
-const MASTER_TITLE = "nginx: master process ";
+export const MASTER_TITLE = "nginx: master process ";
 const WORKER_TITLE = "nginx: worker process";
 
 /** Identity of a server: the binary with this configuration. */

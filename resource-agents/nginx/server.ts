@@ -10,11 +10,13 @@ import {
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst, withFile } from "../server-process/config-complaint.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
+import { realPath } from "../server-process/processes/find-processes.ts";
 import { makeFolder } from "../server-process/processes/run-files.ts";
+import { readUnitCommand } from "../server-process/unit-environment.ts";
 import { knownBuild, readBuild } from "./build.ts";
-import { findNginxProcesses } from "./processes.ts";
+import { findNginxProcesses, isMasterOf, MASTER_TITLE } from "./processes.ts";
 import { type NginxConfig, readNginxConfig, tcpListens } from "./read-config.ts";
-import type { NginxSettings } from "./settings.ts";
+import { NGINX_UNIT, type NginxSettings } from "./settings.ts";
 
 const TEST_TIMEOUT_MS = 10_000;
 /** The beginning of a line of the server: its name, or the time when it goes to a log. */
@@ -56,6 +58,20 @@ export async function prepareStart(server: NginxServer): Promise<string[] | Reso
   }
   makeFolder(context, dirname(config.pidFile));
   return serverWords(settings);
+}
+
+/** The distribution's unit, if it starts this program on this configuration and nothing else. */
+export function findFittingUnit({ settings, config }: NginxServer): string | null {
+  const command = settings.options.length === 0 ? readUnitCommand(NGINX_UNIT) : null;
+  if (command === null) return null;
+  const { words, pidFile } = command;
+  const plain = (path: string): string => path.replace(/^\/var\/run\//, "/run/");
+  // systemd would wait in vain for a PID file that the server writes elsewhere.
+  const fits =
+    realPath(words[0] ?? "") === realPath(settings.binary) &&
+    isMasterOf([`${MASTER_TITLE}${words.join(" ")}`], settings) &&
+    plain(pidFile ?? config.pidFile) === plain(config.pidFile);
+  return fits ? NGINX_UNIT : null;
 }
 
 /** All processes of the server, and those that a dead master left behind. */

@@ -11,18 +11,17 @@ import {
   SUCCEEDED,
 } from "../contract.ts";
 import { checkInstalled, type NeededFiles } from "./installed.ts";
-import { deadlineOf, signalAll } from "./processes/end-processes.ts";
+import { deadlineOf } from "./processes/end-processes.ts";
 import { endMaster } from "./processes/end-server.ts";
 import { isAlive, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 import { removeForeignPidFile } from "./processes/run-files.ts";
-import { type ServerKind, serverAgent } from "./server-agent.ts";
+import { type ServerKind, type StopSettings, serverAgent } from "./server-agent.ts";
+import { askToReload, launchServer, stopUnits } from "./server-unit.ts";
 import { startUntilServing } from "./start-until-serving.ts";
 
-interface MasterSettings {
+interface MasterSettings extends StopSettings {
   readonly binary: string;
   readonly environment: Readonly<Record<string, string>>;
-  /** Longest time that requests may take to finish at a stop. */
-  readonly gracefulMs: number;
 }
 
 interface MasterServer<Settings = MasterSettings> {
@@ -43,7 +42,7 @@ export interface Refusal {
 export type ReloadLook = () => Promise<ResourceAgentResult | string>;
 
 /** One kind of such a server. */
-export interface MasterKind<Settings, Server>
+export interface MasterKind<Settings extends StopSettings, Server>
   extends Omit<ServerKind<Settings, Server>, "start" | "stop" | "validate" | "reload"> {
   readonly neededFiles: (settings: Settings) => NeededFiles;
   readonly describe: (context: ResourceAgentContext, settings: Settings) => Promise<Server>;
@@ -89,7 +88,7 @@ export function masterAgent<Settings extends MasterSettings, Server extends Mast
   });
 }
 
-function start<Settings, Server extends MasterServer>(
+function start<Settings extends StopSettings, Server extends MasterServer>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
@@ -105,7 +104,7 @@ function start<Settings, Server extends MasterServer>(
   });
 }
 
-async function launch<Settings, Server extends MasterServer>(
+async function launch<Settings extends StopSettings, Server extends MasterServer>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult | null> {
@@ -113,7 +112,9 @@ async function launch<Settings, Server extends MasterServer>(
   const words = await kind.prepareStart(server);
   if ("status" in words) return words;
   removeForeignPidFile(context, kind.filesOf(server).pidFile);
-  const result = await context.run(settings.binary, words, { environment: settings.environment });
+  const { binary, environment } = settings;
+  const how = { binary, args: words, environment, reloadSignal: kind.reloadSignal };
+  const result = await launchServer(context, how, kind.findUnit(server));
   if (isDone(result)) return null;
   // The test runs only after a failed start; it distinguishes a broken file from a port in use.
   const refusal = await kind.testConfig(server);
@@ -124,10 +125,11 @@ async function launch<Settings, Server extends MasterServer>(
   return failed(OCF_STATUS.error, kind.explainListening(server, complaint));
 }
 
-function stop<Settings, Server extends MasterServer>(
+async function stop<Settings extends StopSettings, Server extends MasterServer>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
+  await stopUnits(server.context, () => kind.findProcesses(server), kind.findUnit(server));
   return endMaster(server.context, {
     find: () => kind.findProcesses(server),
     gracefulSignal: kind.gracefulSignal,
@@ -136,7 +138,7 @@ function stop<Settings, Server extends MasterServer>(
   });
 }
 
-async function validate<Settings, Server>(
+async function validate<Settings extends StopSettings, Server>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
@@ -151,7 +153,7 @@ async function validate<Settings, Server>(
  * Tests the configuration, tells the master to read it, and waits until workers with the new one
  * serve. The old ones finish their requests, so that none is lost.
  */
-async function reload<Settings, Server extends MasterServer<Settings>>(
+async function reload<Settings extends StopSettings, Server extends MasterServer<Settings>>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
@@ -168,7 +170,8 @@ async function reload<Settings, Server extends MasterServer<Settings>>(
   }
   if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal.reason);
   const look = await kind.prepareReload(server, master, endsAt);
-  signalAll([master], kind.reloadSignal);
+  const unheard = await askToReload(context, master, kind.reloadSignal);
+  if (unheard !== null) return failed(OCF_STATUS.error, unheard);
   while (isAlive(master)) {
     const seen = await look();
     if (typeof seen !== "string") return seen;

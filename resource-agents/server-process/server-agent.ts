@@ -20,18 +20,34 @@ import {
   type ResourceAgentResult,
   type ServedParts,
   SUCCEEDED,
+  type Watch,
 } from "../contract.ts";
+import { checkSharedPorts } from "../host-checks/index.ts";
 import { answerOrStill, type MemberGroup, withGroups } from "../web-checks/index.ts";
 import { RESERVE_MS } from "./processes/end-processes.ts";
-import type { ServerProcess, ServerProcesses } from "./processes/find-processes.ts";
+import {
+  allOf,
+  listFamily,
+  type ServerProcess,
+  type ServerProcesses,
+} from "./processes/find-processes.ts";
 import type { SettingsResult, WithSettings } from "./read-parameters.ts";
 import { MONITOR_PARAMETERS } from "./server-parameters.ts";
+import { findRunningUnit } from "./server-unit.ts";
 
 /** Check level from which a monitor also runs the deep checks. */
 export const DEEP_CHECK_LEVEL = 10;
 
+/** Time that a server gets for ending, besides that for its requests, when others stop its unit. */
+const UNIT_STOP_MS = 1000;
+
+export interface StopSettings {
+  /** Longest time that requests may take to finish at a stop. */
+  readonly gracefulMs: number;
+}
+
 /** One kind of server. Its functions are called only with parameters that were accepted. */
-export interface ServerKind<Settings, Server> {
+export interface ServerKind<Settings extends StopSettings, Server> {
   /** For messages, such as `nginx`. */
   readonly name: string;
   /** The files of its configuration, for messages. */
@@ -46,6 +62,8 @@ export interface ServerKind<Settings, Server> {
   readonly describeToMonitor: WithSettings<Settings, Server>;
   /** All processes of the server, and those that a dead parent left behind. */
   readonly findProcesses: (server: Server) => ServerProcesses;
+  /** The distribution's unit that starts the same program on the same files; null: none does. */
+  readonly findUnit: (server: Server) => string | null;
   /** Asks the server. Null when it serves, else what came instead. */
   readonly explainServing: (server: Server) => Promise<string | null>;
   /** The address at which it is asked; null: at a socket of this host. */
@@ -69,7 +87,9 @@ export interface ServerKind<Settings, Server> {
 }
 
 /** The resource agent for one kind of server. */
-export function serverAgent<Settings, Server>(kind: ServerKind<Settings, Server>): ResourceAgent {
+export function serverAgent<Settings extends StopSettings, Server>(
+  kind: ServerKind<Settings, Server>,
+): ResourceAgent {
   const checked =
     <Result>(
       act: WithSettings<Settings, Result>,
@@ -93,18 +113,52 @@ export function serverAgent<Settings, Server>(kind: ServerKind<Settings, Server>
     reloadableParameters: MONITOR_PARAMETERS,
     watches: async (context) => {
       const read = kind.readSettings(context);
-      const parent = read.kind === "refused" ? null : kind.findParent(read.settings);
-      return parent === null ? [] : [{ kind: "process", pid: parent.pid }];
+      if (read.kind === "refused") return [];
+      return listWatches(context, kind.findParent(read.settings), read.settings);
     },
-    checkReadiness: checked(kind.checkReadiness, (all) => all.map((problem) => blocks(problem))),
+    checkReadiness: checked(
+      async (context, settings) => [
+        ...(await kind.checkReadiness(context, settings)),
+        ...(await findSecondServer(kind, context, settings)),
+      ],
+      (all) => all.map((problem) => blocks(problem)),
+    ),
+    findUnit: checked(
+      async (context, settings) => kind.findUnit(await kind.describeToMonitor(context, settings)),
+      () => null,
+    ),
     findDeep: checked(kind.findDeep, () => ({ checks: null, groups: null })),
     describeServed: checked(kind.describeServed, () => null),
     listCompared: checked(kind.listCompared, () => []),
   };
 }
 
+function listWatches(
+  { usesUnit = false }: ResourceAgentContext,
+  parent: ServerProcess | null,
+  { gracefulMs }: StopSettings,
+): readonly Watch[] {
+  if (parent === null) return [];
+  const process: Watch = { kind: "process", pid: parent.pid };
+  const name = usesUnit ? findRunningUnit(parent) : null;
+  const lingerMaxMs = gracefulMs + UNIT_STOP_MS;
+  return name === null ? [process] : [process, { kind: "unit", name, lingerMaxMs }];
+}
+
+/** A second copy has the same command line, so the server's own processes are found by descent. */
+async function findSecondServer<Settings extends StopSettings, Server>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+): Promise<readonly Obstacle[]> {
+  const parent = kind.findParent(settings);
+  if (parent === null) return [];
+  const server = await kind.describeToMonitor(context, settings);
+  return checkSharedPorts(() => listFamily(parent.pid, allOf(kind.findProcesses(server))));
+}
+
 /** Asks the server and, from level 10, runs its deep checks. If those fail, probes its members. */
-export async function monitorServer<Settings, Server>(
+export async function monitorServer<Settings extends StopSettings, Server>(
   kind: ServerKind<Settings, Server>,
   context: ResourceAgentContext,
   settings: Settings,

@@ -33,9 +33,8 @@ const ESCAPED_LETTERS: Readonly<Record<string, string>> = {
  * this host has no such unit. `root` is put before the folders of units, for tests.
  */
 export function readUnitEnvironment(unit: string, root = "/"): UnitEnvironment | null {
-  const fragment = UNIT_FOLDERS.map((folder) => join(root, folder, unit)).find(existsSync);
-  if (fragment === undefined || isMask(fragment)) return null;
-  const unitFiles = [fragment, ...listDropIns(unit, root)];
+  const unitFiles = listUnitFiles(unit, root);
+  if (unitFiles.length === 0) return null;
   let own: Record<string, string> = {};
   let environmentFiles: string[] = [];
   for (const { name, value } of unitFiles.flatMap(readServiceSettings)) {
@@ -54,6 +53,34 @@ export function readUnitEnvironment(unit: string, root = "/"): UnitEnvironment |
     variables: Object.assign({}, own, ...ofFiles),
     files: [...written, ...environmentFiles.filter((path) => existsSync(path))],
   };
+}
+
+/** What a unit starts: the words of `ExecStart=` with its variables filled in, and `PIDFile=`. */
+export interface UnitCommand {
+  readonly words: readonly string[];
+  readonly pidFile: string | null;
+}
+
+/** Reads the command of a service by files alone. Null when this host has no such unit. */
+export function readUnitCommand(unit: string, root = "/"): UnitCommand | null {
+  const variables = readUnitEnvironment(unit, root)?.variables;
+  if (variables === undefined) return null;
+  const settings = listUnitFiles(unit, root).flatMap(readServiceSettings);
+  const lastOf = (wanted: string): string =>
+    fillIn(settings.findLast(({ name }) => name === wanted)?.value ?? "", unit);
+  // `$NAME` as a word is split at blanks, `${NAME}` never is (systemd.service(5)).
+  const words = splitUnitWords(lastOf("ExecStart").replace(/^[-+!]+/, "")).flatMap((word) =>
+    /^\$\w+$/.test(word)
+      ? splitUnitWords(variables[word.slice(1)] ?? "")
+      : [word.replace(/\$\{(\w+)\}/g, (_, name: string) => variables[name] ?? "")],
+  );
+  return { words, pidFile: lastOf("PIDFile") || null };
+}
+
+/** The unit's file and its drop-ins; none when it is absent or masked. */
+function listUnitFiles(unit: string, root: string): string[] {
+  const fragment = UNIT_FOLDERS.map((folder) => join(root, folder, unit)).find(existsSync);
+  return fragment === undefined || isMask(fragment) ? [] : [fragment, ...listDropIns(unit, root)];
 }
 
 /** Drop-ins sorted by file name. A folder of higher priority hides files of the same name. */
@@ -87,12 +114,17 @@ function readServiceSettings(path: string): { name: string; value: string }[] {
 /** Words `NAME=value`, quoted as a whole or in part; other words are left out. */
 function parseAssignments(text: string): Record<string, string> {
   const variables: Record<string, string> = {};
-  for (const [word] of text.matchAll(WORD)) {
-    const plain = word.replace(/"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'/g, "$1$2");
-    const [, name, value = ""] = /^([A-Za-z_]\w*)=([\s\S]*)$/.exec(unescapeWord(plain)) ?? [];
+  for (const word of splitUnitWords(text)) {
+    const [, name, value = ""] = /^([A-Za-z_]\w*)=([\s\S]*)$/.exec(word) ?? [];
     if (name !== undefined) variables[name] = value;
   }
   return variables;
+}
+
+function splitUnitWords(text: string): string[] {
+  return [...text.matchAll(WORD)].map(([word]) =>
+    unescapeWord(word.replace(/"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'/g, "$1$2")),
+  );
 }
 
 function unescapeWord(word: string): string {

@@ -137,6 +137,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     false,
     "whether to forget a resource once it has stopped; leave it false",
   ),
+  flag("server-units", false, "start servers in their systemd units; true in new clusters"),
   {
     name: "service-watch",
     type: choice("move", "warn", "off"),

@@ -97,6 +97,12 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
       "how long connections may wait for the server before its monitor runs at once; 0 means never",
   },
   {
+    name: "server-unit",
+    type: { kind: "boolean" },
+    default: "the property server-units",
+    description: "of httpd, nginx or HAProxy: whether it is started in its systemd unit",
+  },
+  {
     name: "multiple-active",
     type: { kind: "choice", choices: ["block", "stop_only", "stop_start", "stop_unexpected"] },
     default: "stop_start",

@@ -18,7 +18,7 @@ import type {
 import { SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
-import type { OperationRequest } from "../../core/model/index.ts";
+import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
@@ -53,6 +53,8 @@ export interface ActionPorts {
   /** Hardware addresses of the other node; empty until it has reported them. */
   readonly peerMacs?: () => readonly string[];
   readonly isChangeWaiting?: () => boolean;
+  /** True for a resource whose server belongs in a systemd unit on this host. */
+  readonly usesUnit?: (resource: ResourceId) => boolean;
 }
 
 /** One call of an agent's action. */
@@ -196,6 +198,7 @@ function buildContext(
     ...(ports.toolsFolder === undefined ? {} : { toolsFolder: ports.toolsFolder }),
     ...(ports.writeAttributes === undefined ? {} : { writeAttributes: ports.writeAttributes }),
     ...(ports.isChangeWaiting === undefined ? {} : { isChangeWaiting: ports.isChangeWaiting }),
+    ...(ports.usesUnit?.(order.resource) === true ? { usesUnit: true } : {}),
     checkLevel: order.checkLevel,
     timeoutMs: clampTimeout(order.timeoutMs),
     isSupervised: true,

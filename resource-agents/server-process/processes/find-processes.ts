@@ -61,6 +61,12 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
   }
 }
 
+/** The ids of a parent and its descendants among these processes. */
+export function listFamily(parentId: number, all: readonly ServerProcess[]): number[] {
+  const children = all.filter(({ parentPid }) => parentPid === parentId);
+  return [parentId, ...children.flatMap(({ pid }) => listFamily(pid, all))];
+}
+
 /** True when any process of that id is alive, whoever owns it. */
 export function isLiveId(pid: number): boolean {
   return parseStat(readText(`/proc/${pid}/stat`)) !== null;
@@ -106,7 +112,7 @@ function isInOwnNamespaces(pid: number): boolean {
   );
 }
 
-function realPath(path: string): string {
+export function realPath(path: string): string {
   try {
     return realpathSync(path);
   } catch {

@@ -464,5 +464,5 @@ export class AgentProcess {
 
 /** Clusters begin as upgraded ones: the scenarios and seeds that want the property set it. */
 function withoutRecovery(cib: Cib): Cib {
-  return splitProperties(cib, ["auto-recovery", "service-watch"]).kept;
+  return splitProperties(cib, ["auto-recovery", "server-units", "service-watch"]).kept;
 }

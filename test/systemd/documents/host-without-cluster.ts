@@ -52,9 +52,6 @@ export async function makeRhelLike(machine: Machine): Promise<void> {
   await write("/usr/lib/systemd/system/httpd.socket", HTTPD_SOCKET);
   await write("/usr/local/bin/httpd", HTTPD);
   await machine.must(["chmod", "755", "/usr/local/bin/httpd"]);
-  // In the other drills nobody at all may start it.
-  await machine.must(["rm", "-f", "/etc/systemd/system/apache2.service"]);
-  await machine.must(["systemctl", "disable", "--quiet", "apache2.service"]);
   for (const name of OLD_PAIR) {
     const path = join(repositoryRoot(), "test", "old-clusters", "cman", name);
     await write(`/srv/old1/${name}`, readFileSync(path, "utf8"));

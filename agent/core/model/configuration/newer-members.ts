@@ -13,6 +13,7 @@ import type { NameValues } from "./shape.ts";
  */
 export const NEWER_PROPERTIES: NameValues = {
   "auto-recovery": "true",
+  "server-units": "true",
   "service-watch": "move",
   "service-watch-paths": "",
   "witness-backs-fencing": "true",

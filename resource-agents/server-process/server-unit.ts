@@ -1,0 +1,143 @@
+/**
+ * Runs a server in a systemd unit: its distribution's if that starts the same program on the same
+ * files, else one that is written below /run.
+ */
+
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
+import { OWN_UNIT_PREFIX, RUNTIME_UNITS, readText, unitOfProcess } from "../host-checks/index.ts";
+import { signalAll } from "./processes/end-processes.ts";
+import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
+
+const DISTRIBUTION_UNIT = /^(?:httpd|apache2|nginx|haproxy)\.service$/;
+/** Longest wait for systemd where the action can go on without it. */
+const ANSWER_MAX_MS = 5000;
+/** Exit status of systemctl for a unit that it does not know. */
+const NOT_LOADED = 5;
+
+/** How a server is started without its distribution's unit. */
+export interface Launch {
+  readonly binary: string;
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly reloadSignal: NodeJS.Signals;
+}
+
+/** The unit that a server's process runs in; null: in none of its own, as a child of the agent. */
+export function findRunningUnit({ pid }: Pick<ServerProcess, "pid">): string | null {
+  const unit = unitOfProcess(pid) ?? "";
+  return DISTRIBUTION_UNIT.test(unit) || unit.startsWith(OWN_UNIT_PREFIX) ? unit : null;
+}
+
+/**
+ * Starts the server's program. `fitting` is the distribution's unit, or null. After a failure in a
+ * unit, `stderr` has what the program wrote to the journal.
+ */
+export async function launchServer(
+  context: ResourceAgentContext,
+  launch: Launch,
+  fitting: string | null,
+): Promise<CommandResult> {
+  const { binary, args, environment } = launch;
+  if (context.usesUnit !== true) return context.run(binary, args, { environment });
+  const unit = fitting ?? (await writeOwnUnit(context, launch));
+  const since = `--since=@${(Date.now() / 1000).toFixed(3)}`;
+  const result = await context.run("systemctl", ["start", "--", unit]);
+  // Recoveries must not add up to systemd's limit of starts: the cluster counts failures.
+  const reset = context.run("systemctl", ["reset-failed", "--", unit]);
+  if (result.kind !== "exited" || result.status === 0) return result;
+  await reset;
+  const words = ["--quiet", "--no-pager", "--output=cat", since, `_SYSTEMD_UNIT=${unit}`];
+  const said = await context.run("journalctl", words, { timeoutMs: ANSWER_MAX_MS });
+  return isDone(said) && said.stdout.trim() !== "" ? { ...result, stderr: said.stdout } : result;
+}
+
+/**
+ * Tells systemd that the server is to stop, so that it does not start it again. Does not wait: a
+ * unit's own stop lasts as long as any client stays, so the caller ends the processes.
+ */
+export async function stopUnits(
+  context: ResourceAgentContext,
+  find: () => ServerProcesses,
+  fitting: string | null,
+): Promise<void> {
+  if (!existsSync(RUNTIME_UNITS)) return;
+  // A unit without processes may be about to start or restart.
+  const home = context.usesUnit === true ? [fitting ?? ownUnitOf(context)] : [];
+  const units = new Set([...home, ...allOf(find()).flatMap((one) => findRunningUnit(one) ?? [])]);
+  if (units.size === 0) return;
+  // Without dependencies: lb-handover@ is for the stops of others, and waits for this agent.
+  const words = ["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...units];
+  const result = await context.run("systemctl", words, { timeoutMs: ANSWER_MAX_MS });
+  if (isDone(result) || (result.kind === "exited" && result.status === NOT_LOADED)) return;
+  context.log(`systemctl stop ${[...units].join(" ")}: ${explainFailure(result)}`);
+}
+
+/** Tells the server to read its files again, through its unit if it has one. Null on success. */
+export async function askToReload(
+  context: ResourceAgentContext,
+  parent: ServerProcess,
+  signal: NodeJS.Signals,
+): Promise<string | null> {
+  const unit = findRunningUnit(parent);
+  if (unit === null) {
+    signalAll([parent], signal);
+    return null;
+  }
+  const result = await context.run("systemctl", ["reload", "--", unit]);
+  return isDone(result) ? null : `systemctl reload ${unit}: ${explainFailure(result)}`;
+}
+
+/** The unit that runs a server like a child of the agent, with the limits of lb-agent.service. */
+export function renderOwnUnit(resource: string, launch: Launch, environmentFile: string): string {
+  const quote = (word: string): string =>
+    `"${word.replace(/[\\"]/g, "\\$&").replace(/[$%]/g, "$&$&").replaceAll("\n", "\\n")}"`;
+  return `# Written by lb-agent at each start of the resource.
+[Unit]
+Description=Server of the cluster resource ${resource}
+[Service]
+Type=forking
+EnvironmentFile=${environmentFile}
+ExecStart=${[launch.binary, ...launch.args].map(quote).join(" ")}
+ExecReload=/bin/sh -c 'kill -s ${launch.reloadSignal.replace(/^SIG/, "")} $$MAINPID'
+KillMode=mixed
+TasksMax=16384
+LimitNOFILE=65536
+`;
+}
+
+/**
+ * A file rather than `systemd-run`: a transient unit cannot be made again while lb-handover@ refers
+ * to it. The variables are in a file of their own, because every user can read a unit.
+ */
+async function writeOwnUnit(context: ResourceAgentContext, launch: Launch): Promise<string> {
+  const unit = ownUnitOf(context);
+  const environmentFile = join(context.runFolder, `${unit}.env`);
+  const lines = Object.entries(launch.environment).map(
+    ([name, value]) => `${name}="${value.replace(/[\\"$`]/g, "\\$&")}"\n`,
+  );
+  mkdirSync(context.runFolder, { recursive: true });
+  writeFileSync(environmentFile, lines.join(""), { mode: 0o600 });
+  const path = join(RUNTIME_UNITS, unit);
+  const [before, text] = [readText(path), renderOwnUnit(nameOf(context), launch, environmentFile)];
+  if (before === text) return unit;
+  writeFileSync(path, text);
+  // systemd reads a new file by itself.
+  if (before !== "") await context.run("systemctl", ["daemon-reload"]);
+  return unit;
+}
+
+function ownUnitOf(context: ResourceAgentContext): string {
+  return `${OWN_UNIT_PREFIX}${nameOf(context)}.service`;
+}
+
+/** The resource's id without the number of its instance, which may change between starts. */
+function nameOf({ resource }: ResourceAgentContext): string {
+  return resource.replace(/:\d+$/, "").replace(/[^\w.-]/g, "_");
+}
+
+function explainFailure(result: CommandResult): string {
+  if (result.kind === "notSpawned") return result.reason;
+  return result.kind === "timedOut" ? "no answer in time" : result.stderr.trim();
+}
