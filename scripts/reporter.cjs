@@ -6,7 +6,7 @@ const { format } = require("node:util");
 const { Runner, reporters } = require("mocha");
 
 const SLOW_TEST_MS = 1000;
-const LEFT_OPEN_MS = 10_000;
+const LEFT_OPEN_MS = 20_000;
 const events = Runner.constants;
 
 class ShortReporter extends reporters.Base {
@@ -38,10 +38,15 @@ class ShortReporter extends reporters.Base {
       if (failures > 0) listFailures(this.failures, process.env.LB_TEST_FAILURES);
       const file = process.env.LB_TEST_COUNTS;
       if (file) writeFileSync(file, `${passes} ${failures}\n`);
-      // What a failed test left open would hold this process for good.
-      if (failures > 0) setTimeout(() => process.exit(1), LEFT_OPEN_MS).unref();
+      setTimeout(failLeftOpen, LEFT_OPEN_MS).unref();
     });
   }
+}
+
+/** What a test left open would hold this process for minutes, or for good. */
+function failLeftOpen() {
+  reporters.Base.consoleLog(`  FAILED: left open: ${process.getActiveResourcesInfo().join(", ")}`);
+  process.exit(1);
 }
 
 function listFailures(failures, file) {

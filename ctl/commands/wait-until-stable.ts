@@ -27,7 +27,11 @@ export function parseWait(value: unknown): number | null {
 }
 
 /** Returns the status once nothing is under way. Throws at the limit, with what is still left. */
-export async function waitUntilStable(agent: AgentClient, limitMs: number): Promise<ClusterStatus> {
+export async function waitUntilStable(
+  agent: AgentClient,
+  limitMs: number,
+  signal?: AbortSignal,
+): Promise<ClusterStatus> {
   const end = Date.now() + limitMs;
   let quiet = 0;
   for (;;) {
@@ -44,7 +48,8 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
       const words = left.length === 0 ? "the cluster has just become stable" : left.join("; ");
       throw failed(`not done within ${limitMs / 1000} s: ${words}`);
     }
-    await sleep(Math.max(POLL_INTERVAL_MS, quiet > 0 ? 0 : Math.min(restMs, end - Date.now())));
+    const pauseMs = Math.max(POLL_INTERVAL_MS, quiet > 0 ? 0 : Math.min(restMs, end - Date.now()));
+    await sleep(pauseMs, undefined, { signal });
   }
 }
 
@@ -52,25 +57,28 @@ export async function waitUntilStable(agent: AgentClient, limitMs: number): Prom
  * Like `waitUntilStable`, for callers that need the status even after a timeout. `late` names the
  * work that was left at the time limit.
  */
-export async function waitForStatus(agent: AgentClient, limitMs: number) {
-  const result = await orError(waitUntilStable(agent, limitMs));
+export async function waitForStatus(agent: AgentClient, limitMs: number, signal?: AbortSignal) {
+  const result = await orError(waitUntilStable(agent, limitMs, signal));
   if (result instanceof CtlError) return { status: await agent.getStatus(), late: result };
   return { status: result, late: null };
 }
 
 /**
- * Waits for work that needs a cleanup afterwards. On Ctrl-C it throws with `left`, which tells the
- * user what remains to be cleaned up.
+ * Like `waitForStatus`, for work that needs a cleanup afterwards. On Ctrl-C it stops asking and
+ * throws with `left`, which tells the user what remains to be cleaned up.
  */
-export async function untilInterrupted<Result>(
-  work: Promise<Result>,
-  left: string,
-): Promise<Result> {
+export async function waitUnlessInterrupted(agent: AgentClient, limitMs: number, left: string) {
+  const asking = new AbortController();
   let forget = (): void => {};
   const interrupted = new Promise<never>((_resolve, reject) => {
     forget = onSignals(INTERRUPTS, () => reject(failed(`interrupted: ${left}`)));
   });
-  return Promise.race([work, interrupted]).finally(forget);
+  try {
+    return await Promise.race([waitForStatus(agent, limitMs, asking.signal), interrupted]);
+  } finally {
+    forget();
+    asking.abort();
+  }
 }
 
 /** Work in progress. If the peer is the DC, its actions show only as pending operations. */

@@ -44,7 +44,7 @@ function portsWith(findResourceAgent: (name: string) => Promise<ResourceAgent | 
   const ports = { ...UNUSED_HOST, runFolder: folder };
   // As clones are named here.
   const runsEverywhere = (resource: string) => resource.startsWith("copy");
-  return { ...ports, findResourceAgent, host, isStoppedHere, runsEverywhere };
+  return { ...ports, findResourceAgent, host, isStoppedHere, runsEverywhere, tickMs: 20 };
 }
 
 /** The first inspection that an agent like this leads to. */

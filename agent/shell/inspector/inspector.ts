@@ -35,7 +35,6 @@ const AMISS_INTERVAL_MS = 5_000;
 const FACTS_INTERVAL_MS = 60_000;
 /** Time between two checks of the log's folder alone. */
 const GLANCE_INTERVAL_MS = 4500;
-/** Time between two checks whether an inspection is due. */
 const TICK_MS = 1000;
 /** An agent's metadata are read again after so many inspections: its package may be updated. */
 const RESOURCE_AGENTS_KEPT_FOR = 20;
@@ -68,6 +67,8 @@ export interface InspectorPorts extends ActionPorts {
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
   readonly resourceMaxMs?: number;
+  /** Time between two checks whether an inspection is due; 1 s by default. */
+  readonly tickMs?: number;
 }
 
 /** Most addresses that are inspected together, or in one routine pass. Each costs a process. */
@@ -133,7 +134,7 @@ export class Inspector {
 
   start(): void {
     if (this.#abort.signal.aborted) return;
-    this.#timer = setTimeout(() => void this.#tick(), untilBeatMs(TICK_MS));
+    this.#timer = setTimeout(() => void this.#tick(), untilBeatMs(this.#ports.tickMs ?? TICK_MS));
   }
 
   /** Inspects everything again as soon as the node is not busy; ids grow. */

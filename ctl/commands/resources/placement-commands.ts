@@ -17,7 +17,7 @@ import { areExpired } from "../../render/configuration/render-constraints.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
 import { type CommandSpec, WAIT } from "../command-kit.ts";
-import { untilInterrupted, waitForStatus, waitUntilStable } from "../wait-until-stable.ts";
+import { waitUnlessInterrupted, waitUntilStable } from "../wait-until-stable.ts";
 
 /** Longest time for a move unless `--wait` says otherwise. */
 const MOVE_LIMIT_MS = 120_000;
@@ -195,8 +195,9 @@ function move(call: Call, words: readonly string[]): Promise<void> {
     call.printNotes(notes.filter((note) => isReleasedWord("removal-note", note)));
     terminal.out(`Location constraint to move resource '${id}' has been created`);
     terminal.out(WAITING);
-    const { status: after, late } = await untilInterrupted(
-      waitForStatus(agent, limitMs),
+    const { status: after, late } = await waitUnlessInterrupted(
+      agent,
+      limitMs,
       `the constraint that moves '${id}' is still in place; remove it once the resource has ` +
         `moved, with "lbctl resource clear ${id}"`,
     );

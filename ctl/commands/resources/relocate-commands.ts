@@ -8,7 +8,7 @@ import { parseLocation } from "../../parse/parse-constraint.ts";
 import { readLiveInput } from "../asking/read-facts.ts";
 import type { Call } from "../call.ts";
 import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
-import { untilInterrupted, waitForStatus } from "../wait-until-stable.ts";
+import { waitUnlessInterrupted } from "../wait-until-stable.ts";
 
 /** Id prefix of constraints that last for one run; pcs uses the same one. */
 const PREFIX = "pcs-relocate-";
@@ -106,8 +106,9 @@ function run(call: Call, words: readonly string[]): Promise<void> {
     );
     await agent.apply(constraints);
     terminal.out("Waiting for the cluster to move them...");
-    const { status, late } = await untilInterrupted(
-      waitForStatus(agent, call.waitMs() ?? LIMIT_MS),
+    const { status, late } = await waitUnlessInterrupted(
+      agent,
+      call.waitMs() ?? LIMIT_MS,
       "the constraints that move resources are still in place; remove them once all have moved, " +
         'with "lbctl resource relocate clear"',
     );
