@@ -12,6 +12,7 @@
 #               use that of this machine.
 #   --older FILE    with --installed: an older package of ours, which is upgraded and comes back;
 #               may be repeated. --only-older leaves all other steps out.
+#   --playbook  with --installed, on Debian 13: examples/ansible sets the hosts up too
 #   --packages DIR  with --installed: the packages of these sources; built there when it is missing,
 #               and kept. They do not follow later changes of the sources.
 #   --base DIR  the hosts' base trees, one for each release; built there when they are missing, and
@@ -43,7 +44,7 @@ while [ $# -gt 0 ]; do
     --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/systemd/documents/main.ts ;;
-    --help | -h) sed -n '2,23s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac
   shift
@@ -102,7 +103,7 @@ if [ "$installed" = yes ]; then
   # One release is enough for what needs Python, and an older Ansible may not know a newer one.
   if [ "$suite" = trixie ]; then
     packages+=,openssh-server,python3-apt,$fence_agent
-    arguments+=(--playbook)
+    arguments+=(--fence-agent)
   fi
   # Of what the package needs nothing is in the base but in the cache of apt: hosts have no network.
   needed=$(sed -n 's/^\(Depends\|Recommends\): //p' packaging/deb/control |

@@ -4,12 +4,14 @@
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
 #   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
 #                         released packages where ../shared/released has them
+#   debian-testing        the package on two hosts of Debian testing
+#   ansible               the package on Debian 13, and six runs of the playbook
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm debian-11 debian-12 vagrant)
+all=(sim sim-calm debian-11 debian-12 debian-testing ansible vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -26,6 +28,8 @@ for name in "$@"; do
   case $name in
     sim) words=(sim -- --hours 100) ;;
     sim-calm) words=(sim -- --seeds 1-60) ;;
+    debian-testing) words=(test:systemd -- --release testing) ;;
+    ansible) words=(test:systemd -- --playbook) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
     vagrant) words=(test:vagrant) ;;
   esac

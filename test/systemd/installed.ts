@@ -49,10 +49,12 @@ const VERSIONS =
 
 /**
  * All steps for the packages of a folder, which the machines see as /packages: this release, the
- * next minor one, and one of another protocol. `hasPython`: they can be set up by Ansible, and have
- * a fence agent.
+ * next minor one, and one of another protocol.
  */
-export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
+export function stepsWith(
+  folder: string,
+  { hasFenceAgent, playbook }: { readonly hasFenceAgent: boolean; readonly playbook: boolean },
+): readonly Step[] {
   const [present, next, foreign] = packagesIn(folder, "/packages");
   if (present === undefined || next === undefined || foreign === undefined) {
     throw new Error(`${folder}: three packages expected`);
@@ -79,7 +81,7 @@ export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
       run: killHttpd,
     },
     ...["power-off", "abort-agent", "restart-active", "stop-unit"].map(fromCases),
-    ...(hasPython ? ["cut-fencing"] : []).map(fromCases),
+    ...(hasFenceAgent ? ["cut-fencing"] : []).map(fromCases),
     fromCases("cut-witness"),
     {
       name: "servers",
@@ -95,7 +97,7 @@ export function stepsWith(folder: string, hasPython: boolean): readonly Step[] {
     { name: "remove", promise: "a removal is a planned leave; files stay", run: remove },
     { name: "purge", promise: "nothing is left of the package", run: purge },
     ...stepsFromReleased(folder),
-    ...(hasPython ? byAnsible(folder) : []),
+    ...(playbook ? byAnsible(folder) : []),
     {
       name: "provision",
       promise: "the script of Vagrant's hosts makes these, and may be run again",

@@ -24,7 +24,8 @@ interface Options {
   readonly programs: string;
   /** In place of them: packages that the hosts install. */
   readonly packages: string;
-  /** Whether they can also be set up by Ansible. */
+  readonly hasFenceAgent: boolean;
+  /** Whether they are also set up by Ansible. */
   readonly playbook: boolean;
   /** Only the upgrades from older packages. */
   readonly isOnlyOlder: boolean;
@@ -45,6 +46,7 @@ function readOptions(): Options {
     options: {
       ...ROOM_OPTIONS,
       packages: { type: "string", default: "" },
+      "fence-agent": { type: "boolean", default: false },
       playbook: { type: "boolean", default: false },
       "only-older": { type: "boolean", default: false },
       form: { type: "string", default: "ordered" },
@@ -66,7 +68,12 @@ function readOptions(): Options {
     throw new Error(`--runs "${values.runs}": expected a whole number from 1`);
   }
   const room = { base, programs, packages, work, group };
-  return { ...room, playbook, isOnlyOlder: values["only-older"], form, cases, runs, isVerbose };
+  const steps = {
+    playbook,
+    hasFenceAgent: values["fence-agent"],
+    isOnlyOlder: values["only-older"],
+  };
+  return { ...room, ...steps, form, cases, runs, isVerbose };
 }
 
 async function main(): Promise<void> {
@@ -102,8 +109,8 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
 
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
-  const { packages, playbook, isOnlyOlder, isVerbose } = options;
-  const steps = isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, playbook);
+  const { packages, isOnlyOlder, isVerbose } = options;
+  const steps = isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options);
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;
