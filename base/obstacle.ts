@@ -18,6 +18,7 @@ export interface Obstacle {
   readonly summary?: string;
   /** Set for the problems that other code has to recognize. */
   readonly code?:
+    | "certificate-expired"
     | "device-says-off"
     | "port-taken"
     | "second-server"

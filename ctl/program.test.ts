@@ -209,9 +209,9 @@ Ticket Constraints:
 
   test("JSON has the names of the model, from a command of a family too", async () => {
     const whole: unknown = JSON.parse(await mustRun("status --output-format json"));
-    const verdict = "virtual_ip and webserver run on p1";
+    const verdict = "Serving on p1.";
     const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-    const verdictParts = { state: verdict, past: "", tone: "good" };
+    const verdictParts = { state: verdict, ongoing: "", past: "", tone: "good" };
     assert.deepEqual(whole, { ...EXAMPLE_STATUS, verdict, verdictParts, timeZone });
     const part: unknown = JSON.parse(await mustRun("status quorum --output-format=json"));
     assert.deepEqual(part, EXAMPLE_STATUS);

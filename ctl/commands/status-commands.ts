@@ -20,7 +20,7 @@ import {
   renderStatusNodes,
   renderStatusResources,
 } from "../render/status/render-status.ts";
-import { judgeStatus, renderVerdict } from "../render/status/render-verdict.ts";
+import { judgeStatus } from "../render/status/render-verdict.ts";
 import type { Session } from "../session.ts";
 import type { Call, Render } from "./call.ts";
 import { CONFLICT_COMMAND } from "./cluster/conflict-commands.ts";
@@ -102,12 +102,10 @@ async function showStatus(call: Call): Promise<void> {
   const hidesInactive = call.has("hideInactive");
   const daemon: DaemonState = { isActive: true, isEnabled: existsSync(UNIT_LINK) };
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-  const present = (status: ReadStatus) => ({
-    ...status,
-    verdict: renderVerdict(status).text,
-    verdictParts: judgeStatus(status),
-    timeZone,
-  });
+  const present = (status: ReadStatus) => {
+    const verdictParts = judgeStatus(status);
+    return { ...status, verdict: verdictParts.state, verdictParts, timeZone };
+  };
   const render = (all: ClusterStatus) => renderStatus(all, { isFull, daemon, hidesInactive });
   await showEach(call, present, render).catch(async (error: unknown) => {
     if (!isUnreachable(error)) throw error;

@@ -13,7 +13,7 @@ export interface ShownLine {
 }
 
 /** An explanation that ends with a command. */
-const WITH_COMMAND = /^(.*?); ((?:to fix|look at): .*)$/;
+const WITH_COMMAND = /^(.*?); ((?:to fix|to keep it|look at): .*)$/;
 /** Indent of commands below the line that they belong to. */
 const OF_COMMAND = /^ {4}/;
 
@@ -63,4 +63,27 @@ function wrap(text: string, columns: number, indent: string): readonly string[] 
     }
   }
   return [...lines, line];
+}
+
+// East Asian scripts, their punctuation and full-width forms, and emoji.
+const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
+const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
+
+/** The text, or its beginning and `…`, in screen columns: a character takes two, one or none. */
+export function fitText(text: string, columns: number): string {
+  let used = 0;
+  let fitting = "";
+  for (const character of text) {
+    const width = widthOf(character);
+    if (used + width > columns) return `${fitting}…`;
+    used += width;
+    // Leaves room for the ellipsis, in case more text follows.
+    if (used < columns) fitting += character;
+  }
+  return text;
+}
+
+function widthOf(character: string): number {
+  if (WITHOUT_WIDTH.test(character)) return 0;
+  return WIDE.test(character) ? 2 : 1;
 }

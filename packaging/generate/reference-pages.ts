@@ -140,7 +140,7 @@ const STATUS_MEMBERS = [
   ["`verdict`", "the first line of the text output"],
   [
     "`verdictParts`",
-    "that line as `state` and `past` (an interruption that is over), and its `tone`",
+    "that line as `state`, its `tone`, and the second line as `ongoing` or `past`",
   ],
   ["`timeZone`", "the time zone of the times in `verdict`"],
   ["`findings`", "[everything that is wrong](../operate/monitoring.md#for-programs)"],

@@ -42,8 +42,8 @@ suite("certificates and keys", () => {
 
   for (const [days, severity, words] of [
     [VALID_DAYS - 15, null, /^$/],
-    [VALID_DAYS - 5.5, "warns", /expires in 5 days at .*Z, expected 14 or more/],
-    [VALID_DAYS + 1, "warns", /EXPIRED at .*Z: clients refuse it/],
+    [VALID_DAYS - 5.5, "warns", /expires in 5 days \(\d{4}-\d\d-\d\d\)$/],
+    [VALID_DAYS + 1, "warns", /EXPIRED on [\d-]+: clients refuse it/],
     [-1, "warns", /not valid before .*Z: clients refuse it/],
   ] as const) {
     test(`${days} days after a certificate for ${VALID_DAYS} days was made: ${severity}`, () => {

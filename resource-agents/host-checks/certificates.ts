@@ -85,15 +85,16 @@ function checkDates(
   nowMs: number,
 ): Obstacle[] {
   const remedy = `openssl x509 -noout -dates -in ${shellWord(path)}`;
-  const warning = (problem: string) => [
-    warns(`certificate "${path}": ${problem}`, remedy, ONLY_SHOWS),
+  const warning = (problem: string, more: Partial<Obstacle> = {}) => [
+    warns(`certificate "${path}": ${problem}`, remedy, { ...ONLY_SHOWS, ...more }),
   ];
-  const until = new Date(validToMs).toISOString();
-  if (validToMs <= nowMs) return warning(`EXPIRED at ${until}: clients refuse it`);
-  const days = Math.floor((validToMs - nowMs) / DAY_MS);
-  if (days < EXPIRY_WARNED_DAYS) {
-    return warning(`expires in ${days} days at ${until}, expected ${EXPIRY_WARNED_DAYS} or more`);
+  const day = new Date(validToMs).toISOString().slice(0, "2027-01-05".length);
+  if (validToMs <= nowMs) {
+    return warning(`EXPIRED on ${day}: clients refuse it`, { code: "certificate-expired" });
   }
+  const days = Math.floor((validToMs - nowMs) / DAY_MS);
+  const left = days === 0 ? "within a day" : `in ${days} ${days === 1 ? "day" : "days"}`;
+  if (days < EXPIRY_WARNED_DAYS) return warning(`expires ${left} (${day})`);
   if (validFromMs <= nowMs) return [];
   return warning(`not valid before ${new Date(validFromMs).toISOString()}: clients refuse it`);
 }

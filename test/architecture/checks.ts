@@ -203,8 +203,6 @@ const READS_SENTENCE = new RegExp(
 
 /** Files that may look into one, and why. The list may only shrink. */
 const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
-  "agent/core/agent/queries/without-numbers.ts":
-    "ours, without codes yet: reasons for a withheld takeover, and warnings of resource agents",
   "agent/core/inspection/copy-command.ts":
     "a server's complaint: released nodes send it without the names of its files",
   "agent/core/scheduler/read/history/apply-failcounts.ts":

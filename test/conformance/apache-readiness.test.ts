@@ -110,7 +110,7 @@ suite("readiness and drift of a real httpd", function () {
     const [mismatch, expiry, ...more] = await problems();
     assert.deepEqual(more, []);
     assert.match(mismatch ?? "", /^blocks key ".*b\.key": does not belong to certificate/);
-    assert.match(expiry ?? "", /^warns certificate ".*a\.crt": expires in 2 days at/);
+    assert.match(expiry ?? "", /^warns certificate ".*a\.crt": expires in 2 days /);
     makeCertificate(web.folder, "b");
     for (const name of ["b.crt", "b.key"]) {
       copyFileSync(join(web.folder, name), join(web.folder, name.replace("b", "a")));

@@ -34,6 +34,7 @@ const NODE = {
   attributes: {},
   release: "0.1.0",
   host: null,
+  sinceWallMs: 0,
 } as const;
 
 /** Two nodes, an address and a web server on the first: what the guide builds. For tests. */

@@ -270,8 +270,8 @@ suite("pair: mistakes of people", function () {
           const log = await must(host, "cat /var/log/lb-cluster/agent.log");
           assert.match(log, new RegExp(`versionRefused.*${words.source}`));
         };
-        await said(pair.first, /ip2 speaks protocol 200, .* 1: .* update lb-cluster on ip1 to/);
-        await said(pair.second, /ip1 speaks protocol 1, .* 200: .* update lb-cluster on ip1 to/);
+        await said(pair.first, /ip2 speaks protocol 200, .* 1\. .* Update lb-cluster on ip1 to/);
+        await said(pair.second, /ip1 speaks protocol 1, .* 200\. .* Update lb-cluster on ip1 to/);
       } finally {
         await must(pair.second, "node /tmp/other/lbctl.cjs cluster stop");
         await must(pair.first, "lbctl cluster stop");

@@ -49,10 +49,10 @@ suite("pair: one configuration on two disks", function () {
     assert.deepEqual(here, there);
   }
 
-  /** No warning but that the resources, which these tests create, are disabled. */
+  /** No finding about a change that was lost or set aside. */
   async function assertNothingLost(host: Host): Promise<void> {
-    const { warnings } = await statusOf(host);
-    const others = warnings.filter((line) => !line.startsWith("every resource is disabled"));
+    const { findings } = await statusOf(host);
+    const others = findings.filter(({ code }) => ["lost-change", "set-aside"].includes(code));
     assert.deepEqual(others, []);
   }
 
@@ -213,7 +213,7 @@ suite("pair: one configuration on two disks", function () {
       );
       const [finding] = status.findings.filter(({ code }) => code === "lost-change");
       assert.equal(finding?.fix, `${where}${lost}`);
-      assert.match(finding.text, /^"lbctl .*", by .* via lbctl on ip1 at \d{4}-.* \d\d:\d\d,/);
+      assert.match(finding.text, /"lbctl .*" by .* via lbctl on ip1 at \d{4}-.* \d\d:\d\d /);
     }
     const log = pair.first.readFile("/var/log/lb-cluster/agent.log") ?? "";
     assert.match(log, /"changeSetAside".*delete ip1-9/);

@@ -74,9 +74,7 @@ suite("pair: the vendor's guide, word for word", function () {
       assert.doesNotMatch(text, /WARNING/i);
     }
     const untimed = texts.map((text) =>
-      text
-        .replace(/; last interruption.*|.*Last updated.*\n/g, "")
-        .replace(/\d+ s ago/g, "N s ago"),
+      text.replace(/(Last interruption|.*Last updated).*\n/g, "").replace(/\d+ s ago/g, "N s ago"),
     );
     assert.equal(untimed[0], untimed[1]);
   });
@@ -107,7 +105,7 @@ suite("pair: the vendor's guide, word for word", function () {
       await untilRuns(survivor, "webserver", survivor.name);
       await untilServedBy(pair, survivor.name);
       const text = await must(survivor, "lbctl status");
-      assert.match(text, new RegExp(`node ${active.name} says that its agent hangs`));
+      assert.match(text, new RegExp(`lb-agent on ${active.name} has stopped responding`));
       const answer = await run(active, "lbctl status");
       assert.equal(answer.status, 3);
       assert.match(answer.stderr, /^Error: lb-agent on this host did not answer within \d+ s\n$/);
@@ -123,11 +121,11 @@ suite("pair: the vendor's guide, word for word", function () {
     try {
       for (const host of pair.lab.hosts) {
         const other = pair.lab.peerOf(host).name;
-        await untilStatus(host, `${other} lost`, ({ warnings }) =>
-          warnings.some((line) => line.includes(`node ${other} is lost`)),
+        await untilStatus(host, `${other} lost`, ({ findings }) =>
+          findings.some(({ code, node }) => code === "peer-away" && node === other),
         );
         const text = await must(host, "lbctl status");
-        assert.match(text, new RegExp(`node ${other} is lost: no token came`));
+        assert.match(text, new RegExp(`^${other} is lost`, "m"));
       }
     } finally {
       await pair.lab.healNetwork();
@@ -144,7 +142,7 @@ suite("pair: the vendor's guide, word for word", function () {
     await untilServedBy(pair, survivor.name);
     const status = await untilRuns(survivor, "webserver", survivor.name);
     const [warning = ""] = status.warnings;
-    assert.match(warning, new RegExp(`node ${active.name} is lost: .*nothing can take over`));
+    assert.match(warning, new RegExp(`${active.name} is lost.* has no standby`));
     const text = await must(survivor, "lbctl status");
     assert.match(text, new RegExp(`OFFLINE: \\[ ${active.name} \\]`));
     assert.ok(text.includes(warning), text);
@@ -160,7 +158,7 @@ suite("pair: the vendor's guide, word for word", function () {
     const status = await statusOf(other);
     assert.equal(placeOf(status.resources[0]), other.name);
     await untilStatus(other, "the goodbye is named", ({ warnings }) =>
-      warnings.some((line) => line.includes(`node ${active.name} has left the cluster cleanly`)),
+      warnings.some((line) => line.includes(`${active.name} has left the cluster cleanly`)),
     );
     const answer = await run(active, "lbctl status");
     assert.equal(answer.status, 3);

@@ -198,13 +198,13 @@ export const ALONE: readonly Fault[] = [
   {
     name: "a link that works one way",
     plant: ({ pair, standby }) => pair.lab.silence(standby),
-    says: /the path from ip\d to ip\d is dead/,
+    says: /firewall of ip\d for UDP 5405/,
     end: ({ pair }) => pair.lab.healNetwork(),
   },
   {
     name: "a firewall on the standby that drops the heartbeat",
     plant: ({ standby }) => dropIncoming(standby, 5405),
-    says: /a firewall on ip\d drops UDP 5405/,
+    says: /firewall of ip\d for UDP 5405/,
     end: openFirewall,
   },
   {
@@ -216,7 +216,7 @@ export const ALONE: readonly Fault[] = [
   {
     name: "an agent that stands still",
     plant: async ({ standby }) => process.kill(agentPid(standby), "SIGSTOP"),
-    says: /says that its agent hangs or has ended/,
+    says: /lb-agent on ip\d has stopped responding/,
     end: async ({ standby }) => process.kill(agentPid(standby), "SIGCONT"),
     isAskedOnActiveOnly: true,
   },
@@ -227,7 +227,7 @@ export const ALONE: readonly Fault[] = [
       await active.boot();
       await must(active, "lbctl cluster start");
     },
-    says: /node ip\d has not been seen since this node started.*look at: on ip\d/,
+    says: /ip\d has not been seen since ip\d started.*look at: on ip\d/,
     end: async ({ pair, standby }) => {
       await standby.boot();
       await startBoth(pair);

@@ -51,11 +51,11 @@ suite("pair: votes, and nodes that start alone", function () {
     assert.equal(status.quorum.isQuorate, false);
     assert.match(
       status.warnings.join("\n"),
-      /waiting for \d+ s more for node ip2 before anything is started; "lbctl quorum unblock"/,
+      /Waiting for \d+ s more for node ip2 before anything is started.*"lbctl quorum unblock"/,
     );
     const text = await must(pair.first, "lbctl status");
     assert.match(text, /WITHOUT quorum/);
-    assert.match(text, /waiting for \d+ s more for node ip2/);
+    assert.match(text, /Waiting for \d+ s more for node ip2/);
     assert.match(await must(pair.first, "lbctl quorum status"), /ip1/);
     assert.equal(await isRunning(), false);
     const said = await must(pair.first, "lbctl quorum unblock");
@@ -109,7 +109,7 @@ suite("pair: votes, and nodes that start alone", function () {
     await must(pair.first, "lbctl cluster start");
     const status = await untilStatus(pair.first, "waits", ({ quorum }) => quorum.isWaiting);
     assert.equal(status.quorum.waitsForAll, true);
-    assert.match(status.warnings.join("\n"), /waiting for node ip2 before anything is started/);
+    assert.match(status.warnings.join("\n"), /Waiting for node ip2 before anything is started/);
     assert.equal(await isRunning(), false);
     await must(pair.second, "lbctl cluster start");
     await untilQuiet(pair);
@@ -129,7 +129,7 @@ suite("pair: votes, and nodes that start alone", function () {
     await stopBoth(pair);
     await must(pair.first, "lbctl cluster start");
     const status = await untilStatus(pair.first, "waits", ({ quorum }) => quorum.isWaiting);
-    assert.match(status.warnings.join("\n"), /waiting for node ip2/);
+    assert.match(status.warnings.join("\n"), /Waiting for node ip2/);
     assert.equal(await isRunning(), false);
     for (const policy of ["stop", "freeze", "demote", "suicide", "ignore"]) {
       await must(pair.first, `lbctl property set no-quorum-policy=${policy}`);

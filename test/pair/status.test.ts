@@ -122,10 +122,11 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
     for (const fault of faults) await fault.plant(night);
   }
 
-  test("a server that hangs is replaced, and the first line says why it was away", async () => {
+  test("a server that hangs is replaced, and the second line says why it was away", async () => {
     const active = await untilServing(pair);
     for (const pid of httpdPids(active)) process.kill(pid, "SIGSTOP");
-    const says = /^.*webserver failed: no answer, and its processes [\d, ]+ are stopped/;
+    const says =
+      /^.*\n.*webserver failed on ip\d: no answer, and its processes [\d, ]+ are stopped/;
     const isSaid = async () => says.test(await must(active, "lbctl status"));
     await untilTrue("it is said", isSaid);
     await untilServing(pair);

@@ -38,7 +38,7 @@ suite("pair: taking changes back", function () {
     const [gone, left] = dc === "ip1" ? [pair.first, pair.second] : [pair.second, pair.first];
     const command = "lbctl property set maintenance-mode=true --confirm-within 10s";
     assert.match(await must(gone, command), /^Taken back at .* to keep it: lbctl config confirm$/m);
-    const told = `"${command}": taken back at .* unless confirmed; to fix: lbctl config confirm`;
+    const told = `"${command}": taken back at .*; to keep it: lbctl config confirm`;
     assert.match((await statusOf(left)).warnings.join("\n"), new RegExp(told));
     process.kill(agentPid(gone), "SIGKILL");
     await must(left, "lbctl node attribute ip1 site=left");

@@ -102,7 +102,7 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     const status = await untilStatus(active, "its witness is silent", ({ findings }) =>
       findings.some(({ code }) => code === "witness-silent"),
     );
-    assert.match(status.warnings.join("\n"), /the witness does not answer \(https:/);
+    assert.match(status.warnings.join("\n"), /witness does not answer \(https:/);
     const standby = pair.lab.peerOf(active).name;
     await untilStatus(active, "the other node could not take over", ({ readiness }) =>
       readiness.some(({ node, state }) => node === standby && state === "notReady"),

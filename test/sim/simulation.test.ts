@@ -108,7 +108,7 @@ suite("simulated cluster", () => {
     sim.runMs(2000);
     const { name } = sim.hosts[side];
     for (const host of [0, 1] as const) {
-      assert.match(pausesTold(sim, host), new RegExp(`^the agent of ${name} was paused for `));
+      assert.match(pausesTold(sim, host), new RegExp(`^The agent of ${name} was paused for `));
     }
   });
 

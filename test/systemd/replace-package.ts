@@ -126,7 +126,7 @@ export async function tryForeign(
   await install({ pair, machine: passive }, present, "dpkg");
   const joined = await complainOfJoin(passive);
   const outcome = await stayed(pair, { at, active, notes: said });
-  const isAdvised = said.filter((line) => line.includes(`update lb-cluster on ${active.name}`));
+  const isAdvised = said.filter((line) => line.includes(`Update lb-cluster on ${active.name}`));
   return {
     ...outcome,
     complaints: [

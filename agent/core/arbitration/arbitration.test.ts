@@ -3,7 +3,6 @@ import type { RingReason } from "../model/index.ts";
 import {
   type Arbitration,
   decidePresence,
-  explainHold,
   initialArbitration,
   isAboutToDecide,
   isClaiming,
@@ -19,6 +18,7 @@ import {
   questionsOfProbe,
   stepArbitration,
 } from "./arbitration.ts";
+import { explainHold } from "./explain-hold.ts";
 
 const TOKEN_MS = 1000;
 const TARGETS = [{ ip: "192.0.2.20", nic: "eth0" }];
@@ -110,10 +110,13 @@ suite("arbitration: may this node take over", () => {
     const answered = probed(suspected, [NOBODY, NOBODY, PEER], 500);
     const held = stepArbitration(lost(answered, "tokenLost", 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(held), "held");
-    assert.match(explainHold(held, 1000) ?? "", /192\.0\.2\.20 still answers .*02:00:00:00:00:01/);
+    assert.match(
+      explainHold(held, 1000)?.reason ?? "",
+      /192\.0\.2\.20 still answers .*02:00:00:00:00:01/,
+    );
     const words = /192\.0\.2\.20 is in use by 02:00:00:00:00:01, which is not a node/;
-    assert.match(explainHold(held, 1000, ["02:00:00:00:00:02"]) ?? "", words);
-    assert.match(explainHold(held, 1000, ["02:00:00:00:00:01"]) ?? "", /still answers/);
+    assert.match(explainHold(held, 1000, ["02:00:00:00:00:02"])?.reason ?? "", words);
+    assert.match(explainHold(held, 1000, ["02:00:00:00:00:01"])?.reason ?? "", /still answers/);
   });
 
   test("silence must be unbroken: an answer starts the count again", () => {
@@ -129,7 +132,7 @@ suite("arbitration: may this node take over", () => {
     const { state: begun } = stepArbitration(state, 1000, NO_VETO);
     const after = stepArbitration(noteProbed(begun, NO_LINK, 1001), 1001, NO_VETO).state;
     assert.equal(decidePresence(after), "held");
-    assert.match(explainHold(after, 1001) ?? "", /own service link is down/);
+    assert.match(explainHold(after, 1001)?.reason ?? "", /own service link is down/);
   });
 
   test("once its link is back a node waits for a token timeout, in which the peer hears it", () => {
@@ -284,7 +287,7 @@ suite("arbitration: may this node take over", () => {
     const silent = probed(state, [NOBODY, NOBODY, NOBODY], 0);
     const after = (now: number) => stepArbitration({ ...silent, probedAt: now }, now, NO_VETO);
     assert.equal(decidePresence(after(11_999).state), "held");
-    assert.match(explainHold(silent, 5000) ?? "", /agent left its addresses there/);
+    assert.match(explainHold(silent, 5000)?.reason ?? "", /agent left its addresses there/);
     assert.equal(decidePresence(after(12_000).state), "offline");
     // One that answered and ends with its lease is free as always.
     const ended = probed({ ...state, wasAnswered: true }, Array(10).fill(NOBODY), 0);

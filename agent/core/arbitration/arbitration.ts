@@ -63,9 +63,6 @@ export const VETOED_PROBE_GAP_MS = 1000;
  */
 export const SILENCE_COUNTS_MS = 400;
 
-/** The reason why nothing is taken over while no other one is known. */
-export const STILL_ASKING = "its addresses are being probed on the service network";
-
 /** All that is known of the peer and of the addresses that it may hold. */
 export interface Arbitration {
   readonly tokenTimeoutMs: number;
@@ -408,38 +405,6 @@ export function decidePresence(state: Arbitration): PeerPresence {
   return state.peer === "gone" ? "offline" : "held";
 }
 
-/**
- * One sentence that says why the peer's resources are not taken over; null when nothing is held.
- */
-export function explainHold(
-  state: Arbitration,
-  now: Instant,
-  peerMacs: readonly string[] = [],
-): string | null {
-  if (state.peer !== "lost" || now < state.lostUntilAt) return null;
-  if (state.peerVoice !== "silent") return "its packets show that it is running";
-  const [answer] = state.answers;
-  if (answer !== undefined) {
-    const { ip, answeredBy } = answer;
-    if (answeredBy === ip) return `the host answers at ${ip}: only its agent is silent`;
-    const isStranger = peerMacs.length > 0 && !peerMacs.includes(answeredBy ?? "");
-    if (isStranger) {
-      return (
-        `the address ${ip} is in use by ${answeredBy}, which is not a node of the cluster; ` +
-        "remove it from that machine, and this node takes over"
-      );
-    }
-    return `its address ${ip} still answers on the service network (from ${answeredBy})`;
-  }
-  if (!state.couldAsk) {
-    return "this node cannot probe its addresses: its own service link is down";
-  }
-  if (isLeftUnheard(state, now)) {
-    return "its agent left its addresses there a moment ago, and they do not answer";
-  }
-  return STILL_ASKING;
-}
-
 function stopProbing(state: Arbitration): Arbitration {
   return {
     ...state,
@@ -468,7 +433,7 @@ export function isPeerSilent(state: Arbitration, now: Instant): boolean {
  * The peer has just said that its addresses stay, and none of them has answered since: then its
  * link is down rather than its host, and they are back with that link.
  */
-function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant): boolean {
+export function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant): boolean {
   return leftUntilAt !== null && now < leftUntilAt && !wasAnswered;
 }
 

@@ -2,7 +2,6 @@ export {
   type Arbitration,
   arbitrationDeadline,
   decidePresence,
-  explainHold,
   initialArbitration,
   isAboutToDecide,
   isClaiming,
@@ -20,9 +19,9 @@ export {
   noteSuspicion,
   noteTargets,
   noteVoice,
-  STILL_ASKING,
   stepArbitration,
   type Veto,
 } from "./arbitration.ts";
 export { describeCoverage } from "./describe-coverage.ts";
+export { explainHold, type TakeoverHold } from "./explain-hold.ts";
 export { headStartMs } from "./head-start.ts";

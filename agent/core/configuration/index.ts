@@ -20,6 +20,7 @@ export { checkCount } from "./check/check-scores.ts";
 export { descendsFrom, hasSameContent, listAncestors, nextVersion, stampOf } from "./cib-stamp.ts";
 export { PROPERTIES } from "./cluster-properties.ts";
 export { firstCib } from "./first-cib.ts";
+export { listPings, listRuleAttributes, PING_ATTRIBUTE } from "./list-pings.ts";
 export { mapValues, type ValueMapper } from "./map-values.ts";
 export { findMonitoring, type Monitoring } from "./monitoring.ts";
 export {

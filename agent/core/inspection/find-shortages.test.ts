@@ -35,21 +35,21 @@ suite("what a host is about to run out of", () => {
     [
       "room on a disk",
       withDisk({ freeBytes: 900 * MIB }),
-      ["the disk of / on ip2 is nearly full, 900 MiB of 19 GiB free: a start there may soon fail"],
+      ["The disk of / on ip2 is nearly full: 900 MiB of 19 GiB free. A start there may soon fail"],
     ],
     ["no warning where a large disk has enough left", withDisk({ totalBytes: 1e15 }), []],
     ["a disk that counts no files", withDisk({ fileCountMax: 0, freeFileCount: 0 }), []],
     [
       "files on a disk",
       withDisk({ freeFileCount: 12 }),
-      ["the disk of / on ip2 is nearly full, room for 12 more files: a start there may soon fail"],
+      ["The disk of / on ip2 is nearly full: room for 12 more files. A start there may soon fail"],
     ],
     [
       "memory",
       memory(8000, 300),
       [
-        "ip2 is short of memory, 300 MiB of 7.8 GiB available: " +
-          "a server may fail to start there, or be killed",
+        "ip2 is short of memory: 300 MiB of 7.8 GiB available. " +
+          "A server may fail to start there, or be killed",
       ],
     ],
     ["no warning where a large host has enough left", memory(64_000, 600), []],

@@ -48,7 +48,7 @@ function tellDisk(node: NodeName, disk: DiskFacts): readonly Finding[] {
     findingOf("disk-nearly-full", {
       node,
       summary: `disk nearly full: ${folder} on ${node}`,
-      text: `the disk of ${folder} on ${node} is nearly full, ${left}: a start there may soon fail`,
+      text: `The disk of ${folder} on ${node} is nearly full: ${left}. A start there may soon fail`,
       lookAt: `on ${node}: du -xh${isShortOfRoom ? "" : " --inodes"} -d 2 ${folder} | sort -h`,
     }),
   ];
@@ -60,7 +60,7 @@ function tellMemory(node: NodeName, memory: HostFacts["memory"]): Finding {
   return findingOf("short-of-memory", {
     node,
     summary: `short of memory: ${node}`,
-    text: `${node} is short of memory, ${left}: a server may fail to start there, or be killed`,
+    text: `${node} is short of memory: ${left}. A server may fail to start there, or be killed`,
     lookAt: `on ${node}: ps -eo rss,pid,args --sort=-rss | head`,
   });
 }

@@ -6,6 +6,7 @@ import {
   type ClusterStatus,
   type Finding,
   findingOf,
+  inSentences,
   isAboutClients,
   KEPT_BY,
   mergeFindings,
@@ -51,7 +52,9 @@ function listDisabled({ resources }: StatusFacts): readonly Finding[] {
   if (first === undefined || !isOff) return [];
   const summary = "every resource is disabled";
   const lookAt = `lbctl explain ${first.id}`;
-  return [findingOf("switched-on", { summary, text: `${summary}: nothing runs`, lookAt })];
+  return [
+    findingOf("switched-on", { summary, text: "Every resource is disabled: nothing runs", lookAt }),
+  ];
 }
 
 function listStandby(nodes: readonly NodeStatus[]): readonly Finding[] {
@@ -68,10 +71,10 @@ function listStandby(nodes: readonly NodeStatus[]): readonly Finding[] {
   }
   const gone = nodes.find((node) => node.name !== name && node.state === "OFFLINE");
   if (gone !== undefined) {
-    const text = `node ${name} is in standby, and ${gone.name} is offline: nothing runs anywhere`;
+    const text = `${name} is in standby, and ${gone.name} is offline: nothing runs anywhere`;
     return [findingOf("both-standby", { summary: "no node may run resources", text, fix })];
   }
-  const text = `node ${name} is in standby: nothing can take over if the other node fails`;
+  const text = `${name} is in standby. Nothing can take over if the other node fails`;
   const summary = notReady(name, "the node is in standby");
   return [findingOf("node-standby", { node: name, summary, text, fix })];
 }
@@ -91,7 +94,7 @@ function tellMaintenance({ name }: NodeStatus): Finding {
   return findingOf("node-maintenance", {
     node: name,
     summary: notReady(name, "the node is in maintenance"),
-    text: `node ${name} is in maintenance: what runs there is neither recovered nor moved`,
+    text: `${name} is in maintenance. What runs there is neither recovered nor moved`,
     fix: `lbctl node unmaintenance ${name}`,
   });
 }
@@ -120,13 +123,13 @@ function listUnmanaged({ nodes, resources }: StatusFacts): readonly Finding[] {
     const own = loose.filter(({ isInMaintenance }) => isInMaintenance === isMaintenance);
     const ids = [...new Set(own.map(({ id }) => id))];
     if (ids.length === 0) return [];
-    const [noun, verb] = ids.length === 1 ? ["resource", "is"] : ["resources", "are"];
+    const verb = ids.length === 1 ? "is" : "are";
     const state = isMaintenance ? "in maintenance" : "unmanaged";
-    const them = ids.length === 1 ? "it is" : "they are";
+    const them = ids.length === 1 ? "It is" : "They are";
     return [
       findingOf("unmanaged-resource", {
         summary: `${state}: ${ids.join(" ")}`,
-        text: `${noun} ${ids.join(", ")} ${verb} ${state}: ${them} neither recovered nor moved`,
+        text: `${ids.join(", ")} ${verb} ${state}. ${them} neither recovered nor moved`,
         fix: `lbctl resource manage ${ids.join(" ")}`,
       }),
     ];
@@ -152,7 +155,7 @@ export function listFindings(
 
 /** Says that a resource is stopped, and why. */
 export function describeStop({ id, why, reason }: ResourceStatus): string {
-  return `resource ${id} is stopped${reason === "" ? "" : `: ${why || reason}`}`;
+  return `${id} is stopped${reason === "" ? "" : `: ${why || reason}`}`;
 }
 
 /** The warnings of a status that none of these findings was the source of. */
@@ -186,17 +189,27 @@ function listUnserved(status: StatusFacts): readonly Finding[] {
         lookAt: `lbctl explain ${one.id}`,
       }),
     ),
-    ...failed.map(({ id, isBlocked }) =>
-      findingOf("failed-resource", {
-        resource: id,
-        text: `failed resource: ${id}`,
-        ...(isBlocked
-          ? { fix: `lbctl resource cleanup ${withoutNumber(id)}` }
-          : { lookAt: `lbctl explain ${id}` }),
-      }),
-    ),
+    ...failed.map((one) => tellFailed(one, status)),
     ...blocked.map((one) => tellBlocked(one, status)),
   ];
+}
+
+function tellFailed(
+  { id, isBlocked }: ResourceStatus,
+  { failures, pending }: StatusFacts,
+): Finding {
+  const own = failures.filter(({ resource }) => withoutNumber(resource) === withoutNumber(id));
+  const last = own.toSorted((a, b) => a.atWallMs - b.atWallMs).at(-1);
+  const how = last === undefined ? "" : ` on ${last.node}: ${last.reason || last.outcome}`;
+  const isBusy = pending.length > 0 && !isBlocked;
+  return findingOf("failed-resource", {
+    resource: id,
+    summary: `failed resource: ${id}`,
+    text: inSentences(`${id} failed${how}`, isBusy ? "The cluster is recovering it" : ""),
+    ...(isBlocked
+      ? { fix: `lbctl resource cleanup ${withoutNumber(id)}` }
+      : { lookAt: `lbctl explain ${id}` }),
+  });
 }
 
 /** A stop that failed blocks a resource, and so does `on-fail=block` or `multiple-active=block`. */
@@ -205,12 +218,12 @@ function tellBlocked({ id, nodes }: ResourceStatus, { failures }: StatusFacts): 
   const failure = own.find(({ operation }) => operation === "stop") ?? own[0];
   const why =
     failure === undefined
-      ? `it was found on ${nodes.join(" and ")}; stop it where it must not run`
-      : `its ${failure.operation} failed on ${failure.node}; make sure that it is stopped there`;
+      ? `it was found on ${nodes.join(" and ")}. Stop it where it must not run`
+      : `its ${failure.operation} failed on ${failure.node}. Make sure that it is stopped there`;
   return findingOf("blocked-resource", {
     resource: id,
     summary: `blocked resource: ${id}`,
-    text: `resource ${id} is blocked: ${why}`,
+    text: `${id} is blocked: ${why}`,
     fix: `lbctl resource ${failure === undefined ? "refresh" : "cleanup"} ${withoutNumber(id)}`,
   });
 }
@@ -242,15 +255,19 @@ function tellReadiness(
   const lookAt = "lbctl resource check";
   if (state === "notReady") {
     const remedy = mode === null ? { lookAt } : { fix: `lbctl node un${mode} ${node}` };
-    const text = notReady(node, reason);
+    const words = {
+      summary: notReady(node, reason),
+      text: `${node} could not take over: ${reason}`,
+    };
     return [
-      findingOf("standby-not-ready", { node, severity: "blocks", text, ...remedy }),
+      findingOf("standby-not-ready", { node, severity: "blocks", ...words, ...remedy }),
       ...problems,
     ];
   }
   if (checkedAtWallMs === 0) return problems;
-  const text = `standby not checked: ${node} (${reason})`;
-  return [findingOf("not-checked", { node, text, lookAt }), ...problems];
+  const summary = `standby not checked: ${node} (${reason})`;
+  const text = `${node} may not be ready to take over: ${reason}`;
+  return [findingOf("not-checked", { node, summary, text, lookAt }), ...problems];
 }
 
 function tellProblem(

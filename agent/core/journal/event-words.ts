@@ -1,8 +1,8 @@
 /** Events in a few plain words; the node is named beside them. */
 
 import type { ClusterEvent, EventCode } from "../model/index.ts";
-import { describeServiceCause, parseServiceCause, tellAside } from "../model/index.ts";
-import { numberOf, readOperation } from "./operation-end.ts";
+import { describeServiceCause, inSentences, parseServiceCause, tellAside } from "../model/index.ts";
+import { isFoundStopped, numberOf, readOperation } from "./operation-end.ts";
 
 /** Shorter run times of operations are not shown. */
 const SHOWN_MIN_MS = 95;
@@ -15,13 +15,6 @@ type Words = (fields: Fields, event: ClusterEvent) => string | null;
 
 /** Says nothing: the event is a detail of another one. */
 const DETAIL: Words = () => null;
-
-/** Reasons why a node stands alone, worded to follow the name of the other one. */
-const LOSS_WORDS: Readonly<Record<string, string>> = {
-  goodbye: "left the cluster",
-  peerRestarted: "restarted its agent",
-  peerUnwell: "says that its agent hangs or has ended",
-};
 
 const WORDS: Readonly<Record<EventCode, Words>> = {
   addressAnnounced: DETAIL,
@@ -75,7 +68,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   readinessWarned: ({ problem = "" }) => `warning: ${problem}`,
   resourcesDropped: ({ resources = "" }) => `gives up ${resources}`,
   resourcesLeftActive: ({ resources = "" }) => `leaves ${resources} active, unmanaged`,
-  restarting: () => "agent restarts; what runs stays",
+  restarting: () => "agent restarts, and its resources keep running",
   ringChanged: tellRing,
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
   serverTakesConnections: ({ resource = "" }) => `${resource} serves its clients again`,
@@ -84,10 +77,10 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
   takeoverAllowed: ({ peer = "" }) => `may take over from ${peer}`,
-  takeoverWithheld: ({ peer = "", isOver, reason = "" }, event) =>
+  takeoverWithheld: ({ peer = "", isOver, reason = "", advice = "" }, event) =>
     isOver === "true"
       ? `no longer held back, after ${renderSeconds(numberOf(event, "forMs"))}`
-      : `does not take over from ${peer}: ${reason}`,
+      : inSentences(`does not take over from ${peer}: ${reason}`, advice),
   transitionAborted: DETAIL,
   transitionFinished: DETAIL,
   transitionStarted: ({ decisions = "" }) => (decisions === "" ? null : `decides: ${decisions}`),
@@ -117,6 +110,26 @@ const DONE_WORDS: Readonly<Record<string, string>> = {
 export function wordsOf(event: ClusterEvent): string | null {
   // An event of a newer release may have a code that is not known here.
   return Object.hasOwn(WORDS, event.code) ? WORDS[event.code](event.fields, event) : null;
+}
+
+/** The event that began an interruption, as a clause that names its node; null: it has no words. */
+export function causeWordsOf(event: ClusterEvent): string | null {
+  const { silentForMs: _, ...fields } = event.fields;
+  const { code, node } = event;
+  if (fields["command"] !== undefined) return deedOf(fields);
+  if (code === "clientsUnserved") return causeOf(fields);
+  if (code === "restarting") return `the address lapsed while the agent of ${node} restarted`;
+  if (code === "stopping") return `${node} left the cluster`;
+  const end = readOperation(event);
+  if (end?.isFailure === true) {
+    return `${end.resource} failed on ${node}: ${fields["reason"] || fields["outcome"]}`;
+  }
+  if (isFoundStopped(event))
+    return `lb-agent started on ${node} and found ${end?.resource} stopped`;
+  const words = wordsOf({ ...event, fields });
+  // These two events name their node themselves.
+  const isNamed = code === "ringChanged" || code === "drillBegun";
+  return words === null || isNamed ? words : `${node}: ${words}`;
 }
 
 /** The event with all its fields. */
@@ -156,7 +169,7 @@ function tellDrillEnd({ scenario = "", outageMs, problem = "", staysFor }: Field
   const measured =
     missed === 0 ? "clients noticed nothing" : `clients missed ${renderSeconds(missed)}`;
   const end = outageMs === undefined ? problem : measured;
-  const stays = staysFor === undefined ? "" : `; what has moved stays, because ${staysFor}`;
+  const stays = staysFor === undefined ? "" : `. What has moved stays, because ${staysFor}`;
   return `drill ${scenario} is over: ${end}${stays}`;
 }
 
@@ -169,7 +182,7 @@ function tellPerson(fields: Fields): string {
 
 function tellRefusal(fields: Fields): string {
   const { command = "", leftOut } = fields;
-  const others = leftOut === undefined ? "" : `; ${leftOut} more were refused before`;
+  const others = leftOut === undefined ? "" : `. ${leftOut} more were refused before`;
   return `refused to ${personOf(fields)}, who may only read: ${command}${others}`;
 }
 
@@ -177,10 +190,13 @@ function tellRing(fields: Fields, event: ClusterEvent): string | null {
   const { members = "", reason = "", peer = "the other node" } = fields;
   if (reason === "joined") return `${members.replace(" ", " and ")} see each other`;
   if (reason === "started") return null;
-  if (reason === "evicted") return "was left out by the other node";
+  if (reason === "evicted") return `${peer} lost contact with ${event.node}`;
+  if (reason === "goodbye") return `${peer} left the cluster`;
+  if (reason === "peerRestarted") return `the agent of ${peer} restarted`;
+  if (reason === "peerUnwell") return `the agent of ${peer} stopped responding`;
   const silence = renderSeconds(numberOf(event, "silentForMs"));
   const heard = fields["silentForMs"] === undefined ? "" : `, last heard ${silence} before`;
-  return `${peer} ${LOSS_WORDS[reason] ?? `stopped answering${heard}`}`;
+  return `${peer} stopped answering${heard}`;
 }
 
 function tellOperation({ reason = "" }: Fields, event: ClusterEvent): string | null {

@@ -1,6 +1,7 @@
 export {
   CLUSTER,
   causeOf,
+  causeWordsOf,
   deedOf,
   detailsOf,
   personOf,

@@ -273,6 +273,7 @@ export {
   splitDriftEntries,
 } from "./status/drift-entries.ts";
 export {
+  commandOf,
   FINDING_CODES,
   type Finding,
   type FindingCode,
@@ -281,6 +282,7 @@ export {
   type FixStep,
   findingOf,
   findingOfObstacle,
+  inSentences,
   isAboutClients,
   makeFinding,
   mergeFindings,

@@ -34,7 +34,7 @@ export class CallTally {
     const kinds = counts.map(([cause, count]) => `${count} ${CAUSES[cause]}`).join(", ");
     const last = new Date(this.#lastAtWallMs).toTimeString().slice(0, 8);
     const finding = findingOf("refused-calls", {
-      text: `calls on ${this.#socketPath} were refused, the last one at ${last}: ${kinds}`,
+      text: `Calls on ${this.#socketPath} were refused, the last one at ${last}: ${kinds}`,
     });
     return {
       ...told,

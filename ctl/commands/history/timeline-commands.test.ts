@@ -182,7 +182,7 @@ suite("lbctl timeline, and explain of the past", () => {
       `${now - 5000} ip1 ${ended("start", "a")}`,
     );
     assert.deepEqual(told, [
-      "At …: ip2 says that its agent hangs or has ended.",
+      "At …, the agent of ip2 stopped responding.",
       'The cluster moved a from ip2 to ip1, because root typed "lbctl node unstandby ip1" on ip1.',
       "Clients were without a for 4.0 s, until ….",
     ]);

@@ -2,9 +2,9 @@
 
 import {
   causeOf,
+  causeWordsOf,
   deedOf,
   type Failover,
-  isFoundStopped,
   listMissed,
   numberOf,
   type PastDrill,
@@ -51,12 +51,8 @@ function renderCause(failover: Failover): string {
     const { resource = "", reason = fields["outcome"] ?? "" } = fields;
     return `${resource} failed on ${node} ${at}: ${reason}.`;
   }
-  if (isFoundStopped(first)) {
-    return `A${at.slice(1)}, lb-agent started on ${node} and found ${fields["resource"]} stopped.`;
-  }
-  // A ring change is reported with the node that is missing from it.
-  const where = code === "ringChanged" ? "" : `, on ${node}`;
-  return `A${at.slice(1)}${where}: ${wordsOf(first) ?? first.code}.`;
+  const words = causeWordsOf(first) ?? `${node}: ${code}`;
+  return `At ${renderTime(new Date(fromWallMs))} on ${renderDay(new Date(fromWallMs))}, ${words}.`;
 }
 
 function renderMoment(wallMs: number): string {
@@ -145,7 +141,7 @@ function renderRecovery({ chain, outages }: Failover, reason: string): string {
     const { peer = "the other node" } = allowed.fields;
     const hasLeft = ring?.fields["reason"] === "goodbye";
     const why = hasLeft ? `${peer} had left` : `nothing answered for the addresses of ${peer}`;
-    const late = held === undefined ? "" : `; before that it was held back, because ${hold}`;
+    const late = held === undefined ? "" : `. Before that it was held back, because ${hold}`;
     return `${to} took over ${names}, because ${why}${late}.`;
   }
   const isSame = from.join() === targets.join();

@@ -52,7 +52,7 @@ const STANDBY = findingOf("node-standby", {
   fix: "lbctl node unstandby p2",
 });
 const STOPPED = findingOf("stopped-resource", { text: "resource webserver is stopped" });
-const VERDICT = " virtual_ip and webserver run on p1";
+const VERDICT = " Serving on p1.";
 const KEYS = " q quit   f full   / filter   unchanged since 20:24:59";
 
 suite("the screen of lbctl mon", () => {
@@ -123,7 +123,7 @@ suite("the screen of lbctl mon", () => {
     const lost = { reason: "it has ended", sinceWallMs: EXAMPLE_NOW_MS };
     assert.deepEqual(pageOf(factsOf({}, { lost }), [80, 24]).slice(0, 2), [
       " NO ANSWER from the agent of p1 since 20:24:59: it has ended",
-      " Until then: virtual_ip and webserver run on p1",
+      " Until then: Serving on p1.",
     ]);
   });
 

@@ -3,10 +3,10 @@
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { placeLines, renderTime, type TimelineLine } from "../history/render-timeline.ts";
-import { type ShownLine, type Tone, wrapLine } from "../shown-line.ts";
+import { fitText, type ShownLine, type Tone, wrapLine } from "../shown-line.ts";
 import { chosenParts, type MonOptions } from "../status/render-mon.ts";
 import { listWarnings } from "../status/render-status.ts";
-import { renderVerdict } from "../status/render-verdict.ts";
+import { judgeStatus } from "../status/render-verdict.ts";
 import { failedActions, pendingActions, summaryParts } from "../status/status-sections.ts";
 import type { View } from "./press-key.ts";
 
@@ -47,10 +47,6 @@ export interface Page {
   readonly offsetMax: number;
 }
 
-// East Asian scripts, their punctuation and full-width forms, and emoji.
-const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
-const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
-
 /** Lays out the screen; lines that do not fit are left out. */
 export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size): Page {
   const place = (line: ShownLine, isNew = facts.news.has(line.text)): readonly Row[] =>
@@ -90,13 +86,12 @@ export function listMonLines(facts: Shown): readonly string[] {
 
 function headOf({ status, lost }: Shown): Section {
   // Past interruptions are left to the events below, whose times do not go stale.
-  const { lastInterruption = null } = status;
-  const isOpen = lastInterruption?.untilWallMs === 0;
-  const verdict = renderVerdict({ ...status, lastInterruption: isOpen ? lastInterruption : null });
-  if (lost === null) return [verdict];
+  const { state, ongoing, tone } = judgeStatus(status);
+  const more = ongoing === "" ? [] : [{ text: ongoing, tone }];
+  if (lost === null) return [{ text: state, tone }, ...more];
   const since = renderTime(new Date(lost.sinceWallMs));
   const text = `NO ANSWER from the agent of ${status.localNode} since ${since}: ${lost.reason}`;
-  return [{ text, tone: "bad" }, { text: `Until then: ${verdict.text}` }];
+  return [{ text, tone: "bad" }, { text: `Until then: ${state}` }];
 }
 
 function sectionsOf(
@@ -174,23 +169,4 @@ function renderKeys(
     ...(lost === null ? [`unchanged since ${renderTime(new Date(changedAtWallMs))}`] : []),
   ];
   return keys.join("   ");
-}
-
-/** The text, or its beginning and `…`, in screen columns: a character takes two, one or none. */
-export function fitText(text: string, columns: number): string {
-  let used = 0;
-  let fitting = "";
-  for (const character of text) {
-    const width = widthOf(character);
-    if (used + width > columns) return `${fitting}…`;
-    used += width;
-    // Leaves room for the ellipsis, in case more text follows.
-    if (used < columns) fitting += character;
-  }
-  return text;
-}
-
-function widthOf(character: string): number {
-  if (WITHOUT_WIDTH.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
 }

@@ -53,7 +53,7 @@ suite("lbctl status as pcs status prints it", () => {
   test("all is well", () => {
     assert.equal(
       textOf(EXAMPLE_STATUS, { isFull: false, daemon: DAEMON }),
-      `virtual_ip and webserver run on p1
+      `Serving on p1.
 
 Cluster name: lab
 Cluster Summary:
@@ -89,7 +89,7 @@ Daemon Status:
     });
     assert.equal(
       textOf(status, { isFull: false, daemon: { isActive: true, isEnabled: false } }),
-      `virtual_ip runs on p1
+      `Serving on p1, with webserver disabled.
 
 Cluster name: lab
 Cluster Summary:

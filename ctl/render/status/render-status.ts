@@ -3,6 +3,7 @@
 import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
+  commandOf,
   type DiskFacts,
   type FindingStake,
   type HostFacts,
@@ -62,7 +63,7 @@ export function renderStatus(
   ]);
   const warnings = listWarnings(status);
   return [
-    renderVerdict(status),
+    ...renderVerdict(status),
     ...["", ...sections.split("\n")].map((text) => ({ text })),
     ...(warnings.length === 0 ? [] : [{ text: "" }, { text: "WARNINGS:" }, ...warnings]),
   ];
@@ -110,13 +111,12 @@ export function listWarnings(status: ClusterStatus): readonly ShownLine[] {
   const findings = findingsOf(status);
   return [
     ...listOtherWarnings(status, findings).map((text) => ({ text })),
-    ...findings.map(({ text, affects, fix, lookAt }): ShownLine => {
-      const tone = TONES[affects];
-      const command = fix === "" ? (lookAt === "" ? "" : `look at: ${lookAt}`) : `to fix: ${fix}`;
+    ...findings.map((finding): ShownLine => {
+      const [{ text }, tone, found] = [finding, TONES[finding.affects], commandOf(finding)];
       return {
         text,
         ...(tone === undefined ? {} : { tone }),
-        ...(command === "" ? {} : { command }),
+        ...(found === null ? {} : { command: `${found.label}: ${found.command}` }),
       };
     }),
   ];

@@ -9,7 +9,7 @@ import { ended, exampleEvents } from "../../../test/agent/example-events.ts";
 import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import { renderMonLine } from "./render-mon.ts";
-import { renderVerdict } from "./render-verdict.ts";
+import { judgeStatus, renderVerdict } from "./render-verdict.ts";
 
 const [ADDRESS, WEB] = EXAMPLE_STATUS.resources;
 assert.ok(ADDRESS !== undefined && WEB !== undefined);
@@ -66,7 +66,10 @@ function withStandby(change: Partial<ClusterStatus["nodes"][number]>): Partial<C
 
 const NO_QUORUM = findingOf("no-quorum", { text: "no quorum" });
 const WAITS = findingOf("waits-for-peer", { text: "waiting for node p2" });
-const SLOW = findingOf("slow-server", { text: "webserver leaves clients waiting" });
+const SLOW = findingOf("slow-server", {
+  resource: "webserver",
+  text: "webserver leaves clients waiting",
+});
 
 suite("the verdict of lbctl status", () => {
   const rows: readonly (readonly [string, Partial<ClusterStatus>, string, string])[] = [
@@ -78,20 +81,20 @@ suite("the verdict of lbctl status", () => {
         lastInterruption: INTERRUPTION,
       },
       "good",
-      "virtual_ip and webserver run on p1 since 19:25; p2 is ready to take over; " +
-        "last interruption 3 days ago, for 1.0 s: p2 stopped answering",
+      "Serving on p1 since 19:25. p2 is ready.\n" +
+        "Last interruption: 2026-11-17 20:24, for 1.0 s: p2 stopped answering.",
     ],
     [
       "a start by a clock that is an hour ahead",
       { operations: [started("virtual_ip", -3_600_000), started("webserver", -3_600_000)] },
       "good",
-      "virtual_ip and webserver run on p1",
+      "Serving on p1.",
     ],
     [
       "a standby that would fail",
       { readiness: [{ ...READY, state: "notReady", findings: [BROKEN] }] },
       "warning",
-      "virtual_ip and webserver run on p1; p2 could NOT take over: webserver: no key",
+      "Serving on p1. p2 is NOT READY: webserver: no key.",
     ],
     [
       "the active node is lost, and no device has fenced it yet",
@@ -101,19 +104,19 @@ suite("the verdict of lbctl status", () => {
         ),
       },
       "bad",
-      "virtual_ip and webserver were on p1, which is lost and has to be fenced first",
+      "p1 was serving and is LOST: it has to be fenced first.",
     ],
     [
       "a standby that is away",
       withStandby({ state: "standby", isStandby: true }),
       "warning",
-      "virtual_ip and webserver run on p1; p2 could NOT take over: it is in standby",
+      "Serving on p1. NO FAILOVER: p2 is in standby.",
     ],
     [
       "nothing runs a resource, and the cluster knows why",
       { resources: [ADDRESS, STOPPED], findings: [NO_QUORUM, WAITS], pending: ["due"] },
       "bad",
-      "p1 does not run webserver: waiting for node p2; virtual_ip runs on p1",
+      "webserver waits on p1 until p2 is heard.",
     ],
     [
       "the resource's own reason",
@@ -127,13 +130,13 @@ suite("the verdict of lbctl status", () => {
         ],
       },
       "bad",
-      "No node runs webserver: it has failed on p1 and p2",
+      "webserver is STOPPED: it has failed on p1 and p2.",
     ],
     [
       "on its way",
       { resources: [ADDRESS, STOPPED], pending: ["start of webserver on p1"] },
       "bad",
-      "No node runs webserver yet: start of webserver on p1; virtual_ip runs on p1",
+      "webserver is not running yet: start of webserver on p1.",
     ],
     [
       "a start that takes long",
@@ -142,20 +145,15 @@ suite("the verdict of lbctl status", () => {
         pending: ["start of webserver on p1"],
       },
       "warning",
-      "No node runs webserver yet: start of webserver on p1; virtual_ip runs on p1",
+      "webserver is not running yet: start of webserver on p1.",
     ],
     [
       "a lost node may still run it",
       { resources: [STOPPED], nodes: AWAY },
       "bad",
-      "p1 does not run webserver, and whether p2 does is unknown",
+      "webserver waits on p1 until p2 is heard.",
     ],
-    [
-      "it runs, and does not serve",
-      { findings: [SLOW] },
-      "bad",
-      "virtual_ip and webserver run on p1; but webserver leaves clients waiting",
-    ],
+    ["it runs, and does not serve", { findings: [SLOW] }, "bad", "webserver is SLOW to answer."],
     [
       "an interruption that goes on",
       {
@@ -167,14 +165,14 @@ suite("the verdict of lbctl status", () => {
         },
       },
       "bad",
-      "No node runs webserver: it failed; " +
-        "clients have been without webserver since 20:19: p2 stopped answering",
+      "webserver is STOPPED: it failed.\n" +
+        "Clients have been without webserver since 20:19: p2 stopped answering.",
     ],
     [
       "an interruption that has just ended, and whose end is not known yet",
       { lastInterruption: { ...INTERRUPTION, untilWallMs: 0 } },
       "good",
-      "virtual_ip and webserver run on p1",
+      "Serving on p1.",
     ],
     [
       "clients miss what somebody has disabled",
@@ -183,29 +181,29 @@ suite("the verdict of lbctl status", () => {
         lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
       },
       "warning",
-      "virtual_ip runs on p1; " +
-        "clients have been without webserver since Tue 2026-11-17 20:24: " +
-        'root typed "lbctl resource disable webserver"',
+      "Clients are without webserver.\n" +
+        "Clients have been without webserver since 2026-11-17 20:24: " +
+        'root typed "lbctl resource disable webserver".',
     ],
     [
       "an interruption by what the cluster does without a command",
       { lastInterruption: { ...INTERRUPTION, cause: TAKEN_BACK } },
       "good",
-      "virtual_ip and webserver run on p1; " +
-        "last interruption 3 days ago, for 1.0 s: the cluster takes back all",
+      "Serving on p1.\n" +
+        "Last interruption: 2026-11-17 20:24, for 1.0 s: the cluster takes back all.",
     ],
     [
       "a standby that is lost and still answers",
       withStandby({ state: "held", isOnline: false }),
       "warning",
-      "virtual_ip and webserver run on p1; p2 is not heard, and may be running",
+      "Serving on p1. p2 is not heard, and may be running.",
     ],
     [
       "an interruption that a failure on a node began",
       { lastInterruption: { ...INTERRUPTION, cause: FAILURE } },
       "good",
-      "virtual_ip and webserver run on p1; " +
-        "last interruption 3 days ago, for 1.0 s: on p1 webserver failed: not running",
+      "Serving on p1.\n" +
+        "Last interruption: 2026-11-17 20:24, for 1.0 s: webserver failed on p1: not running.",
     ],
     [
       "each node stands by for something, and one is not ready",
@@ -214,20 +212,20 @@ suite("the verdict of lbctl status", () => {
         readiness: [{ ...READY, node: "p1", state: "notReady", findings: [BROKEN] }, READY],
       },
       "warning",
-      "virtual_ip runs on p1; webserver runs on p2; " +
-        "p1 could NOT take over: webserver: no key; p2 is ready to take over",
+      "Serving on p1 and p2. p1 is NOT READY: webserver: no key.",
     ],
-    ["a new cluster", { resources: [] }, "good", "Nothing is configured to run"],
+    ["a new cluster", { resources: [] }, "good", "Nothing is configured to run."],
     [
       "a new cluster whose first node waits for the other one",
       { resources: [], findings: [WAITS] },
       "bad",
-      "Nothing is configured to run",
+      "Nothing is configured to run.",
     ],
   ];
   for (const [name, changes, tone, text] of rows) {
     test(name, () => {
-      assert.deepEqual(renderVerdict({ ...EXAMPLE_STATUS, ...changes }), { text, tone });
+      const lines = renderVerdict({ ...EXAMPLE_STATUS, ...changes });
+      assert.deepEqual([lines.map((line) => line.text).join("\n"), lines[0]?.tone], [text, tone]);
     });
   }
 });
@@ -240,9 +238,10 @@ suite("clients that are not served", () => {
 
   test("come first, with the time since when, and without an earlier interruption", () => {
     const open = { ...INTERRUPTION, fromWallMs: EXAMPLE_NOW_MS, untilWallMs: 0, cause };
-    assert.match(renderVerdict({ ...status, lastInterruption: open }).text, /^Why \(since \d\d:/);
-    const { text } = renderVerdict({ ...status, lastInterruption: INTERRUPTION });
-    assert.match(text, /^Why \(2 s ago\)(?!.*interruption)/);
+    const { state, ongoing } = judgeStatus({ ...status, lastInterruption: open });
+    assert.equal(state, "CLIENTS ARE NOT SERVED: why.");
+    assert.match(ongoing, /^Clients have been without service since 20:24: /);
+    assert.equal(judgeStatus({ ...status, lastInterruption: INTERRUPTION }).past, "");
   });
 
   test("come first in the line for monitoring", () => {
@@ -255,7 +254,7 @@ suite("clients that are not served", () => {
 
 test("a lost node whose addresses are silent is not said to serve", () => {
   const away = findingOf("peer-away", { node: "p1", text: "lost", affects: "service" });
-  const { text } = renderVerdict({ ...EXAMPLE_STATUS, findings: [away] });
-  assert.match(text, /were on p1, which is lost and does not answer/);
+  const { state: text } = judgeStatus({ ...EXAMPLE_STATUS, findings: [away] });
+  assert.match(text, /^p1 was serving and is LOST/);
   assert.doesNotMatch(text, /is ready/);
 });

@@ -1,76 +1,163 @@
 /** The first lines of `lbctl status`: does the service run, and what if its node fails now? */
 
 import { describeAbsence } from "../../../agent/core/inspection/index.ts";
-import { causeOf, deedOf, renderSeconds, wordsOf } from "../../../agent/core/journal/index.ts";
+import { causeWordsOf } from "../../../agent/core/journal/index.ts";
 import {
   type ClusterStatus,
+  type Finding,
   type Interruption,
   isAboutClients,
+  type ReadinessStatus,
   type ResourceStatus,
 } from "../../../agent/core/model/index.ts";
-import { groupBy } from "../../../base/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
-import type { ShownLine, Tone } from "../shown-line.ts";
+import { counted } from "../listing.ts";
+import { fitText, type ShownLine, type Tone } from "../shown-line.ts";
 import { findingsOf, startedAtMs } from "./status-sections.ts";
 
+/** One less than a screen has: `lbctl mon` keeps a column for its marks. */
+const COLUMNS_MAX = 79;
+/** Two names of this length fit beside the longest two states. */
+const NAME_MAX = 16;
 /** Most resources that are named; beyond that only their number is shown. */
-const NAMED_MAX = 3;
-const DAY_MS = 86_400_000;
+const NAMED_MAX = 2;
 /** Clocks of two nodes that use a time server differ by less than this. */
 const CLOCK_ERROR_MS = 60_000;
 
-/** One sentence; what is wrong comes first. */
-export function renderVerdict(status: ClusterStatus): ShownLine {
-  const { state, past, tone } = judgeStatus(status);
-  return { text: `${state}${past}`, tone };
+/** The verdict; its texts are whole sentences. */
+export interface Verdict {
+  /** The first line: the service, then the standby. It fits a screen of 80 columns. */
+  readonly state: string;
+  /** An interruption that goes on; "": none. */
+  readonly ongoing: string;
+  /** Otherwise the last one; "": none is known. */
+  readonly past: string;
+  readonly tone: Tone;
 }
 
-/** The verdict in parts. `past` tells of an interruption that is over, whose age changes. */
-export function judgeStatus(status: ClusterStatus) {
+/** One sentence of the first line. `detail` follows if there is room; the warnings have it too. */
+interface Clause {
+  readonly state: string;
+  readonly detail?: string;
+  /** A shorter detail, for a line that lacks the room. */
+  readonly hint?: string;
+}
+
+/** A status, with what every clause needs of it. */
+interface Seen {
+  readonly status: ClusterStatus;
+  readonly findings: readonly Finding[];
+  /** The resources that should run. */
+  readonly wanted: readonly ResourceStatus[];
+  /** The interruption that goes on; null: none. */
+  readonly open: Interruption | null;
+  /** True when names have to be short. */
+  readonly isTight: boolean;
+}
+
+/** The first line, and one about the last interruption. */
+export function renderVerdict(status: ClusterStatus): readonly ShownLine[] {
+  const { state, ongoing, past, tone } = judgeStatus(status);
+  const more = ongoing === "" ? { text: past } : { text: ongoing, tone };
+  return [{ text: state, tone }, ...(more.text === "" ? [] : [more])];
+}
+
+export function judgeStatus(status: ClusterStatus): Verdict {
   const wanted = status.resources
-    .filter(
-      ({ isDisabled, isOrphan, agent }) =>
-        !isDisabled && !isOrphan && !agent.startsWith("stonith:"),
-    )
+    .filter((one) => !one.isDisabled && !one.isOrphan && !one.agent.startsWith("stonith:"))
     .map(withoutStarting);
-  const stakes = findingsOf(status).map(({ affects }) => affects);
-  // A starting or disabled resource is not a finding, but clients may still miss it.
-  const interruption = status.lastInterruption ?? null;
-  const isBack = interruption !== null && hasComeBack(interruption, wanted);
-  const isOpen = interruption?.untilWallMs === 0 && !isBack;
-  const isMissed = isOpen || wanted.some(({ nodes }) => nodes.length === 0);
-  const isAmiss = stakes.includes("failover") || isMissed;
-  const isUnclean = status.nodes.some(
-    ({ name, state }) => state === "UNCLEAN" && wanted.some(({ nodes }) => nodes.includes(name)),
-  );
-  const isBad = stakes.includes("service") || isUnclean;
-  const tone: Tone = isBad ? "bad" : isAmiss ? "warning" : "good";
-  const unserved = describeUnserved(status);
-  const parts = [
-    ...unserved,
-    ...describeStopped(status, wanted),
-    ...describeRunning(status, wanted),
-    ...(wanted.length === 0 ? ["Nothing is configured to run"] : describeStandby(status)),
-  ];
-  const last = (isBack || unserved.length > 0 ? [] : describeInterruption(status))
-    .map((clause) => `; ${clause}`)
-    .join("");
-  return { state: parts.join("; ") + (isOpen ? last : ""), past: isOpen ? "" : last, tone };
+  const findings = findingsOf(status);
+  const { lastInterruption: last = null } = status;
+  const isOver = last !== null && last.untilWallMs !== 0;
+  const isUnserved = findings.some(isAboutClients);
+  const isWatched = isUnserved && last?.cause?.code === "clientsUnserved";
+  const isOpen = last !== null && !isOver && (isWatched || !hasComeBack(last, wanted));
+  const seen = { status, findings, wanted, open: isOpen ? last : null, isTight: false };
+  return {
+    state: fitLine(seen),
+    ongoing: isOpen ? describeInterruption(last, status) : "",
+    // It would be taken for the present one.
+    past: isOver && !isUnserved ? describeInterruption(last, status) : "",
+    tone: toneOf(seen),
+  };
 }
 
-/** The verdict of the service watch. A time of day stays true on a page that is not redrawn. */
-function describeUnserved(status: ClusterStatus): readonly string[] {
-  const { lastInterruption: last, nowWallMs } = status;
-  const isOpen = last?.untilWallMs === 0 && last.cause?.code === "clientsUnserved";
-  return findingsOf(status)
-    .filter(isAboutClients)
-    .map(({ summary, text }) => {
-      const words = isOpen
-        ? `${summary} (since ${renderMoment(last.fromWallMs, nowWallMs)})`
-        : text;
-      return `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
-    });
+function toneOf(seen: Seen): Tone {
+  const stakes = seen.findings.map(({ affects }) => affects);
+  const isBad =
+    stakes.includes("service") || (describeExpired(seen) ?? describeLost(seen)) !== null;
+  // A starting or disabled resource is not a finding, but clients may still miss it.
+  const isMissed = seen.open !== null || seen.wanted.some(({ nodes }) => nodes.length === 0);
+  return isBad ? "bad" : isMissed || stakes.includes("failover") ? "warning" : "good";
+}
+
+/** The fullest form that fits. The cause of what is wrong is the last detail to go. */
+function fitLine(seen: Seen): string {
+  const whole = (clause: Clause | null) => clause && `${clause.state}${clause.detail ?? ""}.`;
+  const bare = (clause: Clause | null) => clause && `${clause.state}.`;
+  const forms = [false, true].flatMap((isTight) => {
+    const trouble = describeTrouble({ ...seen, isTight });
+    const service = trouble ?? describeServing({ ...seen, isTight });
+    const standby = describeStandby({ ...seen, isTight });
+    const causes =
+      trouble === null
+        ? [[bare(service), whole(standby)]]
+        : [[whole(service), bare(standby)], ...(trouble.detail ? [[whole(service)]] : [])];
+    const hinted = standby && `${standby.state}${standby.hint ?? ""}.`;
+    const states = [hinted, bare(standby)].map((last) => [bare(service), last]);
+    return [[whole(service), whole(standby)], ...causes, ...states];
+  });
+  const lines = forms.map((form) => visibleLine(form.filter((one) => one !== null).join(" ")));
+  const fitted = lines.map((line) => fitText(line, COLUMNS_MAX));
+  return fitted.find((line, at) => line === lines[at]) ?? fitted.at(-1) ?? "";
+}
+
+/** The worst thing that clients meet; null: they are served. */
+function describeTrouble(seen: Seen): Clause | null {
+  return (
+    describeUnserved(seen) ??
+    describeLost(seen) ??
+    describeStopped(seen) ??
+    describeExpired(seen) ??
+    describeAiling(seen) ??
+    (seen.open && { state: `Clients are without ${nameSome(seen, seen.open.resources)}` })
+  );
+}
+
+/** The verdict of the service watch. */
+function describeUnserved({ findings }: Seen): Clause | null {
+  const found = findings.find(isAboutClients);
+  if (found === undefined) return null;
+  const verb = found.severity === "blocks" ? "ARE NOT" : "MAY NOT BE";
+  return { state: `CLIENTS ${verb} SERVED`, detail: `: ${found.summary}` };
+}
+
+function describeExpired(seen: Seen): Clause | null {
+  const serving = listServing(seen);
+  const found = seen.status.readiness.find(
+    ({ node, findings }) =>
+      serving.includes(node) && findings.some(({ code }) => code === "certificate-expired"),
+  );
+  if (found === undefined) return null;
+  const detail = `: a certificate on ${nameOf(seen, found.node)} has expired`;
+  return { state: "CLIENTS ARE REFUSED", detail };
+}
+
+/** A node that had the service, and cannot be taken to serve any more. */
+function describeLost(seen: Seen): Clause | null {
+  const isSilent = (name: string): boolean =>
+    seen.findings.some(
+      ({ code, affects, node }) => code === "peer-away" && affects === "service" && node === name,
+    );
+  const lost = seen.status.nodes.find(
+    ({ name, state }) =>
+      listServing(seen).includes(name) && (state === "UNCLEAN" || isSilent(name)),
+  );
+  if (lost === undefined) return null;
+  const detail = lost.state === "UNCLEAN" ? ": it has to be fenced first" : "";
+  return { state: `${nameOf(seen, lost.name)} was serving and is LOST`, detail };
 }
 
 /** A start may take a minute and then fail: until it completes, clients are not served. */
@@ -80,29 +167,33 @@ function withoutStarting(resource: ResourceStatus): ResourceStatus {
   return { ...resource, nodes };
 }
 
-function describeStopped(
-  status: ClusterStatus,
-  wanted: readonly ResourceStatus[],
-): readonly string[] {
-  const stopped = wanted.filter(({ nodes }) => nodes.length === 0);
+function describeStopped(seen: Seen): Clause | null {
+  const { status, findings } = seen;
+  const stopped = seen.wanted.filter(({ nodes }) => nodes.length === 0);
   const [first] = stopped;
-  if (first === undefined) return [];
-  const names = nameAll(stopped, wanted);
-  const unknown = status.nodes.filter(({ state }) => state === "held" || state === "UNCLEAN");
-  const [lost] = unknown;
-  if (lost !== undefined) {
-    return [`${status.localNode} does not run ${names}, and whether ${lost.name} does is unknown`];
-  }
-  const findings = findingsOf(status);
+  if (first === undefined) return null;
+  const names = nameSome(
+    seen,
+    stopped.map(({ id }) => id),
+  );
+  const [is, waits] = stopped.length === 1 ? ["is", "waits"] : ["are", "wait"];
   const [cause] = WHY_NOTHING_RUNS.flatMap((why) => findings.filter(({ code }) => code === why));
-  const [work] = status.pending;
-  // This cause comes before pending actions: they wait too, and the peer may run the resource.
-  if (cause?.code === "waits-for-peer") {
-    return [`${status.localNode} does not run ${names}: ${cause.text}`];
+  // This comes before pending actions: they wait too, and the peer may run the resource.
+  const unheard = status.nodes.find(({ name, state }) =>
+    cause?.code === "waits-for-peer"
+      ? name !== status.localNode
+      : state === "held" || state === "UNCLEAN",
+  );
+  if (unheard !== undefined) {
+    const end = unheard.state === "UNCLEAN" ? "fenced" : "heard";
+    const until = `${nameOf(seen, unheard.name)} is ${end}`;
+    return { state: `${names} ${waits} on ${nameOf(seen, status.localNode)} until ${until}` };
   }
-  if (work !== undefined) return [`No node runs ${names} yet: ${work}`];
-  const reason = first.why || first.reason;
-  return [`No node runs ${names}: ${cause?.text ?? (reason || "reason unknown")}`];
+  const [work] = status.pending;
+  if (work !== undefined && cause?.code !== "witness-withholds")
+    return { state: `${names} ${is} not running yet`, detail: `: ${work}` };
+  const why = cause?.summary ?? (first.why || first.reason);
+  return { state: `${names} ${is} STOPPED`, detail: why === "" ? "" : `: ${why}` };
 }
 
 /** Findings that explain better than a resource's own reason why it is stopped; the best first. */
@@ -115,89 +206,90 @@ const WHY_NOTHING_RUNS: readonly string[] = [
   "no-fence-device",
 ];
 
-function describeRunning(
-  status: ClusterStatus,
-  wanted: readonly ResourceStatus[],
-): readonly string[] {
-  const lost = listLost(status);
-  const active = wanted
-    .filter(({ nodes }) => nodes.length > 0)
-    .map((one) => {
-      const nodes = one.nodes.filter((node) => !lost.has(node));
-      return nodes.length === 0 ? one : { ...one, nodes };
-    });
-  const places = groupBy(active, ({ nodes }) => nodes.join(" and "));
-  const trouble = findingsOf(status).find(
-    (one) =>
-      one.affects === "service" &&
-      !["stopped-resource", "peer-away"].includes(one.code) &&
-      !isAboutClients(one),
+/** States of a resource that runs, by the code of their finding. */
+const AILMENTS: Readonly<Record<string, string>> = {
+  "failed-resource": "has FAILED",
+  "blocked-resource": "is BLOCKED",
+  "degraded-resource": "is DEGRADED",
+  "slow-server": "is SLOW to answer",
+};
+
+/** Everything runs, and a finding says that the service suffers all the same. */
+function describeAiling(seen: Seen): Clause | null {
+  const found = seen.findings.find(
+    ({ affects, code }) =>
+      affects === "service" && code !== "stopped-resource" && code !== "peer-away",
   );
-  const clauses = [...places].map(([place, ones]) => {
-    if (lost.has(place)) {
-      const were = `${nameAll(ones, wanted)} ${ones.length === 1 ? "was" : "were"}`;
-      return `${were} on ${place}, which is lost and ${lost.get(place)}`;
-    }
-    const verb = ones.length === 1 ? "runs" : "run";
-    return `${nameAll(ones, wanted)} ${verb} on ${place}${renderSince(status, ones)}`;
-  });
-  const isServed = active.length === wanted.length;
-  // With nothing configured, there is no clause for "but" to follow.
-  const hasBut = trouble !== undefined && isServed && clauses.length > 0;
-  return hasBut ? [...clauses, `but ${trouble.text}`] : clauses;
+  if (found === undefined || seen.wanted.length === 0) return null;
+  const { code, resource, node, summary } = found;
+  const ailment = AILMENTS[code];
+  // Older releases do not name the resource.
+  if (ailment === undefined || resource === "")
+    return { state: "The service is IN DANGER", detail: `: ${summary}` };
+  const where = node === "" ? "" : ` on ${nameOf(seen, node)}`;
+  return { state: `${nameOf(seen, resource)} ${ailment}`, detail: where };
 }
 
-/** The nodes that cannot be taken to serve any more, each with words that follow "is lost and". */
-function listLost(status: ClusterStatus): ReadonlyMap<string, string> {
-  const silent = findingsOf(status)
-    .filter(({ code, affects }) => code === "peer-away" && affects === "service")
-    .map(({ node }) => [node, "does not answer"] as const);
-  const unclean = status.nodes
-    .filter(({ state }) => state === "UNCLEAN")
-    .map(({ name }) => [name, "has to be fenced first"] as const);
-  return new Map([...silent, ...unclean]);
-}
-
-/** The time of the latest start among the resources; "" when the history lacks one of them. */
-function renderSince(status: ClusterStatus, ones: readonly ResourceStatus[]) {
-  const starts = ones.map(({ id, nodes }) => startedAtMs(status, id, nodes));
+function describeServing(seen: Seen): Clause {
+  const { status, wanted } = seen;
+  const off = status.resources.filter(({ isDisabled }) => isDisabled).map(({ id }) => id);
+  if (wanted.length === 0) {
+    return {
+      state: off.length > 0 ? "Every resource is disabled" : "Nothing is configured to run",
+    };
+  }
+  const state = `Serving on ${listWords(listServing(seen).map((node) => nameOf(seen, node)))}`;
+  if (off.length > 0) return { state, detail: `, with ${nameSome(seen, off)} disabled` };
+  const starts = listSingles(seen).map(({ id, nodes }) => startedAtMs(status, id, nodes));
   // A node whose clock is ahead reports a start in the future.
   const isUnknown = starts.some((at) => at === 0 || at > status.nowWallMs + CLOCK_ERROR_MS);
-  return isUnknown ? "" : ` since ${renderMoment(Math.max(...starts), status.nowWallMs)}`;
+  return { state, detail: isUnknown ? "" : ` since ${renderMoment(Math.max(...starts), status)}` };
 }
 
-/** `07:15`, with the day unless it is today. */
-function renderMoment(wallMs: number, nowWallMs: number): string {
-  const at = new Date(wallMs);
-  const isToday = renderDay(at) === renderDay(new Date(nowWallMs));
-  return `${isToday ? "" : `${renderDay(at)} `}${renderTime(at).slice(0, 5)}`;
+/** The resources that say where the service is: a clone runs on the standby, too. */
+function listSingles({ wanted }: Seen): readonly ResourceStatus[] {
+  const singles = wanted.filter(({ clone, isUnique }) => clone === "" || isUnique);
+  return singles.length > 0 ? singles : wanted;
 }
 
-/** The nodes that would have to take over, and whether they could. */
-function describeStandby(status: ClusterStatus): readonly string[] {
-  const findings = findingsOf(status);
-  const [danger] = findings.filter(({ affects }) => affects === "failover");
-  const isApart = danger?.code === "peer-away";
-  const apart = findings.find(({ code }) => ["no-agreement", "other-files"].includes(code));
-  const standbys = status.readiness
-    .filter(({ state }) => state !== "active")
-    .filter(({ node }) => status.resources.some(({ nodes }) => nodes.some((one) => one !== node)));
-  // A node that is not ready has a clause of its own.
-  const more = standbys.some(({ state }) => state === "notReady") ? undefined : danger?.summary;
-  const but = isApart ? "the nodes have lost each other" : more;
-  return standbys.map(({ node, state, reason, ...checked }) => {
-    const [blocker] = checked.findings.filter(({ severity }) => severity === "blocks");
-    const found = blocker === undefined ? "" : `${blocker.resource}: ${blocker.summary}`;
-    const own = status.nodes.find(({ name }) => name === node);
-    if (own?.state === "held") return `${node} is not heard, and may be running`;
-    const absence = own === undefined ? null : describeAbsence(own);
-    const why = apart?.summary ?? (absence === null ? reason || found : `it is ${absence}`);
-    if (state === "notReady" || apart !== undefined) return `${node} could NOT take over: ${why}`;
-    if (listLost(status).size > 0) return `${node} has not taken over`;
-    return state === "ready"
-      ? `${node} is ready to take over${but === undefined ? "" : `, but ${but}`}`
-      : `whether ${node} could take over is not known: ${why}`;
-  });
+function listServing(seen: Seen): readonly string[] {
+  return [...new Set(listSingles(seen).flatMap(({ nodes }) => nodes))].sort();
+}
+
+/** The node that would have to take over; of two, the one that could not. Null: there is none. */
+function describeStandby(seen: Seen): Clause | null {
+  const standbys = seen.status.readiness.filter(
+    ({ state, node }) => state !== "active" && listServing(seen).some((one) => one !== node),
+  );
+  const worst = standbys.find(({ state }) => state !== "ready") ?? standbys[0];
+  if (worst === undefined) return null;
+  const name = nameOf(seen, worst.node);
+  const own = seen.status.nodes.find((one) => one.name === worst.node);
+  if (own?.state === "held")
+    return { state: `${name} is not heard`, detail: ", and may be running" };
+  const absence = own === undefined ? null : describeAbsence(own);
+  if (own === undefined || absence === null) return describeReadiness(seen, worst);
+  const { isOnline, sinceWallMs = 0 } = own;
+  const where = isOnline ? absence : "offline";
+  const since = `has been ${where} since ${renderMoment(sinceWallMs, seen.status)}`;
+  return { state: "NO FAILOVER", detail: `: ${name} ${sinceWallMs === 0 ? `is ${where}` : since}` };
+}
+
+function describeReadiness(seen: Seen, { node, state, reason, findings }: ReadinessStatus): Clause {
+  const name = nameOf(seen, node);
+  const blocker = findings.find(({ severity }) => severity === "blocks");
+  const why = reason || (blocker === undefined ? "" : `${blocker.resource}: ${blocker.summary}`);
+  const detail = why === "" ? "" : `: ${why}`;
+  const hint = blocker === undefined ? "" : `, because of ${blocker.resource}`;
+  if (state === "notReady") return { state: `${name} is NOT READY`, detail, hint };
+  if (describeLost(seen) !== null) return { state: `${name} has not taken over` };
+  if (state !== "ready") return { state: `${name} may not be ready`, detail };
+  const dangers = seen.findings.filter(({ affects }) => affects === "failover");
+  if (dangers.some(({ code }) => code === "peer-away")) {
+    return { state: `${name} has lost contact`, detail: " with it" };
+  }
+  const warned = dangers.length === 0 ? "" : `, with ${counted(dangers.length, "warning")}`;
+  return { state: `${name} is ready${warned}` };
 }
 
 /**
@@ -214,41 +306,35 @@ function hasComeBack(
   return untilWallMs === 0 && resources.every(isRunning);
 }
 
-function describeInterruption({ lastInterruption, nowWallMs }: ClusterStatus): readonly string[] {
-  if (lastInterruption === null || lastInterruption === undefined) return [];
-  const { fromWallMs, untilWallMs, unsureMs, resources, cause } = lastInterruption;
-  const why = renderCause(lastInterruption);
+/** With times of day, not ages: they stay true on a page that is not redrawn. */
+function describeInterruption(interruption: Interruption, status: ClusterStatus): string {
+  const { fromWallMs, untilWallMs, unsureMs, resources, cause } = interruption;
+  const words = cause === null ? null : causeWordsOf(cause);
+  const why = words === null ? "." : `: ${words}.`;
+  const at = renderMoment(fromWallMs, status);
   if (untilWallMs === 0) {
-    // A time of day, not an age: it stays true on a page that is not redrawn.
-    const since = renderMoment(fromWallMs, nowWallMs);
-    return [`clients have been without ${resources.join(" and ")} since ${since}${why}`];
+    const what = cause?.code === "clientsUnserved" ? "service" : listWords(resources);
+    return `Clients have been without ${what} since ${at}${why}`;
   }
-  const ago = renderAgo(Math.max(0, nowWallMs - untilWallMs));
   const duration = renderLasted({ ms: untilWallMs - fromWallMs, unsureMs }, cause);
-  return [`last interruption ${ago} ago, for ${duration}${why}`];
+  return `Last interruption: ${at}, for ${duration}${why}`;
 }
 
-function renderCause({ cause }: Interruption): string {
-  if (cause?.fields["command"] !== undefined) return `: ${deedOf(cause.fields)}`;
-  if (cause === null) return "";
-  if (cause.code === "clientsUnserved") return `: ${causeOf(cause.fields)}`;
-  const { silentForMs: _, ...fields } = cause.fields;
-  const words = wordsOf({ ...cause, fields });
-  if (words === null) return "";
-  // These two events name their node themselves. All others are about the node that reports them.
-  const where = ["ringChanged", "drillBegun"].includes(cause.code) ? "" : `on ${cause.node} `;
-  return `: ${where}${words}`;
+/** `07:15`, with the date unless it is today. */
+function renderMoment(wallMs: number, { nowWallMs }: ClusterStatus): string {
+  const at = new Date(wallMs);
+  const isToday = renderDay(at) === renderDay(new Date(nowWallMs));
+  return `${isToday ? "" : `${renderDay(at).slice("Thu ".length)} `}${renderTime(at).slice(0, 5)}`;
 }
 
-function renderAgo(ms: number): string {
-  const days = Math.round(ms / DAY_MS);
-  if (ms < 10_000) return `${Math.round(ms / 1000)} s`;
-  return ms < 2 * DAY_MS ? renderSeconds(ms) : `${days} days`;
+function nameSome(seen: Seen, ids: readonly string[]): string {
+  const isMany = ids.length > (seen.isTight ? 1 : NAMED_MAX);
+  return isMany ? `${ids.length} resources` : listWords(ids.map((id) => nameOf(seen, id)));
 }
 
-function nameAll(some: readonly ResourceStatus[], all: readonly ResourceStatus[]): string {
-  if (some.length > NAMED_MAX) {
-    return some.length === all.length ? `all ${all.length} resources` : `${some.length} resources`;
-  }
-  return listWords(some.map(({ id }) => id));
+/** A long name loses its domain, then its middle: two names differ at one of their ends. */
+function nameOf({ isTight }: Seen, name: string): string {
+  if (!isTight || name.length <= NAME_MAX) return name;
+  const [host = name] = name.split(".");
+  return host.length <= NAME_MAX ? host : `${host.slice(0, 9)}…${host.slice(10 - NAME_MAX)}`;
 }

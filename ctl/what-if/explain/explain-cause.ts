@@ -1,9 +1,13 @@
 /** Constraints and other causes in sentences, with what a person can do about each. */
 
-import { rulesOf } from "../../../agent/core/configuration/index.ts";
+import {
+  listPings,
+  listRuleAttributes,
+  PING_ATTRIBUTE,
+  rulesOf,
+} from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
-  type Condition,
   type Constraint,
   INFINITY_SCORE,
   isOwnConstraint,
@@ -12,7 +16,6 @@ import {
   type NodeName,
   type PlaceCause,
   type ResourceId,
-  type Rule,
   renderScore,
   type SchedulerInput,
   tellOwnConstraint,
@@ -24,7 +27,6 @@ import { remediesOfFailures } from "./explain-failures.ts";
 import { remediesOfHold } from "./explain-held.ts";
 import { leaderOf, moveLeader } from "./explain-leader.ts";
 import { type CausePlace, type Remedy, remedy } from "./explanation.ts";
-import { listPings, PING_ATTRIBUTE } from "./list-pings.ts";
 
 const MOVE_PREFIX = "cli-prefer-";
 const BAN_PREFIX = "cli-ban-";
@@ -136,7 +138,7 @@ function remediesOfConstraint(
 ): readonly Remedy[] {
   const rules = constraint === null ? [] : rulesBehind(rulesOf(constraint), causeId);
   return [
-    ...rules.flatMap(attributesOf).flatMap((name) => remediesOfAttribute(place, name)),
+    ...rules.flatMap(listRuleAttributes).flatMap((name) => remediesOfAttribute(place, name)),
     ...remedyOfConstraint(constraint, place),
   ];
 }
@@ -285,7 +287,7 @@ function remedyOfProperty(name: string, { input, resource, node }: CausePlace): 
 
 /** `pingd is 0 there` for each attribute that the rule reads; "" when it reads none. */
 function describeFound(input: SchedulerInput, node: NodeName, rule: LocationRule): string {
-  return attributesOf(rule)
+  return listRuleAttributes(rule)
     .map((name) => {
       const value = findAttribute(input, node, name)?.value;
       return value === undefined ? `${name} is not defined there` : `${name} is ${value} there`;
@@ -310,19 +312,6 @@ function remediesOfAttribute({ input, node }: CausePlace, name: string): readonl
       ? `whatever sets ${name} (an ocf:pacemaker:ping resource) has to reach its hosts from ${node}`
       : `whatever sets ${name} has to set a different value on ${node}`;
   return [{ command: "", effect }];
-}
-
-/** Names of attributes that can be set; each once. */
-function attributesOf({ rule, score }: LocationRule): readonly string[] {
-  const scored = typeof score === "number" ? [] : [score.attribute];
-  return [...new Set([...conditionsOf(rule), ...scored])].filter((name) => !name.startsWith("#"));
-}
-
-function conditionsOf({ conditions }: Rule): readonly string[] {
-  return conditions.flatMap((condition: Condition): readonly string[] => {
-    if (condition.kind === "rule") return conditionsOf(condition);
-    return condition.kind === "attribute" ? [condition.attribute] : [];
-  });
 }
 
 /** An attribute of a node. A transient value overrides a configured one. */

@@ -1,6 +1,6 @@
 /** Checks that the configuration can work at all, by scheduling it under ideal conditions. */
 
-import { mapValues, readBoolean } from "../../../agent/core/configuration/index.ts";
+import { listPings, mapValues, readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type CibNode,
@@ -14,7 +14,6 @@ import {
   type Transition,
   withContents,
 } from "../../../agent/core/model/index.ts";
-import { listPings } from "../explain/list-pings.ts";
 import { hasWork, runSteps, STEPS_MAX } from "../run-steps.ts";
 import { errorOf, type PlacedFinding, warningOf } from "./finding.ts";
 

@@ -167,7 +167,7 @@ suite("news for people", () => {
     node.pass(30_000);
     assert.deepEqual([node.calls.length, node.wakeAt(), node.silent()], [2, 90_000, []]);
     node.pass(90_000);
-    const text = "alerts do not reach ops, 3 times in a row: no route";
+    const text = "Alerts do not reach ops, 3 times in a row: no route";
     assert.deepEqual(
       node.silent().map((each) => each.text),
       [text],

@@ -291,7 +291,7 @@ export function listCalls(agent: AgentState, id: string, wallMs: number): readon
 export function listSilent({ lines }: AlertsState): readonly Finding[] {
   return [...lines].flatMap(([id, { failures, problem }]) => {
     if (failures < SILENT_AFTER) return [];
-    const text = `alerts do not reach ${id}, ${failures} times in a row: ${problem}`;
+    const text = `Alerts do not reach ${id}, ${failures} times in a row: ${problem}`;
     const lookAt = "lbctl alert test";
     return [findingOf("alert-fails", { summary: `alerts fail: ${id}`, text, lookAt })];
   });

@@ -46,7 +46,8 @@ suite("changes that wait for a confirmation", () => {
     const [finding] = explainUnconfirmed(beside).map(renderFinding);
     assert.equal(
       finding,
-      '"lbctl createResource": taken back at 10:41 unless confirmed; to fix: lbctl config confirm',
+      '"lbctl createResource": taken back at 10:41 unless confirmed. ' +
+        "To undo it, wait; to keep it: lbctl config confirm",
     );
   });
 

@@ -51,9 +51,9 @@ suite("changes that a split has cost", () => {
   test("each is named with who gave it and when, and how to give it again", () => {
     const state = adopt(changeAlone(inStandby, standby("")), changed(inStandby.cib, other));
     const [first, second] = told(state);
-    const what = `"${UNSTANDBY}", by ${BY} at ${AT}, was set aside after a split`;
-    assert.equal(first, `${what} and is not in force; to fix: ${UNSTANDBY}`);
-    assert.match(second ?? "", /^configuration 0\.2\.0 was changed while the nodes were apart/);
+    const what = `Not in force: "${UNSTANDBY}" by ${BY} at ${AT} was set aside after a split`;
+    assert.equal(first, `${what}; to fix: ${UNSTANDBY}`);
+    assert.match(second ?? "", /^Configuration 0\.2\.0 was changed while the nodes were apart/);
   });
 
   test("it is named no more once it has been done again", () => {
@@ -104,7 +104,7 @@ suite("changes that a split has cost", () => {
     const state = adopt({ ...inStandby, cib, unshared }, changed(inStandby.cib, standby("")));
     assert.match(
       told(state).join(),
-      /^configuration 0\.2\.0 was changed while the nodes were apart/,
+      /^Configuration 0\.2\.0 was changed while the nodes were apart/,
     );
   });
 

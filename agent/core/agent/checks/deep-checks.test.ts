@@ -181,7 +181,7 @@ suite("a deep check that fails", () => {
     const words = findTroubles(first.state, NOW)
       .map(renderFinding)
       .filter((line) => /degraded/.test(line));
-    assert.match(words[0] ?? "", /^resource web is degraded on ip1: members of app .* both nodes/);
+    assert.match(words[0] ?? "", /^web is degraded on ip1: members of app .* both nodes/);
     const again = answered(reported(first.state, 1), DOWN);
     assert.deepEqual(again.effects, []);
     const gone = reported(again.state, 0);

@@ -50,6 +50,6 @@ suite("facts of the hosts in the status", () => {
     const message = { inspection: INSPECTION, hostFacts: { ...FACTS, memory } };
     const { findings, warnings } = describeStatus(acceptPeerInspection(start, message, 0).state, 0);
     assert.ok(findings.some(({ code }) => code === "short-of-memory"));
-    assert.ok(warnings.some((line) => line.startsWith("ip2 is short of memory, 102 MiB")));
+    assert.ok(warnings.some((line) => line.startsWith("ip2 is short of memory: 102 MiB")));
   });
 });

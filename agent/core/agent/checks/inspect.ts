@@ -3,7 +3,7 @@
  * the peer: with the whole result if it has changed, otherwise only with the time.
  */
 
-import { canonicalJson, type Instant, type Obstacle } from "../../../../base/index.ts";
+import { canonicalJson, groupBy, type Instant, type Obstacle } from "../../../../base/index.ts";
 import {
   type AgentEvent,
   type ApiReply,
@@ -11,13 +11,11 @@ import {
   type Inspection,
   parseEventsFile,
   parseReportPart,
-  type ResourceInspection,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
 import { watchAfterRing } from "../../service-watch/index.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
-import { withoutNumbers } from "../queries/without-numbers.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { type Asker, withoutPeer } from "../state/asker.ts";
 import type { ChecksPart, Inspections, KnownInspection } from "../state/checks-part.ts";
@@ -184,21 +182,22 @@ function logReadiness(state: AgentState, before: Inspection | null, after: Inspe
 }
 
 /**
- * Logs each warning once, even if its numbers change, such as the days until a certificate expires.
+ * Logs each warning once, even if its words change, such as the days until a certificate expires.
  */
 function logWarnings(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
-  const was = new Set(listProblems(before?.resources ?? [], "warns").map(withoutNumbers));
-  const fresh = listProblems(after.resources, "warns").filter(
-    (problem) => !was.has(withoutNumbers(problem)),
+  const was = groupBy(listProblems(before, "warns"), ({ key }) => key);
+  const fresh = [...groupBy(listProblems(after, "warns"), ({ key }) => key)].flatMap(
+    ([key, same]) => same.slice(was.get(key)?.length ?? 0),
   );
-  return perform(state, ...fresh.map((problem) => log("warning", "readinessWarned", { problem })));
+  const lines = fresh.map(({ problem }) => log("warning", "readinessWarned", { problem }));
+  return perform(state, ...lines);
 }
 
 function logBlockers(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
-  const was = listProblems(before?.resources ?? [], "blocks");
-  const is = listProblems(after.resources, "blocks");
-  if (was.join("\n") === is.join("\n")) return withoutEffects(state);
-  const [first] = is;
+  const is = listProblems(after, "blocks");
+  const isSame = canonicalJson(listProblems(before, "blocks")) === canonicalJson(is);
+  if (isSame) return withoutEffects(state);
+  const first = is[0]?.problem;
   const line =
     first === undefined
       ? log("info", "readinessChanged", { isReady: true })
@@ -206,14 +205,15 @@ function logBlockers(state: AgentState, before: Inspection | null, after: Inspec
   return perform(state, line);
 }
 
-function listProblems(
-  resources: readonly ResourceInspection[],
-  wanted: Obstacle["severity"],
-): readonly string[] {
-  return resources.flatMap(({ resource, findings }) =>
+/** The `key` says which problem it is: a remedy names the file, unit or address concerned. */
+function listProblems(inspection: Inspection | null, wanted: Obstacle["severity"]) {
+  return (inspection?.resources ?? []).flatMap(({ resource, findings }) =>
     findings
       .filter(({ severity }) => severity === wanted)
-      .map(({ problem }) => `${resource}: ${problem}`),
+      .map(({ code = "", problem, remedy }) => ({
+        key: `${resource} ${code} ${remedy || problem}`,
+        problem: `${resource}: ${problem}`,
+      })),
   );
 }
 

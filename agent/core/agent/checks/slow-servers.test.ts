@@ -64,11 +64,11 @@ suite("connections that wait for a server", () => {
 
   test("are told to people on both nodes, and forgotten when nobody repeats it", () => {
     const here = wait(withServer(), [2000]).state;
-    const words = "is busy or hangs: connections have waited for 2 s; its monitor finds out which";
+    const words = "is busy or hangs. Connections have waited for 2 s. Its monitor finds out which";
     const told = (state: AgentState, now = NOW) => explainSlow(state, now).map(({ text }) => text);
-    assert.deepEqual(told(here), [`resource web on ip1 ${words}`]);
+    assert.deepEqual(told(here), [`web on ip1 ${words}`]);
     const there = acceptPeerWaiting(withServer(), { resource: "web", forMs: 2000 }, NOW).state;
-    assert.deepEqual(told(there), [`resource web on ip2 ${words}`]);
+    assert.deepEqual(told(there), [`web on ip2 ${words}`]);
     assert.deepEqual(told(there, NOW + 5000), []);
     const over = acceptPeerWaiting(there, { resource: "web", forMs: 0 }, NOW + 1000).state;
     assert.deepEqual(told(over, NOW + 1000), []);
@@ -77,15 +77,15 @@ suite("connections that wait for a server", () => {
   test("mean that it is busy once its monitor would have found out that it hangs", () => {
     const told = (state: AgentState) => explainSlow(state, NOW).map(({ text }) => text);
     const long = acceptPeerWaiting(withServer(), { resource: "web", forMs: 44_000 }, NOW).state;
-    const waited = "connections have waited for 44 s";
-    const busy = `has more clients than it can serve: ${waited}, and its monitor still passes`;
-    assert.deepEqual(told(long), [`resource web on ip2 ${busy}`]);
+    const waited = "Connections have waited for 44 s";
+    const busy = `has more clients than it can serve. ${waited}`;
+    assert.deepEqual(told(long), [`web on ip2 ${busy}`]);
     const outcome = { kind: "exited", status: 1 } as const;
     const record = { ...EXAMPLE_RECORD, operation: "monitor", intervalMs: 10_000, outcome };
     const resources = [{ resource: "web", records: [record], repairs: 0 }];
     const failed = { ...long.peerHistory, resources };
-    const unknown = `is busy or hangs: ${waited}; its monitor finds out which`;
-    assert.deepEqual(told({ ...long, peerHistory: failed }), [`resource web on ip2 ${unknown}`]);
+    const unknown = `is busy or hangs. ${waited}. Its monitor finds out which`;
+    assert.deepEqual(told({ ...long, peerHistory: failed }), [`web on ip2 ${unknown}`]);
   });
 
   test("on the peer are over with the ring in which it told of them", () => {

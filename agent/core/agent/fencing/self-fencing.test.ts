@@ -86,7 +86,7 @@ suite("self-fencing in the status", () => {
     const crash = coverage.find(({ failure }) => failure === "host crash");
     assert.deepEqual([crash?.isCovered, crash?.outageMs], [false, WITHOUT_END_MS]);
     const trouble = findings.find(({ code }) => code === "watchdog-trouble");
-    assert.equal(trouble?.text, "watchdog of ip2: /dev/watchdog: does not exist");
+    assert.equal(trouble?.text, "The watchdog of ip2 has a problem: /dev/watchdog: does not exist");
   });
 
   test("without it nothing of it is shown", () => {

@@ -13,6 +13,7 @@ export function namesOf({ commands }: Unconfirmed): string {
 export function explainUnconfirmed({ cibNotes }: AgentState): readonly Finding[] {
   const { unconfirmed } = cibNotes;
   if (unconfirmed === null) return [];
-  const text = `${namesOf(unconfirmed)}: taken back at ${unconfirmed.until} unless confirmed`;
-  return [findingOf("unconfirmed-change", { text, fix: CONFIRM })];
+  const summary = `${namesOf(unconfirmed)}: taken back at ${unconfirmed.until} unless confirmed`;
+  const text = `${summary}. To undo it, wait`;
+  return [findingOf("unconfirmed-change", { summary, text, fix: CONFIRM })];
 }

@@ -47,7 +47,7 @@ export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {
   const { name } = state.identity.peer;
   const summary = `the agent of ${name} keeps ending`;
   const seconds = AVOIDED_FOR_MS / 1000;
-  const text = `${summary}: resources avoid ${name} until it has run for ${seconds} s`;
+  const text = `The agent of ${name} keeps ending. Resources avoid it until it lasts ${seconds} s`;
   return [
     findingOf("agent-unsteady", {
       node: name,

@@ -53,8 +53,8 @@ interface Announcing {
 
 interface Withheld {
   readonly sinceAt: Instant;
-  /** The reason that was logged last, and when; null: none yet. */
-  readonly said: { readonly reason: string; readonly at: Instant } | null;
+  /** The kind of reason that was logged last, and when; null: none yet. */
+  readonly said: { readonly kind: string; readonly at: Instant } | null;
 }
 
 /** A peer that was fenced is not waited for or fenced again, but its addresses are still probed. */

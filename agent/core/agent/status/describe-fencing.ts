@@ -5,12 +5,14 @@ import {
   type Finding,
   type FindingCode,
   findingOf,
+  inSentences,
   KEPT_BY,
   listPrimitives,
   type NodeName,
 } from "../../model/index.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { lacksDevice } from "../queries/fencing-due.ts";
+import { hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import { isStonithEnabled } from "../queries/self-fencing.ts";
 import { listUnfenceable, type Unfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -21,14 +23,15 @@ interface Hold {
   readonly code: FindingCode | "";
 }
 
-/** A property that keeps the whole cluster from starting anything; null: none. */
+/** What keeps both nodes from taking anything over; null: nothing. */
 export function whyNothingStarts(state: AgentState, now: Instant): Hold | null {
   const isOn = (name: string): boolean => readBoolean(propertiesOf(state, now), name, false);
   if (isOn("maintenance-mode")) return { reason: KEPT_BY.maintenance, code: "switched-on" };
   if (isOn("stop-all-resources")) return { reason: KEPT_BY.stopAll, code: "switched-on" };
-  return lacksFenceDevice(state)
-    ? { reason: KEPT_BY.noFenceDevice, code: "no-fence-device" }
-    : null;
+  if (lacksFenceDevice(state)) return { reason: KEPT_BY.noFenceDevice, code: "no-fence-device" };
+  if (hasOtherFiles(state)) return { reason: "cluster.yaml differs", code: "other-files" };
+  const isStalled = hasPeer(state) && !isMeetingOver(state) && state.meeting.problem !== null;
+  return isStalled ? { reason: "the nodes do not agree", code: "no-agreement" } : null;
 }
 
 /** True when there are resources, fencing is on, and there is no device. */
@@ -52,7 +55,7 @@ export function explainUnfenceable(state: AgentState, now: Instant): readonly Fi
     .filter(({ why }) => why === "noDevice")
     .map((one) => {
       const summary = summaryOf(one);
-      const text = `${summary}: if it is lost, nothing is taken over from it`;
+      const text = `No fence device can be used for ${one.node}. If it is lost, nothing takes over`;
       return findingOf("no-fence-device", { node: one.node, summary, text, lookAt });
     });
 }
@@ -63,9 +66,10 @@ export function explainFailedFencing({ cib, fencing }: AgentState): readonly Fin
   const isOver = fencing.open === null && last !== undefined && !last.isOk;
   if (!isOver || !isStonithEnabled(cib)) return [];
   const summary = `fencing of ${last.target} failed`;
-  const text =
-    `the last attempt to fence ${last.target} failed: ${last.reason}; once the cause is gone, ` +
-    `"lbctl stonith history cleanup" forgets it`;
+  const text = inSentences(
+    `The last attempt to fence ${last.target} failed: ${last.reason}`,
+    `Once the cause is gone, run "lbctl stonith history cleanup"`,
+  );
   return [
     findingOf("failed-fencing", {
       node: last.target,

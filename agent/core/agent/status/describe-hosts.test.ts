@@ -151,8 +151,8 @@ suite("what is the matter with the hosts", () => {
   });
 
   for (const [peerAheadMs, says] of [
-    [7_200_000, /^the clock of ip2 is 2 hours ahead of that of ip1/],
-    [-90_000, /^the clock of ip2 is 90 s behind that of ip1/],
+    [7_200_000, /^The clock of ip2 is 2 hours ahead of that of ip1/],
+    [-90_000, /^The clock of ip2 is 90 s behind that of ip1/],
     [9000, null],
   ] as const) {
     test(`clocks ${peerAheadMs} ms apart`, () => {
@@ -164,7 +164,7 @@ suite("what is the matter with the hosts", () => {
 
   test("a host that was given another address than that of cluster.yaml", () => {
     const [line = ""] = sentences({ there: { addresses: ["10.0.0.2", "192.0.2.29"] } });
-    assert.match(line, /^ip2 does not have the address 192\.0\.2\.2 that cluster.yaml gives it: /);
+    assert.match(line, /^ip2 does not have the address 192\.0\.2\.2 that cluster.yaml gives it\. /);
   });
 
   for (const [name, node, ip, isFound] of [

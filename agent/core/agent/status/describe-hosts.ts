@@ -5,6 +5,7 @@ import {
   findingOf,
   type HostFacts,
   type HostInspection,
+  inSentences,
   type NodeHistory,
   withoutNumber,
 } from "../../model/index.ts";
@@ -15,6 +16,8 @@ import type { KnownInspection } from "../state/checks-part.ts";
 
 /** Two clocks that a time server sets are much closer; a message may be late by a second or two. */
 const CLOCKS_APART_MAX_MS = 10_000;
+
+const SAME_FILE = "Restart both agents once both hosts have the same file";
 
 interface KnownHost {
   readonly node: string;
@@ -79,17 +82,24 @@ function findClusterFiles(
   const cib = findingOf("cib-damaged", {
     node,
     summary: `configuration damaged on ${node}`,
-    text:
-      `the configuration on the disk of ${node} is damaged, but the copy in memory is good: ` +
-      `${cibFile}`,
+    text: inSentences(
+      `The configuration on the disk of ${node} is damaged: ${cibFile}`,
+      "The copy in memory is good",
+    ),
     fix: `on ${node}: systemctl restart lb-agent`,
   });
   if (problem === "") return cibFile === "" ? [] : [cib];
+  const old = `${node} still uses the old ${filesAmiss?.names.join(" and ")}`;
+  const stuck = `lb-agent on ${node} would not start again`;
+  const advice = filesAmiss?.names.includes("cluster.yaml") ? SAME_FILE : "";
+  const words =
+    filesAmiss?.how === "changed"
+      ? { summary: old, text: inSentences(old, advice) }
+      : { summary: stuck, text: `${stuck}: ${problem}` };
   return [
     findingOf("cluster-files", {
       node,
-      summary: `lb-agent on ${node} would not start again`,
-      text: `lb-agent on ${node} would not start again with its current settings: ${problem}`,
+      ...words,
       fix: filesAmiss === undefined ? "" : fixFiles(state, node, filesAmiss, hosts),
     }),
     ...(cibFile === "" ? [] : [cib]),
@@ -104,7 +114,8 @@ function fixFiles(
 ): string {
   if (how === "changed") {
     // If the agents run with different files, the other one has been restarted already.
-    const isDue = names.includes("authkey") || hasOtherFiles(state);
+    const isOnBoth = hosts.every((one) => one.known?.inspection.host?.filesAmiss?.how === how);
+    const isDue = names.includes("authkey") || hasOtherFiles(state) || isOnBoth;
     return isDue ? `on ${node}: systemctl restart lb-agent` : "";
   }
   const paths = names.map((name) => `/etc/lb-cluster/${name}`);
@@ -116,7 +127,7 @@ function findFullFolder({ node, known }: KnownHost): readonly Finding[] {
   const { stateFolder = "", logFolder = "" } = known?.inspection.host ?? {};
   const lookAt = `on ${node}: df -h`;
   const summary = `changes cannot be saved on ${node}`;
-  const state = `configuration changes cannot be saved on ${node}: ${stateFolder}`;
+  const state = `Configuration changes cannot be saved on ${node}: ${stateFolder}`;
   const log = `lb-agent cannot write its log on ${node}: ${logFolder}`;
   return [
     ...(stateFolder === ""
@@ -141,8 +152,8 @@ function findClocks({ inspections, identity }: AgentState): readonly Finding[] {
   const { local, peer } = identity;
   const way = aheadMs > 0 ? "ahead of" : "behind";
   const text =
-    `the clock of ${peer.name} is ${renderGap(Math.abs(aheadMs))} ${way} that of ${local.name}: ` +
-    "times in logs and date rules do not match";
+    `The clock of ${peer.name} is ${renderGap(Math.abs(aheadMs))} ${way} that of ${local.name}. ` +
+    "Times in logs and date rules do not match";
   const fix = "on both hosts: timedatectl set-ntp true";
   return [findingOf("clocks-apart", { summary: "clocks apart", text, fix })];
 }
@@ -175,7 +186,7 @@ function findNames(
         node: teller,
         text:
           `/etc/hosts of ${teller} says that ${node} is ${ip}, which is not an address of ` +
-          `${node}; cluster.yaml has ${planned.join(", ")}`,
+          `${node}. cluster.yaml has ${planned.join(", ")}`,
         ...(planned[0] === undefined
           ? { lookAt: `/etc/hosts on ${teller}` }
           : { fix: `on ${teller}: ${replaceIn(ip, planned[0], node)}` }),
@@ -196,7 +207,7 @@ function findMissingAddresses({ identity }: AgentState, { node, known }: KnownHo
         node,
         summary: `${node} lacks its address`,
         text:
-          `${node} does not have the address ${address} that cluster.yaml gives it: nothing ` +
+          `${node} does not have the address ${address} that cluster.yaml gives it. Nothing ` +
           `arrives on link ${link}`,
         lookAt: `on ${node}: ip -br address`,
       }),

@@ -78,8 +78,7 @@ suite("a node in one line", () => {
     [met, "member with ip2, runs nothing"],
     [
       { ...ring(false, "tokenLost"), ...running("ip"), wereBothSeen: true },
-      "alone, runs ip: node ip2 is lost: no token came within the token timeout; " +
-        "it is down, a firewall on ip1 drops UDP 5405, or the path from ip2 to ip1 is dead",
+      "alone, runs ip: ip2 is lost: it has stopped answering",
     ],
   ];
   for (const [more, expected] of rows) {
@@ -94,7 +93,7 @@ suite("a node in one line", () => {
       const arbitration = { ...base.arbitration, peer: "gone", reason } as const;
       const fencing = { open: null, records: [{ ...record, ...end }] };
       const told = describeNode({ ...base, arbitration, fencing }, 60_000);
-      assert.equal(told, "alone, runs nothing: node ip2 was fenced by power and has not come back");
+      assert.equal(told, "alone, runs nothing: ip2 was fenced by power and has not come back");
     });
   }
 

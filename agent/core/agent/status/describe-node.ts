@@ -36,7 +36,7 @@ export function describeNode(state: AgentState, now: Instant): string {
   const own = describeOwn(state);
   if (!hasPeer(state)) {
     if (countVotes(state, now).isWaiting) return `waiting for ${peer} before anything is started`;
-    return `alone, ${own}: node ${peer} ${explainLoss(state)}`;
+    return `alone, ${own}: ${explainLoss(state).loss}`;
   }
   const { problem } = state.meeting;
   if (!isMeetingOver(state) && problem !== null) return `no agreement with ${peer}: ${problem}`;

@@ -19,7 +19,7 @@ export function explainPauses(state: AgentState, now: Instant): readonly Finding
 
 function explainPause(node: NodeName, { gapMs, beganAt, isAgentAlone }: Pause): Finding {
   const seconds = `${Math.floor(gapMs / 1000)}.${Math.floor((gapMs % 1000) / 100)}`;
-  const who = isAgentAlone ? `the agent of ${node}` : node;
+  const who = isAgentAlone ? `The agent of ${node}` : node;
   const text = `${who} was paused for ${seconds} s at ${beganAt}`;
   return findingOf("node-paused", { node, text });
 }

@@ -30,7 +30,7 @@ suite("what is said of refused packets", () => {
     [
       "a peer that keeps sending them is of another release",
       { ...FORGED, from: PEER, count: 12 },
-      /ip2 speaks protocol 9, .*update lb-cluster on ip1/,
+      /ip2 speaks protocol 9, .*Update lb-cluster on ip1/,
     ],
     [
       "a stranger says nothing of the peer, however much it sends",
@@ -40,7 +40,7 @@ suite("what is said of refused packets", () => {
     [
       "the peer's other key is to be replaced",
       { cause: "wrongKey", from: PEER, count: 5 },
-      /another key come from 192\.0\.2\.2 \(ip2\): the nodes have different keys/,
+      /different keys: packets with another key come from 192\.0\.2\.2 \(ip2\)/,
     ],
   ];
   for (const [name, refused, says] of rows) {
@@ -70,6 +70,22 @@ suite("what is said of refused packets", () => {
   const inspections = { ...AGENT.inspections, here: { inspection, atWallMs: 0 } };
   const join = "lbctl cluster stop; lbctl cluster join - --force; lbctl cluster start";
   const copy = "on ip1: scp -p /etc/lb-cluster/authkey ip2:/etc/lb-cluster/authkey";
+  const { local, peer } = AGENT.identity;
+  const second = { ...serving, identity: { ...AGENT.identity, local: peer, peer: local } };
+  const answers = [{ ip: "192.0.2.10", answeredBy: "02:00:00:00:00:02", couldAsk: true }];
+  const passive = { ...serving, arbitration: { ...AGENT.arbitration, answers } };
+  test("both nodes copy the key in one direction: away from the service, if it runs", () => {
+    const fixes = [serving, second, passive].map((agent) => {
+      const refused = [
+        { cause: "wrongKey", from: agent.identity.peer.addresses[0] ?? "", count: 9 },
+      ] as const;
+      return explainRefused({ ...agent, heartbeat: { ...agent.heartbeat, refused } })[0]?.fix;
+    });
+    assert.deepEqual(
+      fixes.map((fix) => /^on (\w+): scp/.exec(fix ?? "")?.[1]),
+      ["ip1", "ip1", "ip2"],
+    );
+  });
   for (const [what, cause, agent, fix] of [
     ["empty", "wrongKey", AGENT, `on ip2: lbctl cluster token; then on ip1: ${join}`],
     ["empty", "foreignCluster", AGENT, `on ip2: lbctl cluster token; then on ip1: ${join}`],

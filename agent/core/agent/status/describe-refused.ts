@@ -7,6 +7,7 @@ import {
   type ProtocolVersions,
   type RefusedPackets,
 } from "../../model/index.ts";
+import { holdsAddress } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { Identity } from "../state/identity.ts";
 
@@ -21,7 +22,7 @@ export function explainRefused(state: AgentState): readonly Finding[] {
   const tell = (one: RefusedPackets): string => {
     if (!isPeer(one)) return describeStranger(one);
     if (one.cause === "wrongVersion" && theirs !== null && speaks !== null) {
-      return `packets were refused: ${describeVersions(identity, { theirs, ours: speaks })}`;
+      return `Packets were refused: ${describeVersions(identity, { theirs, ours: speaks })}`;
     }
     return describeOfPeer(one, identity.peer.name);
   };
@@ -52,8 +53,13 @@ function bringTogether(state: AgentState, cause: RefusedPackets["cause"]): strin
     return `on ${peer.name}: lbctl cluster token; then on ${local.name}: ${join}`;
   }
   if (cause === "foreignCluster") return "";
-  const copy = copyCommand(local.name, peer.name, ["/etc/lb-cluster/authkey"]);
-  return `${copy}; then on ${peer.name}: systemctl restart lb-agent`;
+  // Either key will do, but both nodes have to name the same: that of the node with the service,
+  // which then needs no restart.
+  const isServedThere = state.arbitration.answers.length > 0;
+  const isFromHere = holdsAddress(state, true) || (!isServedThere && local.id < peer.id);
+  const [from, to] = isFromHere ? [local, peer] : [peer, local];
+  const copy = copyCommand(from.name, to.name, ["/etc/lb-cluster/authkey"]);
+  return `${copy}; then on ${to.name}: systemctl restart lb-agent`;
 }
 
 /** True while the peer sends what this node refuses: its agent runs, and must not be started. */
@@ -68,9 +74,9 @@ function describeOfPeer({ cause, from, count, versions }: RefusedPackets, peer: 
   const sender = `from ${from} (${peer})`;
   switch (cause) {
     case "wrongKey":
-      return `packets with another key come ${sender}: the nodes have different keys`;
+      return `The nodes have different keys: packets with another key come ${sender}`;
     case "foreignCluster":
-      return `packets of another cluster come ${sender}: the nodes are in different clusters`;
+      return `The nodes are in different clusters: packets of another cluster come ${sender}`;
     case "wrongVersion":
       return `${renderCount(count)} of protocol ${renderOf(versions)} came ${sender}`;
     case "malformed":
@@ -131,7 +137,7 @@ export function describeVersions(
   const [older, newer] = isOlderHere ? [local.name, peer.name] : [peer.name, local.name];
   return (
     `${peer.name} speaks protocol ${renderVersions(theirs)}, this node (release ${release}) ` +
-    `${renderVersions(ours)}: they cannot form a cluster; update lb-cluster on ${older} to the ` +
+    `${renderVersions(ours)}. They cannot form a cluster. Update lb-cluster on ${older} to the ` +
     `release of ${newer}`
   );
 }

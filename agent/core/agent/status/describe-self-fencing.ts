@@ -1,7 +1,7 @@
 /** Status and findings about the watchdogs of both hosts. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { isPeerSilent } from "../../arbitration/index.ts";
+import { isPeerSilent, type TakeoverHold } from "../../arbitration/index.ts";
 import {
   type Finding,
   findingOf,
@@ -56,18 +56,19 @@ function longestWaitMs(state: AgentState): number {
  * Explains why a lost peer is not taken over yet; null: its watchdog has had its time, or is not
  * used.
  */
-export function explainResetHold(state: AgentState, now: Instant): string | null {
+export function explainResetHold(state: AgentState, now: Instant): TakeoverHold | null {
   if (!mayPeerStillRun(state, now) || !isPeerSilent(state.arbitration, now)) return null;
   const peer = state.identity.peer.name;
   const untilAt = peerRunsUntilAt(state);
   if (untilAt === null) {
-    return (
-      `${peer} may still run them, because no watchdog is known to reset it; ` +
-      `if you know that it is off, run "lbctl stonith confirm ${peer}"`
-    );
+    return {
+      kind: "noWatchdog",
+      reason: `${peer} may still run them, because no watchdog is known to reset it`,
+      advice: `If you know that ${peer} is off, run "lbctl stonith confirm ${peer}"`,
+    };
   }
   const seconds = Math.ceil((untilAt - now) / 1000);
-  return `its watchdog may need another ${seconds} s to reset it`;
+  return { kind: "resetDue", reason: `its watchdog may need another ${seconds} s to reset it` };
 }
 
 /** Findings about a watchdog that does not work, and about a reset in progress. */
@@ -83,7 +84,7 @@ export function explainWatchdogs(state: AgentState): readonly Finding[] {
       findingOf("host-resets", {
         node,
         summary: `host resets: ${node}`,
-        text: `${node} is being reset by its watchdog, because it cannot stop what it has to stop`,
+        text: `${node} is being reset by its watchdog, because it cannot stop its resources`,
       }),
     ),
     ...listWatchdogs(state).flatMap(({ node, facts }) =>
@@ -93,7 +94,7 @@ export function explainWatchdogs(state: AgentState): readonly Finding[] {
             findingOf("watchdog-trouble", {
               node,
               summary: `watchdog of ${node}`,
-              text: `watchdog of ${node}: ${facts.problem}`,
+              text: `The watchdog of ${node} has a problem: ${facts.problem}`,
               lookAt: REMEDY,
             }),
           ],
@@ -117,7 +118,7 @@ export function findWatchdogTrouble(state: AgentState, node: string): readonly F
   if (askedMs === 0 || askedMs >= waitMs) return [];
   const text =
     `${WAIT_PROPERTY} is ${askedMs / 1000} s, too short for a watchdog that resets after ` +
-    `${facts.timeoutMs / 1000} s: a lost node is taken over after ${waitMs / 1000} s`;
+    `${facts.timeoutMs / 1000} s. A lost node is taken over after ${waitMs / 1000} s`;
   const fix = `lbctl property set ${WAIT_PROPERTY}=${Math.ceil(waitMs / 1000)}s`;
   return [findingOf("watchdog-trouble", { ...about, text, fix })];
 }

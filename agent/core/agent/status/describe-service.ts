@@ -56,16 +56,16 @@ function explainUnserved(state: AgentState, isHere: boolean, now: Instant): read
   const node = nameOf(state, isHere);
   const cause = describeServiceCause(standing, isShared ? "both hosts" : node);
   // When neither host reaches the other, clients may still reach one of them.
-  const verb = isShared && isWay(standing) ? "may not be" : "are not";
-  const summary = `clients ${verb} served: ${cause}`;
-  const sinceAt = Math.min(...faults.map((one) => one.standing.sinceAt));
+  const isUnsure = isShared && isWay(standing);
+  const age = renderAge(now - Math.min(...faults.map((one) => one.standing.sinceAt)));
   const wouldMove = watchMode(state, now) === "warn" && faults.some(({ isProven }) => isProven);
   return [
     findingOf(isPortClosed(standing) ? "clients-shut-out" : "clients-not-served", {
       node,
       resource: standing.subject.resource,
-      summary,
-      text: `${summary} (began ${renderAge(now - sinceAt)} ago)`,
+      severity: isUnsure ? "warns" : "blocks",
+      summary: cause,
+      text: `Clients ${isUnsure ? "may not be" : "are not"} served: ${cause} (began ${age} ago)`,
       fix: wouldMove ? "lbctl property set service-watch=move" : "",
       lookAt: `on ${node}: ${lookAtServiceCause(standing)}`,
     }),
@@ -79,14 +79,14 @@ function explainDeparture(state: AgentState): readonly Finding[] {
   const { node, cause } = departure;
   if (listServiceFaults(state, node === state.identity.local.name).length > 0) return [];
   const summary = `the service has left ${node}`;
-  const text = `${summary}, because ${describeServiceCause(cause, node)}`;
+  const text = `The service has left ${node}, because ${describeServiceCause(cause, node)}`;
   const lookAt = `on ${node}: ${lookAtServiceCause(cause)}`;
   return [findingOf("service-moved", { node, summary, text, lookAt })];
 }
 
 function explainAside({ order: { node, cause }, phase, connections }: Aside): Finding {
   const summary = `${node} ${tellAside(cause)}`;
-  const left = phase === "draining" ? `; connections left: ${connections}` : "";
+  const left = phase === "draining" ? `. Connections left: ${connections}` : "";
   return findingOf("stepped-aside", { node, summary, text: `${summary}${left}` });
 }
 

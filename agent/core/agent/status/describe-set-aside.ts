@@ -10,7 +10,7 @@ export function explainSetAside(state: AgentState): readonly Finding[] {
     ...losses.there.map((one) => explainLost(one, identity.peer.name, false)),
     ...losses.open.map((name) =>
       findingOf("set-aside", {
-        text: `configuration ${name} was changed while the nodes were apart, and set aside`,
+        text: `Configuration ${name} was changed while the nodes were apart, and set aside`,
         lookAt: "lbctl config conflicts",
       }),
     ),
@@ -22,13 +22,13 @@ function explainLost(lost: LostChange, node: string, isHere: boolean): Finding {
   const command = shownCommands(lost.command);
   const where = isHere ? "" : `on ${node}: `;
   const what = command === "" ? "a change of the configuration" : `"${command}"`;
-  const who = `${by === "" ? "" : `, by ${by}`}${at === "" ? "" : ` at ${at}`}`;
+  const who = `${by === "" ? "" : ` by ${by}`}${at === "" ? "" : ` at ${at}`}`;
   // A command that was cut, or held a secret, cannot be typed again as it stands.
   const isWhole = command !== "" && !command.endsWith("…") && !command.includes(HIDDEN);
   return findingOf("lost-change", {
     node,
     summary: `lost in a split: ${what}`,
-    text: `${what}${who}, was set aside after a split and is not in force`,
+    text: `Not in force: ${what}${who} was set aside after a split`,
     fix: isWhole ? `${where}${command}` : "",
   });
 }

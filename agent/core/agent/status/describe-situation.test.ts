@@ -42,9 +42,9 @@ function describe(state: AgentState, peer: Partial<NodeHistory> = {}): ClusterSt
 
 suite("what status says of the situation", () => {
   for (const [reason, isGone, words] of [
-    ["goodbye", true, /^node ip2 has left the cluster cleanly \(ring/],
-    ["peerUnwell", true, /agent hangs or has ended, and it no longer holds any address \(ring/],
-    ["peerUnwell", false, /agent hangs or has ended \(ring/],
+    ["goodbye", true, /^ip2 has left the cluster cleanly/],
+    ["peerUnwell", true, /ip2 has stopped responding\. ip1 has no standby/],
+    ["peerUnwell", false, /ip2 has stopped responding\. Its resources are not taken over/],
   ] as const) {
     test(`peer lost by ${reason}, ${isGone ? "gone" : "not gone"}`, () => {
       assert.match(describe(alone(reason, isGone)).warnings[0] ?? "", words);
@@ -64,8 +64,8 @@ suite("what status says of the situation", () => {
   });
 
   for (const [theirs, words] of [
-    [{ oldest: 2, newest: 3 }, /ip2 speaks protocol 2 to 3, .*0\.1\.0\) 1: .*update .* on ip1 to/],
-    [{ oldest: 0, newest: 0 }, /ip2 speaks protocol 0, this node .*update lb-cluster on ip2 to/],
+    [{ oldest: 2, newest: 3 }, /ip2 speaks protocol 2 to 3, .*0\.1\.0\) 1\. .*Update .* on ip1 to/],
+    [{ oldest: 0, newest: 0 }, /ip2 speaks protocol 0, this node .*Update lb-cluster on ip2 to/],
   ] as const) {
     test(`a peer of protocol ${theirs.oldest}: it is said which node is the older one`, () => {
       const state = alone("started", false);
@@ -79,7 +79,7 @@ suite("what status says of the situation", () => {
       assert.equal(logged?.event, "versionRefused");
       assert.match(String(logged?.fields["text"]), words);
       const { warnings } = describe(step.state);
-      assert.ok(warnings.some((line) => line.startsWith("packets were refused: ip2 speaks")));
+      assert.ok(warnings.some((line) => line.startsWith("Packets were refused: ip2 speaks")));
     });
   }
 
@@ -103,7 +103,7 @@ suite("what status says of the situation", () => {
   test("what the peer has left active is named, with the command that gives it up", () => {
     const resources = [{ ...entry("web", {}), wasLeftActive: true as const }];
     const [, left = ""] = describe(alone("goodbye", true), { resources }).warnings;
-    assert.match(left, /^resource web was left active on ip2, unmanaged, and starts nowhere else/);
+    assert.match(left, /^web was left active on ip2, unmanaged\. It starts nowhere else/);
     assert.match(left, /run "lbctl resource refresh web"$/);
   });
 

@@ -32,15 +32,15 @@ export function explainSlow(state: AgentState, now: Instant): readonly Finding[]
   return listSlow(state, now).map(({ resource, node, forMs }) => {
     const history = historyOf(state, node === state.identity.local.name);
     const isBusy = forMs >= JUDGED_AFTER_MS && !isFailingThere(history, resource);
-    const waited = `connections have waited for ${Math.round(forMs / 1000)} s`;
+    const waited = `Connections have waited for ${Math.round(forMs / 1000)} s`;
     const what = isBusy
-      ? `has more clients than it can serve: ${waited}, and its monitor still passes`
-      : `is busy or hangs: ${waited}; its monitor finds out which`;
+      ? `has more clients than it can serve. ${waited}`
+      : `is busy or hangs. ${waited}. Its monitor finds out which`;
     return findingOf("slow-server", {
       node,
       resource,
       summary: `slow to answer: ${resource} on ${node}`,
-      text: `resource ${resource} on ${node} ${what}`,
+      text: `${resource} on ${node} ${what}`,
       ...(isBusy ? { lookAt: `on ${node}: its limit of connections, and its load` } : {}),
     });
   });
@@ -72,7 +72,7 @@ export function explainSlowStarts(state: AgentState, now: Instant): readonly Fin
         node,
         resource,
         summary: `slow start: ${resource} on ${node}`,
-        text: `the start of ${resource} on ${node} is slow or hangs, so ${node} cannot serve`,
+        text: `The start of ${resource} on ${node} is slow or hangs, so ${node} cannot serve`,
         lookAt: `on ${node}: the log of ${resource}`,
       }),
     );

@@ -50,6 +50,7 @@ import { explainSlow, explainSlowStarts, listSlow } from "./describe-slow.ts";
 import { explainUnmonitored } from "./describe-unmonitored.ts";
 import { findTroubles } from "./describe-warnings.ts";
 import { describeWitness, witnessCoverage } from "./describe-witness.ts";
+import { explainStop } from "./explain-stop.ts";
 
 /**
  * Everything that `lbctl status` shows. Makes a new plan, so that the reasons are those of the
@@ -57,8 +58,11 @@ import { describeWitness, witnessCoverage } from "./describe-witness.ts";
  */
 export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const { config, local, release } = state.identity;
-  const plan = scheduleTransition(schedulerInput(state, now));
-  const resources = describeResources(state, plan).map((one) => withSlow(state, one, now));
+  const input = schedulerInput(state, now);
+  const plan = scheduleTransition(input);
+  const resources = describeResources(state, plan)
+    .map((one) => (isMissing(one) ? { ...one, why: explainStop(input, plan, one.id) } : one))
+    .map((one) => withSlow(state, one, now));
   const nodes = config.nodes.map((node) => describeNode(state, node.name, now));
   const isFenced = isStonithEnabled(state.cib) && !usesWatchdog(state);
   const facts: StatusFacts = {
@@ -146,9 +150,11 @@ function explainStopped(
 ): readonly string[] {
   const isMoving = state.walk !== null || state.isPlanDue || !isMeetingOver(state);
   if (isMoving || state.survey !== "done") return [];
-  return resources
-    .filter(({ role, isDisabled, isOrphan }) => role === "Stopped" && !isDisabled && !isOrphan)
-    .map(describeStop);
+  return resources.filter(isMissing).map(describeStop);
+}
+
+function isMissing({ role, isDisabled, isOrphan }: ResourceStatus): boolean {
+  return role === "Stopped" && !isDisabled && !isOrphan;
 }
 
 /** Histories of the nodes that are known to hold something, in node id order. */
@@ -187,6 +193,8 @@ function describeNode(state: AgentState, name: string, now: Instant): NodeStatus
     release: isLocal ? release : (state.peerFacts?.release ?? ""),
     addresses: node?.addresses ?? [],
     host: isLocal ? state.inspections.hostHere : state.inspections.hostThere,
+    // A node that has not been seen may have been away for much longer.
+    sinceWallMs: isOnline || !state.wereBothSeen ? 0 : state.meeting.beganAt + state.wallAheadMs,
   };
 }
 

@@ -33,7 +33,7 @@ function tell(id: ResourceId, monitoring: Monitoring): readonly Finding[] {
     findingOf("no-monitor", {
       resource: id,
       summary: `not monitored: ${id}`,
-      text: `a failure of resource ${id} would not be noticed: ${why}`,
+      text: `A failure of ${id} would not be noticed: ${why}`,
       fix: isDisabled
         ? `lbctl resource manage ${id} --monitor`
         : `lbctl resource op add ${id} monitor interval=30s`,

@@ -34,7 +34,7 @@ suite("what is not as it should be", () => {
 
   test("a service that works, but not fully, is named with the agent's words", () => {
     assert.deepEqual(degraded(MONITOR), [
-      'resource web is degraded on ip1: members of "http://127.0.0.1/about" are down: 503',
+      'web is degraded on ip1: members of "http://127.0.0.1/about" are down: 503',
     ]);
   });
 
@@ -65,8 +65,8 @@ suite("messages that are lost while tokens arrive", () => {
   };
 
   test("are named with their port, and one late packet is not", () => {
-    assert.match(told(25), /messages between ip1 and ip2 are lost.*UDP 5406/);
-    assert.doesNotMatch(told(3), /messages/);
+    assert.match(told(25), /Messages between ip1 and ip2 are lost.*UDP 5406/);
+    assert.doesNotMatch(told(3), /Messages/);
   });
 });
 
@@ -83,11 +83,8 @@ suite("a link that works one way", () => {
   test("is told by both nodes with the direction that is dead", () => {
     assert.match(
       loss("deaf"),
-      /node ip2 does not hear this node.*a firewall on ip2 drops UDP 5405, or the path from ip1/,
+      /ip2 runs, but does not hear ip1.*firewall of ip2 for UDP 5405.*path from ip1/,
     );
-    assert.match(
-      loss("silent"),
-      /node ip2 is lost.*a firewall on ip1 drops UDP 5405, or the path from ip2/,
-    );
+    assert.match(loss("silent"), /ip2 is lost.*firewall of ip1 for UDP 5405/);
   });
 });

@@ -1,15 +1,15 @@
 /** Findings about the cluster's own state, most urgent first. */
 
 import { type Instant, OCF_STATUS, sortedText } from "../../../../base/index.ts";
-import { decidePresence, explainHold } from "../../arbitration/index.ts";
+import { decidePresence, explainHold, type TakeoverHold } from "../../arbitration/index.ts";
 import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
 import { findTrouble } from "../../messaging/index.ts";
 import {
   type Finding,
   findingOf,
+  inSentences,
   KEPT_BY,
   type OperationRecord,
-  renderRing,
 } from "../../model/index.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
@@ -21,7 +21,7 @@ import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { explainFailedFencing, explainUnfenceable, lacksFenceDevice } from "./describe-fencing.ts";
-import { explainLoss, findPeerFencing } from "./describe-loss.ts";
+import { explainLoss } from "./describe-loss.ts";
 import { explainPauses } from "./describe-pauses.ts";
 import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
@@ -52,26 +52,22 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
 
 function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
   if (state.ring === null) {
-    return [findingOf("no-dc", { text: "the heartbeat process has not reported a ring yet" })];
+    const text = "lb-agent is starting: its heartbeat process has not reported yet";
+    return [findingOf("no-dc", { summary: "no DC", text })];
   }
   if (hasPeer(state)) return explainMeeting(state, now);
   const peer = state.identity.peer.name;
   const { reason } = state.ring;
   const unseen = explainUnseen(state, now);
-  const holding = unseen.length > 0 ? null : explainTakeoverHold(state, now);
-  const ring = renderRing(state.ring.ring);
-  const isFree = reason === "peerUnwell" && decidePresence(state.arbitration) === "offline";
-  const freed = isFree ? ", and it no longer holds any address" : "";
-  const loss = `node ${peer} ${explainLoss(state)}${freed} (ring ${ring})`;
-  const what = `${loss}; ${explainProspect(state)}`;
-  const held = holding === null ? "" : `. resources of ${peer} are not taken over: ${holding}`;
+  const hold = unseen.length > 0 ? null : explainTakeoverHold(state, now);
+  const { loss, check = "" } = explainLoss(state);
   const isDeaf = state.arbitration.peerVoice === "deaf";
   // A node that is heard again is running, even if it said goodbye.
   const hasLeft = reason === "goodbye" && !isPeerRefused(state) && !isDeaf;
   const away = {
     node: peer,
     summary: `offline node: ${peer}`,
-    text: `${what}${held}`,
+    text: inSentences(loss, explainProspect(state, hold), hold?.advice ?? check),
     ...(isServiceSilent(state) ? ({ affects: "service" } as const) : {}),
     ...(hasLeft
       ? { fix: `on ${peer}: lbctl cluster start` }
@@ -97,14 +93,15 @@ function explainUnseen(state: AgentState, now: Instant): readonly Finding[] {
   const mayRun = decidePresence(state.arbitration) === "held" && isPeerUnseen(state);
   if (!mayRun || !mustFencePeer(state) || countVotes(state, now).isWaiting) return [];
   const peer = state.identity.peer.name;
-  const text =
-    `waiting for node ${peer}, which has not been seen since this node started and may still run ` +
-    `resources; "lbctl quorum unblock" fences it and continues`;
+  const text = inSentences(
+    `Waiting for node ${peer}, which may still run resources`,
+    `To fence it and go on, run "lbctl quorum unblock"`,
+  );
   return [findingOf("waits-for-peer", { node: peer, summary: `waiting for node ${peer}`, text })];
 }
 
 /** Explains why the resources of a lost peer are not taken over; null: nothing holds that back. */
-export function explainTakeoverHold(state: AgentState, now: Instant): string | null {
+export function explainTakeoverHold(state: AgentState, now: Instant): TakeoverHold | null {
   if (countVotes(state, now).isWaiting) return null;
   const isToBeFenced = !usesWatchdog(state) && (state.isFencingDue || state.fencing.open !== null);
   if (isToBeFenced || (mustFencePeer(state) && isPeerUnseen(state))) return explainFencing(state);
@@ -119,42 +116,32 @@ export function explainTakeoverHold(state: AgentState, now: Instant): string | n
  * Explains why the resources of a peer that has to be fenced are not taken over; null: it is
  * fenced.
  */
-function explainFencing(state: AgentState): string | null {
+function explainFencing(state: AgentState): TakeoverHold | null {
   const { arbitration, fencing, identity } = state;
   if (decidePresence(arbitration) !== "held") return null;
   const peer = identity.peer.name;
   if (isPeerUnseen(state)) {
-    return (
-      `${peer} has not been seen since this node started, and may still run them; ` +
-      `"lbctl quorum unblock" fences it and continues`
-    );
+    const reason = `${peer} has not been seen since this node started, and may still run them`;
+    return { kind: "unseen", reason, advice: `To fence it and go on, run "lbctl quorum unblock"` };
   }
   const { open } = fencing;
-  if (open === null) return `${peer} has to be fenced first`;
-  if (open.problem === "") return `${peer} is being fenced (${open.method})`;
-  const times = open.failedAttempts === 1 ? "once" : `${open.failedAttempts} times`;
-  return (
-    `${peer} has to be fenced first, but that has failed ${times}: ${open.problem}; ` +
-    `if you know that it is off, run "lbctl stonith confirm ${peer}"`
-  );
+  if (open === null) return { kind: "toBeFenced", reason: `${peer} has to be fenced first` };
+  const { problem, method, failedAttempts } = open;
+  if (problem === "") return { kind: "fencing", reason: `${peer} is being fenced (${method})` };
+  const times = failedAttempts === 1 ? "once" : `${failedAttempts} times`;
+  return {
+    kind: "fencingFails",
+    reason: `fencing of ${peer} has failed ${times}: ${problem}`,
+    advice: `If you know that ${peer} is off, run "lbctl stonith confirm ${peer}"`,
+  };
 }
 
-/**
- * Says what happens if this node fails too. A silent peer may be alive, and would then take over.
- */
-function explainProspect(state: AgentState): string {
-  const { ring, identity, arbitration, witness } = state;
-  const none = "nothing can take over if this node fails";
-  if (arbitration.peerVoice === "deaf") {
-    return `${identity.peer.name} is running, and takes over whatever stops answering on this node`;
-  }
-  if (ring?.reason !== "tokenLost" || findPeerFencing(state) !== null) return none;
-  const { peer, config } = identity;
-  if (witness !== null) return `${none}, unless ${peer.name} runs and reaches the witness`;
-  return (
-    `${none}, unless ${peer.name} runs and only the heartbeat (UDP ${config.port}) is blocked: ` +
-    "then it would take over as soon as this node's addresses stop answering"
-  );
+/** Says what the loss of the peer means for the service. */
+function explainProspect({ identity, arbitration }: AgentState, hold: TakeoverHold | null): string {
+  if (hold !== null) return `Its resources are not taken over: ${hold.reason}`;
+  const { name } = identity.local;
+  if (arbitration.peerVoice === "deaf") return `It takes over whatever stops answering on ${name}`;
+  return `${name} has no standby`;
 }
 
 function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] {
@@ -166,10 +153,11 @@ function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] 
         node: peer,
         resource,
         summary: `left active on ${peer}: ${resource}`,
-        text:
-          `resource ${resource} was left active on ${peer}, unmanaged, and starts nowhere else ` +
-          `until ${peer} is back; if you know that it is stopped there, ` +
-          `run "lbctl resource refresh ${resource}"`,
+        text: inSentences(
+          `${resource} was left active on ${peer}, unmanaged`,
+          `It starts nowhere else until ${peer} is back`,
+          `If you know that it is stopped there, run "lbctl resource refresh ${resource}"`,
+        ),
       }),
     );
 }
@@ -180,9 +168,10 @@ function explainOwnLink(state: AgentState, now: Instant): readonly Finding[] {
     findingOf("own-link-down", {
       node: state.identity.local.name,
       summary: `own link down: ${nic}`,
-      text:
-        `this node's own link ${nic} is down: clients cannot reach what is shown as ` +
-        `started here, and ${state.identity.peer.name} may have taken it over`,
+      text: inSentences(
+        `This node's own link ${nic} is down, so clients cannot reach it`,
+        `${state.identity.peer.name} may have taken over`,
+      ),
       lookAt: `ip link show ${nic}`,
     }),
   );
@@ -193,9 +182,11 @@ function explainMeeting(state: AgentState, now: Instant): readonly Finding[] {
   if (isMeetingOver(state)) return explainMessages(state, now);
   if (problem === null) return [];
   const peer = state.identity.peer.name;
-  const text = `no agreement with ${peer}, although its tokens arrive: ${problem}`;
+  const text = `No agreement with ${peer}, although it is heard: ${problem}`;
   return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text })];
 }
+
+const WAITS = "Changes and moves have to wait";
 
 function explainMessages({ channel, identity }: AgentState, now: Instant): readonly Finding[] {
   const trouble = channel === null ? null : findTrouble(channel, now);
@@ -206,18 +197,16 @@ function explainMessages({ channel, identity }: AgentState, now: Instant): reado
   switch (trouble) {
     case "portBlocked": {
       const summary = `${port} is blocked ${between}`;
-      const text = `${summary}, so messages share the port of the tokens; open ${port} both ways`;
+      const text = `${summary}. Messages take a detour. Open ${port} both ways`;
       return [findingOf("message-port-blocked", { summary, text, lookAt })];
     }
     case "largePacketsLost": {
       const summary = `large packets are lost ${between}`;
-      const text = `${summary}, so changes and moves have to wait; the path needs an MTU of 1280`;
+      const text = `Large packets are lost ${between}. ${WAITS}. The path needs an MTU of 1280`;
       return [findingOf("messages-lost", { summary, text, lookAt: "on both hosts: lbctl doctor" })];
     }
     case "messagesLost": {
-      const text =
-        `messages ${between} are lost, although tokens arrive: ` +
-        `changes and moves have to wait; open ${port} both ways in the firewalls`;
+      const text = `Messages ${between} are lost. ${WAITS}. Open ${port} both ways`;
       return [findingOf("messages-lost", { summary: `no messages ${between}`, text, lookAt })];
     }
   }
@@ -233,14 +222,15 @@ function explainQuorum(state: AgentState, now: Instant): readonly Finding[] {
       findingOf("waits-for-peer", {
         node: peer,
         summary: `waiting for node ${peer}`,
-        text:
-          `waiting${left} for node ${peer} before anything is started; ` +
-          `"lbctl quorum unblock" starts without it, if you know that ${peer} is off`,
+        text: inSentences(
+          `Waiting${left} for node ${peer} before anything is started`,
+          `If you know that ${peer} is off, run "lbctl quorum unblock"`,
+        ),
       }),
     ];
   }
   if (quorum.isQuorate) return [];
-  const text = `no quorum: 1 vote present, ${quorum.votesNeeded} needed`;
+  const text = `No quorum: 1 vote present, ${quorum.votesNeeded} needed. Bring ${peer} back`;
   return [findingOf("no-quorum", { summary: "no quorum", text })];
 }
 
@@ -259,7 +249,7 @@ function explainDegraded(state: AgentState): readonly Finding[] {
             node,
             resource,
             summary: `degraded resource: ${resource} on ${node}`,
-            text: `resource ${resource} is degraded on ${node}: ${why}`,
+            text: `${resource} is degraded on ${node}: ${why}`,
           });
         }),
     ),
@@ -280,7 +270,7 @@ function explainFiles(state: AgentState): readonly Finding[] {
           findingOf("disk-failed", {
             node: state.identity.local.name,
             summary: "configuration not on disk",
-            text: `configuration on disk: ${state.diskProblem}`,
+            text: `The configuration is not safe on disk: ${state.diskProblem}`,
             lookAt: `on ${state.identity.local.name}: df -h; dmesg | tail`,
           }),
         ];
@@ -288,9 +278,10 @@ function explainFiles(state: AgentState): readonly Finding[] {
     ? [
         findingOf("other-files", {
           summary: "cluster.yaml differs",
-          text:
-            `cluster.yaml differs from that of ${peer}: neither node takes over until both ` +
-            "agents have been restarted with the same file",
+          text: inSentences(
+            `cluster.yaml differs from that of ${peer}, so neither node takes over`,
+            "Restart both agents with the same file",
+          ),
           lookAt: "on both hosts: lbctl cluster config",
         }),
       ]
@@ -312,17 +303,17 @@ function explainProtection(state: AgentState, now: Instant): readonly Finding[] 
       ]
     : [];
   if (!lacksFenceDevice(state)) return stopped;
-  const more = wantsWatchdog(cib)
-    ? "; stonith-watchdog-timeout is set, but cluster.yaml names no watchdog: run " +
-      '"lbctl stonith watchdog enable" on both hosts'
-    : "";
+  const advice = wantsWatchdog(cib)
+    ? 'cluster.yaml names no watchdog: run "lbctl stonith watchdog enable" on both hosts'
+    : 'Create one with "lbctl stonith create", or turn fencing off';
   return [
     ...stopped,
     findingOf("no-fence-device", {
       summary: KEPT_BY.noFenceDevice,
-      text:
-        "stonith-enabled is true but no fence device exists: nothing is started or taken " +
-        `over${more}; create a device with "lbctl stonith create", or turn fencing off`,
+      text: inSentences(
+        "Nothing is started or taken over: stonith-enabled is true but no fence device exists",
+        advice,
+      ),
       fix: "lbctl property set stonith-enabled=false",
     }),
   ];
@@ -335,14 +326,15 @@ function explainHeartbeat(state: AgentState): readonly Finding[] {
       ? []
       : [
           findingOf("no-realtime", {
-            text: `heartbeats run without realtime priority: ${scheduling}`,
+            text: `Heartbeats run without realtime priority: ${scheduling}`,
           }),
         ];
-  const down = hasPeer(state)
-    ? linksUp.flatMap((isUp, link) =>
-        isUp ? [] : [findingOf("link-down", { text: `link ${link} is down` })],
-      )
-    : [];
+  const { local, peer } = state.identity;
+  const down = (hasPeer(state) ? linksUp : []).flatMap((isUp, link) => {
+    const ends = `${local.addresses[link]} and ${peer.addresses[link]}`;
+    const text = `Heartbeat link ${link} is down. Check the network between ${ends}`;
+    return isUp ? [] : [findingOf("link-down", { summary: `link ${link} is down`, text })];
+  });
   return [...down, ...realtime];
 }
 
@@ -352,7 +344,7 @@ function explainLeftovers({ cib }: AgentState): readonly Finding[] {
     .filter(({ id }) => id.startsWith("cli-prefer-") || id.startsWith("cli-ban-"))
     .flatMap(resourcesNamedIn);
   return sortedText(new Set(ids)).map((id) => {
-    const text = `constraints left by move or ban still apply to '${id}'`;
+    const text = `Constraints left by move or ban still apply to '${id}'`;
     return findingOf("left-by-command", { resource: id, text, fix: `lbctl resource clear ${id}` });
   });
 }

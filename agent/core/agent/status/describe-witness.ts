@@ -1,8 +1,8 @@
 /** Status and findings about the witness. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { isPeerSilent } from "../../arbitration/index.ts";
-import { type Finding, findingOf, type WitnessStatus } from "../../model/index.ts";
+import { isPeerSilent, type TakeoverHold } from "../../arbitration/index.ts";
+import { type Finding, findingOf, inSentences, type WitnessStatus } from "../../model/index.ts";
 import {
   FENCING_FIRST_MS,
   mayKeep,
@@ -70,7 +70,7 @@ function lacksRecord({ keepsRecords, records }: Witness): boolean {
 function explainConfirming(state: AgentState): string {
   const { name } = state.identity.peer;
   const command = mustFencePeer(state) ? `stonith confirm ${name}` : "quorum unblock";
-  return `if you know that ${name} is off, run "lbctl ${command}"`;
+  return `If you know that ${name} is off, run "lbctl ${command}"`;
 }
 
 function rightOf(record: { readonly right: string } | null | undefined): string {
@@ -78,24 +78,25 @@ function rightOf(record: { readonly right: string } | null | undefined): string 
 }
 
 /** Explains why the witness holds back the takeover of what the peer had; null: it does not. */
-export function explainWitnessHold(state: AgentState, now: Instant): string | null {
+export function explainWitnessHold(state: AgentState, now: Instant): TakeoverHold | null {
   const { arbitration } = state;
   const witness = witnessInForce(state);
   if (witness === null || mayTakeOver(witness, now) || !isPeerSilent(arbitration, now)) return null;
-  return `${explainRight(witness, now)}; ${explainConfirming(state)}`;
+  return { ...explainRight(witness, now), advice: explainConfirming(state) };
 }
 
-function explainRight(witness: Witness, now: Instant): string {
+function explainRight(witness: Witness, now: Instant): TakeoverHold {
   const { trouble, records, separation, peer } = witness;
-  if (trouble !== null) return `the witness does not answer (${trouble.problem})`;
-  if (records === null) return "the witness has not answered yet";
-  if (records.peer === null) return `the witness has no record of ${peer}`;
-  if (records.peer.right === "sole") return `according to the witness, ${peer} carries on alone`;
+  const hold = (kind: string, words: string) => ({ kind, reason: `the witness ${words}` });
+  if (trouble !== null) return hold("witnessSilent", `does not answer (${trouble.problem})`);
+  if (records === null) return hold("witnessUnheard", "has not answered yet");
+  if (records.peer === null) return hold("noRecord", `has no record of ${peer}`);
+  if (records.peer.right === "sole") return hold("peerAlone", `says that ${peer} carries on alone`);
   const passesAt = peerPassesAt(witness);
   if (separation?.isPassed === true || (passesAt !== null && now < passesAt)) {
-    return `according to the witness, ${peer} may still run resources`;
+    return hold("peerLease", `says that ${peer} may still run resources`);
   }
-  return "the witness is being asked";
+  return hold("witnessAsked", "is being asked");
 }
 
 /** Findings about a witness that is silent, or that withholds its consent. */
@@ -104,10 +105,10 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
   if (witness === null) return [];
   const peer = state.identity.peer.name;
   if (!hasPeer(state) && state.survey === "done" && !mayKeep(witness, now)) {
-    const why = explainRight(witness, now);
-    const text =
-      `nothing may run on this node, which hears nothing from ${peer}: ${why}; ` +
-      explainConfirming(state);
+    const text = inSentences(
+      `Nothing may run on this node: ${explainRight(witness, now).reason}`,
+      explainConfirming(state),
+    );
     return [
       findingOf("witness-withholds", {
         summary: "the witness does not allow resources here",
@@ -117,12 +118,13 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
   }
   const { trouble } = witness;
   if (trouble === null) return [];
-  const until = `until the witness answers${mustFencePeer(state) ? ` or ${peer} is fenced` : ""}`;
-  const text =
-    `the witness does not answer (${trouble.problem}): ` +
-    (hasPeer(state)
-      ? `if ${peer} is lost now, nothing runs on this node ${until}`
-      : `nothing is taken over ${until}`);
+  const until = `until it answers${mustFencePeer(state) ? ` or ${peer} is fenced` : ""}`;
+  const text = inSentences(
+    `The witness does not answer (${trouble.problem})`,
+    hasPeer(state)
+      ? `If ${peer} is lost now, nothing runs on this node ${until}`
+      : `Nothing is taken over ${until}`,
+  );
   const lookAt = "lbctl quorum device status";
   return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
 }
@@ -134,8 +136,8 @@ export function explainWitnessSpace({ witness }: AgentState): readonly Finding[]
   const percent = Math.floor((100 * usedBytes) / quotaBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
   const text =
-    `the witness has used ${percent} % of its quota, and refuses all writes when it is full: ` +
-    "compact and defragment that etcd";
+    `The witness has used ${percent} % of its quota. When full, it refuses all writes. ` +
+    "Compact and defragment that etcd";
   const lookAt = "etcdctl endpoint status";
   const summary = "the witness is nearly full";
   return [findingOf("witness-nearly-full", { summary, text, lookAt })];

@@ -18,6 +18,7 @@ import { schedulerInput, withWatchdog } from "../queries/ask-scheduler.ts";
 import { cloneOf } from "../queries/clone-instances.ts";
 import { countVotes } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { explainCause, explainStop } from "./explain-stop.ts";
 
 type Findings = readonly Finding[];
 type Remedy = Partial<Pick<Finding, "fix" | "lookAt">>;
@@ -47,7 +48,8 @@ export function findForbidden(state: AgentState, candidate: Candidate, now: Inst
     // For a failure only the first cause is shown: it says what happened.
     const key = `${resource} ${cause.kind === "failure" ? "" : cause.text}`;
     if (remedy === null || findings.has(key)) continue;
-    findings.set(key, forbid({ node: candidate.node, resource, ...remedy }, cause.text));
+    const { text } = explainCause(input, candidate.node, cause);
+    findings.set(key, forbid({ node: candidate.node, resource, ...remedy }, text));
   }
   return [...findings.values()];
 }
@@ -103,12 +105,9 @@ function findLeftStopped(
   return running
     .filter(({ resource }) => ids.has(resource) && !kept.has(resource))
     .map(({ resource }) => {
-      const { why = [] } = plan.decisions.find((one) => one.resource === resource) ?? {};
-      const causes = why.length === 0 ? "" : `: ${why.join("; ")}`;
-      return forbid(
-        { node, resource, ...remedy },
-        `without ${other} it would stay stopped${causes}`,
-      );
+      const why = explainStop(input, plan, resource);
+      const text = `without ${other} it would stay stopped${why === "" ? "" : `: ${why}`}`;
+      return forbid({ node, resource, ...remedy }, text);
     });
 }
 

@@ -180,7 +180,7 @@ suite("one list of what is not as it should be", () => {
     const told = describeStatus(alone, NOW).findings.filter(
       ({ code }) => code === "waits-for-peer",
     );
-    assert.match(told.map(({ text }) => text).join(), /^waiting for node ip2, .*quorum unblock/);
+    assert.match(told.map(({ text }) => text).join(), /^Waiting for node ip2, .*quorum unblock/);
   });
 
   test("a failed fencing is told until one succeeds, or it is forgotten", () => {
@@ -193,7 +193,7 @@ suite("one list of what is not as it should be", () => {
       return findings.filter(({ code }) => code === "failed-fencing").map(({ text }) => text);
     };
     assert.deepEqual(told(true), []);
-    assert.match(told(false).join(), /fence ip2 failed: power reported .*; .*history cleanup/);
+    assert.match(told(false).join(), /fence ip2 failed: power reported .*history cleanup/);
   });
 
   test("a fence device that is stopped takes nothing from clients", () => {
@@ -289,7 +289,7 @@ suite("one list of what is not as it should be", () => {
       NOW,
     );
     const found = status.findings.find(({ code }) => code === "both-standby");
-    assert.match(found?.text ?? "", /^node ip1 is in standby, and ip2 is offline: nothing runs/);
+    assert.match(found?.text ?? "", /^ip1 is in standby, and ip2 is offline: nothing runs/);
     assert.equal(found?.fix, "lbctl node unstandby ip1");
   });
 
@@ -401,16 +401,16 @@ suite("one list of what is not as it should be", () => {
     };
     const status = describeStatus(serving({ constraints: [left] }), NOW);
     assert.deepEqual(stakes(status), []);
-    assert.match(status.warnings[0] ?? "", /^constraints left by move or ban still apply to 'web'/);
+    assert.match(status.warnings[0] ?? "", /^Constraints left by move or ban still apply to 'web'/);
   });
 
-  test("only the heartbeat may be blocked: then the other node would still take over", () => {
+  test("only the heartbeat may be blocked, so its port is named", () => {
     const state = serving();
     assert.ok(state.ring !== null);
     const ring = { ...state.ring, hasPeer: false, reason: "tokenLost" } as const;
     const arbitration = { ...state.arbitration, peer: "lost", reason: "tokenLost" } as const;
     const status = describeStatus({ ...state, ring, arbitration }, NOW);
-    assert.match(status.warnings[0] ?? "", /UDP 5405\) is blocked: then it would take over/);
+    assert.match(status.warnings[0] ?? "", /firewall of ip1 for UDP 5405/);
     assert.equal(status.findings[0]?.summary, "offline node: ip2");
   });
 });

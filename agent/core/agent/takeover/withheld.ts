@@ -4,9 +4,8 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { decidePresence, STILL_ASKING } from "../../arbitration/index.ts";
+import { decidePresence } from "../../arbitration/index.ts";
 import { hasPeer } from "../queries/ring-members.ts";
-import { withoutNumbers } from "../queries/without-numbers.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
@@ -33,12 +32,12 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   const { sinceAt, said } = withheld;
   const isDue = now >= (said === null ? sinceAt + SAID_AFTER_MS : said.at + SAID_EVERY_MS);
   if (!isDue) return withoutEffects(state);
-  const reason = explainTakeoverHold(state, now);
-  const isSame = withoutNumbers(reason ?? "") === withoutNumbers(said?.reason ?? "");
+  const hold = explainTakeoverHold(state, now);
+  if (hold === null) return withoutEffects(state);
+  const { kind, ...words } = hold;
   // The probe between two answers of an address is no new reason.
-  const isNews = reason !== null && !isSame && (reason !== STILL_ASKING || said === null);
-  if (!isNews) return withoutEffects(state);
-  const noted = { ...state, withheld: { sinceAt, said: { reason, at: now } } };
-  const fields = { peer, isOver: false, forMs: now - sinceAt, reason };
+  if (said !== null && (kind === said.kind || kind === "probing")) return withoutEffects(state);
+  const noted = { ...state, withheld: { sinceAt, said: { kind, at: now } } };
+  const fields = { peer, isOver: false, forMs: now - sinceAt, ...words };
   return perform(noted, log("warning", "takeoverWithheld", fields));
 }

@@ -100,6 +100,10 @@ export interface Finding {
   readonly affects: FindingStake;
   /** A few words, for the one line of monitoring: `offline node: ip2`. */
   readonly summary: string;
+  /**
+   * The state, the cause, and one thing to do unless a command says it: a short sentence each, the
+   * last without its full stop. `npm run words` prints an example of every code.
+   */
   readonly text: string;
   /** A command that fixes it, after `on NODE: ` where the reader may be elsewhere; "": none. */
   readonly fix: string;
@@ -155,8 +159,19 @@ export function isAboutClients({ code }: Pick<Finding, "code">): boolean {
   return code === "clients-shut-out" || code === "clients-not-served";
 }
 
-/** The sentence followed by the remedy, as warnings show it. */
-export function renderFinding({ text, fix, lookAt }: Finding): string {
-  if (fix !== "") return `${text}; to fix: ${fix}`;
-  return lookAt === "" ? text : `${text}; look at: ${lookAt}`;
+/** The text of a finding from its sentences; empty ones are left out. */
+export function inSentences(...sentences: readonly string[]): string {
+  return sentences.filter((sentence) => sentence !== "").join(". ");
+}
+
+/** The command of a finding and the words before it; null: it has none. */
+export function commandOf({ code, fix, lookAt }: Finding) {
+  if (fix === "") return lookAt === "" ? null : { label: "look at", command: lookAt };
+  return { label: code === "unconfirmed-change" ? "to keep it" : "to fix", command: fix };
+}
+
+/** The text followed by the command, as warnings show it. */
+export function renderFinding(finding: Finding): string {
+  const found = commandOf(finding);
+  return found === null ? finding.text : `${finding.text}; ${found.label}: ${found.command}`;
 }

@@ -181,6 +181,8 @@ export interface NodeStatus {
   readonly addresses: readonly string[];
   /** Null: not known, for example because the node is away or has an older release. */
   readonly host: HostFacts | null;
+  /** Time since which it is offline, or else in standby. Absent or 0: it is not, or not known. */
+  readonly sinceWallMs?: number;
 }
 
 /** Place of one copy of a resource, in the words of crm_mon: `Started`, `Promoted`, `Stopping`. */
@@ -223,7 +225,7 @@ export interface ResourceStatus {
   readonly isOrphan: boolean;
   /** Reason why it is where it is, one sentence. */
   readonly reason: string;
-  /** The causes in that sentence alone. Absent or "": it has none, or the release does not say. */
+  /** The causes alone, in brief. Absent or "": it has none, or the release does not say. */
   readonly why?: string;
   readonly repairs: number;
   /** Nodes where connections wait for it: it is busy there, or hangs. Absent: none. */

@@ -1,5 +1,12 @@
 /** Ping resources: they set a node attribute according to how many hosts answer. */
-import { type Cib, listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
+import {
+  type Cib,
+  type Condition,
+  type LocationRule,
+  listPrimitives,
+  type ResourceId,
+  type Rule,
+} from "../model/index.ts";
 
 const AGENTS: ReadonlySet<string> = new Set(["ping", "pingd"]);
 /** The attribute that a ping resource sets by default. */
@@ -15,6 +22,7 @@ export interface Ping {
   readonly valueMax: number;
 }
 
+/** The ping resources of a configuration. */
 export function listPings(cib: Cib): readonly Ping[] {
   return listPrimitives(cib)
     .filter(({ agent }) => AGENTS.has(agent.type))
@@ -28,4 +36,17 @@ export function listPings(cib: Cib): readonly Ping[] {
         valueMax: count * Number(parameters["multiplier"] ?? 1),
       };
     });
+}
+
+/** Names of attributes that can be set; each once. */
+export function listRuleAttributes({ rule, score }: LocationRule): readonly string[] {
+  const scored = typeof score === "number" ? [] : [score.attribute];
+  return [...new Set([...conditionsOf(rule), ...scored])].filter((name) => !name.startsWith("#"));
+}
+
+function conditionsOf({ conditions }: Rule): readonly string[] {
+  return conditions.flatMap((condition: Condition): readonly string[] => {
+    if (condition.kind === "rule") return conditionsOf(condition);
+    return condition.kind === "attribute" ? [condition.attribute] : [];
+  });
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { fitText } from "./lay-out-mon.ts";
+import { fitText } from "./shown-line.ts";
 
 suite("texts in columns", () => {
   const rows = [

@@ -1,0 +1,18 @@
+/** `npm run words`: prints every verdict, finding and event once, for reading them in one go. */
+import { wordsOf } from "../../agent/core/journal/index.ts";
+import { renderFinding } from "../../agent/core/model/index.ts";
+import { judgeStatus } from "../../ctl/render/status/render-verdict.ts";
+import { listEvents, listStatuses } from "./examples.ts";
+
+const printed = new Set<string>();
+const lines: string[] = [];
+for (const [name, status] of listStatuses()) {
+  lines.push("", `# ${name}`, judgeStatus(status).state);
+  for (const finding of status.findings) {
+    const line = `  ${finding.code}: ${renderFinding(finding)}`;
+    if (!printed.has(line)) lines.push(line);
+    printed.add(line);
+  }
+}
+lines.push("", "# events of ip1", ...listEvents().map((one) => `  ${one.code}: ${wordsOf(one)}`));
+process.stdout.write(`${lines.slice(1).join("\n")}\n`);
