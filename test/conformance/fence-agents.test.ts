@@ -113,6 +113,24 @@ suite("fence agents", () => {
     assert.deepEqual(limits, [1, 6]);
   });
 
+  test("an early level that does not answer its question is not waited for twice", async () => {
+    const actions: string[] = [];
+    const run: typeof runCommand = async (program, words, options) => {
+      const action = /action=(\w+)/.exec(options?.input ?? "")?.[1];
+      if (action === undefined) return runCommand(program, words, options);
+      actions.push(action);
+      return { kind: "timedOut", stdout: "", stderr: "" };
+    };
+    for (const timeoutMs of [10_000, 60_000]) {
+      await fence(
+        { pcmk_host_list: "ip1" },
+        { letsTargetWin: true, timeoutMs, onTimeoutMs: 60_000 },
+        run,
+      );
+    }
+    assert.deepEqual(actions, ["status", "status", "off"]);
+  });
+
   test("a hypervisor that reboots by itself gets one command, and then on", async () => {
     writeFileSync(join(folder, "fence_xvm"), AGENT.replace("fence_toy", "fence_xvm"), {
       mode: 0o755,

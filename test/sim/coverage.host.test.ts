@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { describeStatus } from "../../agent/core/agent/index.ts";
+import { describeCoverage } from "../../agent/core/arbitration/index.ts";
 import { type Change, type Coverage, WITHOUT_END_MS } from "../../agent/core/model/index.ts";
 import { ask, FENCE_DEVICE, FIRST_CHANGES, WARM, WATCHDOG_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
+import { SPARE_DEVICE } from "./world/fence-device.ts";
 import type { Host } from "./world/host.ts";
 import { otherSide, type Side } from "./world/network.ts";
 
@@ -33,6 +35,21 @@ const BANS = ["a", "b"].map(
 );
 const FENCED = [FENCE_DEVICE];
 const UNFENCEABLE = [FENCE_DEVICE, ...BANS];
+const TWO_LEVELS: readonly Change[] = [
+  FENCE_DEVICE,
+  { ...FENCE_DEVICE, id: SPARE_DEVICE },
+  ...["power", SPARE_DEVICE].map((device, at): Change => {
+    const target = { kind: "pattern", pattern: ".*" } as const;
+    return { kind: "addFencingLevel", target, index: String(at + 1), devices: [device] };
+  }),
+];
+/** The standby cannot write its record again, so the store stays without one. */
+const loseRecord = ({ witness, hosts }: Simulation): void => {
+  const standby = hosts.find(({ active }) => !active.has("ip"));
+  assert.ok(witness !== null && standby !== undefined);
+  witness.troubles.cuts[standby.side] += 1;
+  witness.lose("all");
+};
 
 const CONFIGURATIONS: Readonly<Record<string, Protected>> = {
   nothing: { changes: FIRST_CHANGES },
@@ -42,6 +59,8 @@ const CONFIGURATIONS: Readonly<Record<string, Protected>> = {
   watchdogs: { changes: WATCHDOG_CHANGES, hasWatchdogs: true },
   "watchdogs and a witness": { changes: WATCHDOG_CHANGES, hasWatchdogs: true, witness: "etcd" },
   fencing: { changes: FENCED },
+  "two levels of fencing": { changes: TWO_LEVELS },
+  "a witness that lacks a record": { changes: FIRST_CHANGES, witness: "etcd", spoil: loseRecord },
   "no usable device": { changes: UNFENCEABLE },
   "fencing and a witness": { changes: FENCED, witness: "etcd" },
   "fencing and a witness that is down": { changes: FENCED, witness: "etcd", spoil: witnessDown },
@@ -156,4 +175,21 @@ suite("the promises of the status hold in the simulator", () => {
   for (const [name, protection] of Object.entries(CONFIGURATIONS)) {
     test(`with ${name}`, () => assert.deepEqual(listBroken(protection), []));
   }
+
+  // The simulator has one link for tokens, which lives on here as a second one would.
+  test("with the service watch and a second link", () => {
+    const facts = { tokenTimeoutMs: 1000, isFenced: false, aloneAfterMs: null, resetWaitMs: null };
+    const row = describeCoverage({ ...facts, witness: null, secondLink: { isWatched: true } }).at(
+      -1,
+    );
+    assert.ok(row?.isCovered);
+    const watched: Change = { kind: "setProperties", values: { "service-watch": "move" } };
+    for (let seed = 1; seed <= 5; seed += 1) {
+      const spoil = (sim: Simulation) => sim.runMs(15_000);
+      const { sim, side } = settle({ changes: [...FIRST_CHANGES, watched], spoil }, seed);
+      // The host keeps its carrier, as in a wrong VLAN.
+      sim.network.change(({ serviceLink }) => serviceLink.fill(1, side, side + 1));
+      assert.equal(judge(sim, row), null, `seed ${seed}`);
+    }
+  });
 });

@@ -25,6 +25,8 @@ export interface CoverageFacts {
   readonly unfenceable?: readonly NodeName[];
   /** True when each node can be fenced by a second level. Absent: it cannot. */
   readonly hasSpareLevels?: boolean;
+  /** Time that a dead first level costs, in milliseconds. */
+  readonly earlyLevelMs?: number;
   /**
    * Time after which a node that starts alone goes on without its peer, in milliseconds; null:
    * never.
@@ -231,8 +233,10 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
   ];
 }
 
-function withFencing({ tokenTimeoutMs }: CoverageFacts): readonly Coverage[] {
+function withFencing(facts: CoverageFacts): readonly Coverage[] {
+  const { tokenTimeoutMs, hasSpareLevels, earlyLevelMs = 0 } = facts;
   const times = noticeTimes(tokenTimeoutMs);
+  const nextLevelMs = times.crashMs + (hasSpareLevels === true ? earlyLevelMs : 0);
   const after = (noticedMs: number) => ({
     outageMs: noticedMs + headStartMs(tokenTimeoutMs),
     waitsForDevice: true,
@@ -240,7 +244,7 @@ function withFencing({ tokenTimeoutMs }: CoverageFacts): readonly Coverage[] {
   const restartMs = Math.ceil(HELD_FOR_AGENT_MAX_MS / tokenTimeoutMs) * tokenTimeoutMs;
   return [
     covered(HOST_CRASH, "it is fenced", after(times.crashMs)),
-    covered(WITH_DEVICE, "the next level fences it, if that has power", after(times.crashMs)),
+    covered(WITH_DEVICE, "the next level fences it, if that has power", after(nextLevelMs)),
     covered("agent crash", "it is restarted, or its node is fenced", after(restartMs)),
     covered("agent hang", "its node is fenced", after(times.hangMs + tokenTimeoutMs)),
     covered(PAUSE, "it is fenced", after(times.expiryMs)),

@@ -1,6 +1,7 @@
 export {
   isForGood,
   type KeptChange,
+  listOverridden,
   type MissingChange,
   mergeSplit,
 } from "./after-split/merge-changes.ts";

@@ -2,6 +2,7 @@ export {
   beginFencing,
   cancelFencing,
   confirmFencing,
+  EARLY_LEVEL_MS,
   type FenceDevice,
   type Fencing,
   type FencingFacts,

@@ -40,7 +40,7 @@ export interface DeviceAnswer {
 const CLOSING_WORDS = /^(?:Please use|validate-all failed)/;
 
 /** Status of a call that did not run or did not finish. */
-const NO_STATUS = -1;
+export const NO_STATUS = -1;
 
 /** Calls the agent, and retries a failed power action while there is time; never rejects. */
 export async function callDevice(

@@ -3,7 +3,7 @@
 import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
 import { chooseReboot, leavesOff, rebootsSafely } from "./agent-abilities.ts";
-import { callDevice, type DeviceAnswer, POWERED_OFF } from "./call-device.ts";
+import { callDevice, type DeviceAnswer, NO_STATUS, POWERED_OFF, timeoutOf } from "./call-device.ts";
 import type { DeviceAction } from "./cluster-parameters.ts";
 import { type FenceAgent, findFenceAgent } from "./describe-agent.ts";
 import { hostCheckOf, listedNodes, nameOnDevice, readNodeMap } from "./node-names.ts";
@@ -55,10 +55,14 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
   if (isForNode !== true) {
     return isForNode === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForNode };
   }
-  await Promise.all([
+  const [, asked] = await Promise.all([
     wish.isDelayed ? ports.wait(delayOf(wish, ports.random)) : null,
     wish.letsTargetWin ? letTargetWin({ ...wish, agent }, run) : null,
   ]);
+  // An early level has used its time on that question, and the next level waits.
+  const offMs = timeoutOf({ ...wish, agent, action: "off" });
+  const isEarly = offMs <= GIVING_TIME_MAX_MS && wish.timeoutMs < (wish.onTimeoutMs ?? 0);
+  if (isEarly && asked?.status === NO_STATUS) return resultOf(asked.reason);
   const tell = (action: DeviceAction, timeoutMs = wish.timeoutMs) =>
     callDevice({ ...wish, agent, action, timeoutMs }, run).then(({ status, reason }) =>
       status === 0 ? null : reason,
@@ -83,10 +87,10 @@ export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<Fen
  * answer. That takes about as long as the other node needs to reach its device, however slow
  * devices and hosts are at this moment.
  */
-async function letTargetWin(about: DeviceFor, run: RunResourceAgentCommand): Promise<void> {
+function letTargetWin(about: DeviceFor, run: RunResourceAgentCommand): Promise<DeviceAnswer> {
   const timeoutMs = Math.min(about.timeoutMs, GIVING_TIME_MAX_MS);
   const action = about.agent.able.has("status") ? "status" : "monitor";
-  await callDevice({ ...about, action, timeoutMs }, run);
+  return callDevice({ ...about, action, timeoutMs }, run);
 }
 
 function resultOf(failure: string | null): FenceResult {

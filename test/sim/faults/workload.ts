@@ -115,7 +115,7 @@ export function hasAddresses(seed: number): boolean {
 }
 
 /** A device that can fence either node. */
-export const FENCE_DEVICE: Change = {
+export const FENCE_DEVICE: Change & { readonly kind: "createResource" } = {
   ...createResource("power", { group: null, intervalS: 60 }),
   agent: { standard: "stonith", provider: null, type: "fence_simulated" },
   parameters: {},

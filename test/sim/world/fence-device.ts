@@ -13,6 +13,9 @@ const VERIFY_MOST_MS = 1000;
 /** A host that was switched off and on again is up after that. */
 const BOOT_MS = 5000;
 
+/** A second device with this id has power of its own, and always works. */
+export const SPARE_DEVICE = "strip";
+
 /** What the device does when it is told to fence. `lies`: it says that it has, and has not. */
 export type FenceMood = "works" | "fails" | "hangs" | "lies";
 
@@ -38,7 +41,7 @@ export class FenceDevice {
   /** Ends in one call of `done`, also where nothing has been done, unless the asker is dead. */
   carryOut(asker: Host, order: FenceOrder, done: (outcome: FenceOutcome) => void): void {
     const { timeline } = this.#sim;
-    const { mood } = this;
+    const mood = order.device === SPARE_DEVICE ? "works" : this.mood;
     const { kernel } = asker;
     if (mood === "hangs") {
       const late = { kind: "failed", reason: "no answer" } as const;

@@ -15,7 +15,7 @@ import { SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
 import { waitAgain, withNotes } from "./confirmation.ts";
-import { giveWay } from "./unshared-changes.ts";
+import { AGAIN_REQUEST_ID, giveWay } from "./unshared-changes.ts";
 
 /** The DC's configuration has arrived: it is written first, then adopted and acknowledged. */
 export function acceptCib(
@@ -85,7 +85,7 @@ function askAgain(state: AgentState, change: UnsharedChange, now: Instant): Agen
     atWallMs: now + state.wallAheadMs,
     asked: { command, at },
   };
-  return send(state, { kind: "forward", requestId: 0, request }, now);
+  return send(state, { kind: "forward", requestId: AGAIN_REQUEST_ID, request }, now);
 }
 
 /**

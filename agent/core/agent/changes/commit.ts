@@ -20,7 +20,7 @@ import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { applyCommit, delayTakingBack, takeBack, withNotes } from "./confirmation.ts";
-import { withUnshared } from "./unshared-changes.ts";
+import { keepOverridden, withUnshared } from "./unshared-changes.ts";
 
 /** Most changes that may wait for their turn. */
 export const COMMITS_MAX = 64;
@@ -149,6 +149,7 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   const fields = { version: cibVersion, by, savedOn: savedOn.join(" "), ...command, ...terminal };
   return inTurn(changed, [
     (next) => perform(next, log("info", "cibCommitted", fields)),
+    (next) => keepOverridden(next, open.commit, state.cib),
     (next) => answer(next, open.commit.asker, reply, end.now),
   ]);
 }

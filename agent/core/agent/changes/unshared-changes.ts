@@ -9,6 +9,7 @@ import {
   descendsFrom,
   isForGood,
   listMissing,
+  listOverridden,
   type MissingChange,
   mergeSplit,
   stampOf,
@@ -102,15 +103,34 @@ export function giveWay(state: AgentState, winner: Cib): GivenWay {
     effects: [
       { kind: "setAsideCib", cib, label: node, lost },
       log("warning", "cibSetAside", { version, node }),
-      ...missing.map(({ change: { command, by, at, stamp }, isClear }) => {
-        const then = renderCibVersion(stamp.version);
-        const fields = { command, by, madeAt: at, version: then };
-        return isClear
-          ? log("info", "changeMadeAgain", fields)
-          : log("warning", "changeSetAside", fields);
-      }),
+      ...missing.map(({ change, isClear }) =>
+        isClear
+          ? log("info", "changeMadeAgain", fieldsOf(change))
+          : log("warning", "changeSetAside", fieldsOf(change)),
+      ),
     ],
   };
+}
+
+/** The request by which a lost change is made again. No client waits for it. */
+export const AGAIN_REQUEST_ID = 0;
+
+/** A reapplied change may override settings of this DC: they are kept and named like lost ones. */
+export function keepOverridden(state: AgentState, { asker }: Commit, before: Cib): AgentStep {
+  const isAgain = asker.from === "peer" && asker.requestId === AGAIN_REQUEST_ID;
+  const kept = isAgain ? state.meeting.madeHere : [];
+  const lost = listOverridden(kept, [before, state.cib], nodesOf(state));
+  if (lost.length === 0) return withoutEffects(state);
+  const copy = { name: renderCibVersion(before.version), lost };
+  return perform(
+    { ...state, setAside: [...state.setAside, copy].slice(-COPIES_MAX) },
+    { kind: "setAsideCib", cib: before, label: state.identity.local.name, lost },
+    ...lost.map((change) => log("warning", "changeSetAside", fieldsOf(change))),
+  );
+}
+
+function fieldsOf({ command, by, at, stamp }: UnsharedChange) {
+  return { command, by, madeAt: at, version: renderCibVersion(stamp.version) };
 }
 
 function findMissing(state: AgentState, winner: Cib): readonly MissingChange[] {
@@ -177,11 +197,20 @@ function findLosses(state: AgentState): {
   const settled = found.filter(({ isSettled }) => isSettled).map(({ name }) => name);
   // One command may have made several changes.
   const named = new Map(
-    missing.map(({ command, by, at }) => [[command, by, at].join("\n"), { command, by, at }]),
+    missing.map(({ command, by, at, changes }) => {
+      const clash = isReplacing(changes) ? ({ isReplacing: true } as const) : {};
+      return [[command, by, at].join("\n"), { command, by, at, ...clash }];
+    }),
   );
   const here = [...named.values()].slice(-SHOWN_MAX);
   const present = { cib, setAside: copies, here, open, text: canonicalJson(here) };
   return { losses: { ...losses, ...present }, settled };
+}
+
+/** True when a resource is deleted to make room for one of the same name. */
+function isReplacing([first, ...rest]: readonly Change[]): boolean {
+  if (first?.kind !== "deleteResource") return false;
+  return rest.some((one) => one.kind === "createResource" && one.id === first.id);
 }
 
 function nodesOf({ identity }: AgentState): readonly NodeName[] {

@@ -46,6 +46,18 @@ suite("connections that wait for a server", () => {
     ]);
   });
 
+  test("make the service watch look closer at its pages", () => {
+    const subject = { kind: "page", resource: "web", name: "http://www/", port: 80 } as const;
+    const answers = [
+      { subject, outcome: "ok", detail: "", askedMsAgo: 0, goodMsAgo: null } as const,
+    ];
+    const calm = stepAgent(withServer(), { kind: "serviceAnswered", answers }, NOW).state;
+    const paceAfter = (forMs: number) =>
+      stepAgent(calm, { kind: "connectionsWait", resource: "web", forMs }, NOW + 60_000).state
+        .serviceWatch.focus.pace;
+    assert.deepEqual([paceAfter(400), paceAfter(1050)], ["calm", "close"]);
+  });
+
   const rows: readonly (readonly [string, NameValues, NameValues, readonly number[]])[] = [
     ["by default", {}, {}, [1000, 2000, 3000]],
     ["of its own", { "answer-within": "2s" }, { "answer-within": "0" }, [2000, 3000]],

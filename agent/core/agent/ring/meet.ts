@@ -163,7 +163,7 @@ function shareCib(state: AgentState, now: Instant): AgentStep {
   const made = state.unshared.map(({ changes, atWallMs = wallMs }) => {
     return { changes, agoMs: wallMs - atWallMs };
   });
-  return inTurn(state, [
+  return inTurn({ ...state, meeting: { ...state.meeting, madeHere: state.unshared } }, [
     (next) => send(next, { kind: "madeApart", made }, now),
     (next) => send(next, { kind: "cib", commitId: SYNC_COMMIT_ID, cib, notes }, now),
   ]);

@@ -14,6 +14,7 @@ import type {
   RingId,
   RingReason,
   TokenFacts,
+  UnsharedChange,
 } from "../../model/index.ts";
 import type { Hello } from "../../replication/index.ts";
 
@@ -39,6 +40,8 @@ export interface Meeting {
    * tell them.
    */
   readonly madeThere: readonly KeptChange[] | null;
+  /** DC: the changes that it made while it was alone. */
+  readonly madeHere: readonly UnsharedChange[];
   /** DC: the peer has not yet stored the DC's CIB. */
   readonly awaitsCib: boolean;
   /** DC: the peer has not yet dropped what this side keeps. */
@@ -123,6 +126,7 @@ export function newMeeting(now: Instant): Meeting {
     sentHello: null,
     peerHello: null,
     madeThere: null,
+    madeHere: [],
     awaitsCib: false,
     awaitsDrop: false,
   };

@@ -14,6 +14,7 @@ const MEETING = {
   beganAt: 0,
   problem: null,
   madeThere: null,
+  madeHere: [],
   awaitsCib: false,
   awaitsDrop: false,
 } as const;

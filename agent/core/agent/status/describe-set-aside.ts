@@ -25,10 +25,11 @@ function explainLost(lost: LostChange, node: string, isHere: boolean): Finding {
   const who = `${by === "" ? "" : ` by ${by}`}${at === "" ? "" : ` at ${at}`}`;
   // A command that was cut, or held a secret, cannot be typed again as it stands.
   const isWhole = command !== "" && !command.endsWith("…") && !command.includes(HIDDEN);
+  const again = lost.isReplacing ? "lbctl config conflicts apply" : isWhole ? command : "";
   return findingOf("lost-change", {
     node,
     summary: `lost in a split: ${what}`,
     text: `Not in force: ${what}${who} was set aside after a split`,
-    fix: isWhole ? `${where}${command}` : "",
+    fix: again === "" ? "" : `${where}${again}`,
   });
 }

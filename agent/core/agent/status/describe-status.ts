@@ -3,6 +3,7 @@
 import { compareText, type Instant, sortedText } from "../../../../base/index.ts";
 import { decidePresence, describeCoverage, isUndecided } from "../../arbitration/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
+import { EARLY_LEVEL_MS } from "../../fencing/index.ts";
 import { isFailure, isProbe } from "../../history/index.ts";
 import {
   describeStop,
@@ -102,6 +103,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       tokenTimeoutMs: config.tokenTimeoutMs,
       isFenced,
       hasSpareLevels: isFenced && hasSpareLevels(state, now),
+      earlyLevelMs: EARLY_LEVEL_MS,
       unfenceable: listUnfenceable(state, now).map(({ node }) => node),
       aloneAfterMs: config.quorum.aloneAfterMs,
       witness: witnessCoverage(state),

@@ -85,9 +85,23 @@ export function mergeSplit(
   const made = open.filter(({ isClear }) => isClear).map(({ change }) => change);
   const settled = lost.filter((_, index) => replayed[index]?.isClear === true);
   const overridden = listMissing(afterAll(inForce, made, nodes), settled, nodes)
-    .filter((one) => one.isRepeated !== true && one.changes.every(({ kind }) => SETTINGS.has(kind)))
+    .filter(isSetting)
     .map((change) => ({ change, isClear: false }));
   return [...open, ...overridden];
+}
+
+/** The winning side's settings that a reapplied change of the other side has replaced. */
+export function listOverridden(
+  kept: readonly UnsharedChange[],
+  [before, after]: readonly [Cib, Cib],
+  nodes: readonly NodeName[],
+): readonly UnsharedChange[] {
+  const isIn = (cib: Cib, one: UnsharedChange) => listMissing(cib, [one], nodes).length === 0;
+  return kept.filter((one) => isSetting(one) && isIn(before, one) && !isIn(after, one));
+}
+
+function isSetting({ isRepeated, changes }: UnsharedChange): boolean {
+  return isRepeated !== true && changes.every(({ kind }) => SETTINGS.has(kind));
 }
 
 /**

@@ -14,6 +14,8 @@ export interface Asked {
 /** A change that was lost in a split. */
 export interface LostChange extends Asked {
   readonly by: string;
+  /** The other side created the same resource, so the command would be refused. Absent: no. */
+  readonly isReplacing?: true;
 }
 
 /** A change that one node alone has on its disk: it may be lost in a split. */
