@@ -17,7 +17,13 @@ import {
   switchover,
 } from "./process-faults.ts";
 import type { Scenario } from "./scenario.ts";
-import { clientsDropped, portClosed, standbyClosed } from "./service-faults.ts";
+import {
+  answersErrors,
+  clientsDropped,
+  portClosed,
+  routeLost,
+  standbyClosed,
+} from "./service-faults.ts";
 
 export { type DrillContext, limitFor, type Parts, prepareRun } from "./context.ts";
 export type { Deed, FaultScenario, FigureScenario, Mark, Scenario } from "./scenario.ts";
@@ -47,6 +53,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "port-closed": portClosed,
   "standby-closed": standbyClosed,
   "clients-dropped": clientsDropped,
+  "answers-503": answersErrors,
+  "route-lost": routeLost,
   "owner-unheard": ownerUnheard,
   "owner-deaf": ownerDeaf,
   "full-cut": fullCut,
