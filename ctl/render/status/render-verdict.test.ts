@@ -252,6 +252,12 @@ suite("clients that are not served", () => {
   });
 });
 
+test("an earlier interruption is left out during a move, whose own is not known yet", () => {
+  const status = { ...EXAMPLE_STATUS, lastInterruption: INTERRUPTION };
+  const countLines = (pending: readonly string[]) => renderVerdict({ ...status, pending }).length;
+  assert.deepEqual([countLines([]), countLines(["stop of virtual_ip on p1"])], [2, 1]);
+});
+
 test("a lost node whose addresses are silent is not said to serve", () => {
   const away = findingOf("peer-away", { node: "p1", text: "lost", affects: "service" });
   const { state: text } = judgeStatus({ ...EXAMPLE_STATUS, findings: [away] });

@@ -79,7 +79,10 @@ export function judgeStatus(status: ClusterStatus): Verdict {
     state: fitLine(seen),
     ongoing: isOpen ? describeInterruption(last, status) : "",
     // It would be taken for the present one.
-    past: isOver && !isUnserved ? describeInterruption(last, status) : "",
+    past:
+      isOver && !isUnserved && status.pending.length === 0
+        ? describeInterruption(last, status)
+        : "",
     tone: toneOf(seen),
   };
 }
