@@ -5,6 +5,7 @@ import { messageOf, visibleLine } from "../base/index.ts";
 import type { AgentStart } from "./core/agent/index.ts";
 import { firstCib, parseCib } from "./core/configuration/index.ts";
 import { type Cib, emptyCib, RELEASE, renderProblem } from "./core/model/index.ts";
+import { tellJournal } from "./node/journal-words.ts";
 import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
@@ -64,7 +65,7 @@ function main(): void {
   const events = openEvents(journal, files);
   const log: EventLog = openLog({
     file: join(folders.logFolder, "agent.log"),
-    standardError: isSupervised(process.env) ? "journal" : "none",
+    ...(isSupervised(process.env) ? { tellJournal } : {}),
     node: files.localNode,
     onWritten: (event) => events.note(event),
   });

@@ -354,9 +354,9 @@ export type Watch =
   | { readonly kind: "file"; readonly path: string }
   /**
    * The systemd service that it runs in, which others may stop or restart. `lingerMaxMs`: its
-   * watched processes are killed if they take longer to end. Absent: they never are.
+   * watched process is killed if it takes longer to end then.
    */
-  | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs?: number };
+  | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs: number };
 
 export type { Obstacle };
 

@@ -7,6 +7,7 @@ import {
   type ResourceAgentFolders,
   type RunResourceAgentCommand,
 } from "./external/index.ts";
+import { withServerChecks } from "./server-in-unit.ts";
 
 /** Agents are asked for their metadata a few at a time: each is a process. */
 const ASKED_AT_ONCE = 4;
@@ -88,7 +89,7 @@ export function openKnownResourceAgents(parts: KnownResourceAgentParts): KnownRe
       const own = ownOf(name);
       if (own !== undefined) return own;
       const loaded = await loadExternalResourceAgent(name, run, folders);
-      return loaded.kind === "loaded" ? loaded.agent : loaded.reason;
+      return loaded.kind === "loaded" ? withServerChecks(loaded.agent, builtIn) : loaded.reason;
     },
   };
 }

@@ -32,6 +32,8 @@ const STARTED = ["lb-agent.cjs", "lbctl.cjs", "lb-ocf.cjs"];
 /** Files that go where they are used as they are. */
 const COPIED = [
   ["packaging/run-node", RUNNER],
+  ["packaging/lb-handover", "usr/libexec/lb-cluster/lb-handover"],
+  ["packaging/systemd/lb-handover@.service", "usr/lib/systemd/system/lb-handover@.service"],
   ["packaging/lb-watchdog", "usr/libexec/lb-cluster/lb-watchdog"],
   ["packaging/systemd/lb-agent.service", "usr/lib/systemd/system/lb-agent.service"],
   ["packaging/systemd/lb-watchdog.service", "usr/lib/systemd/system/lb-watchdog.service"],

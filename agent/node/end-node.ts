@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { messageOf, visibleLine } from "../../base/index.ts";
 import { describeNode, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
 import { leaveFencedMark } from "../shell/fenced-mark.ts";
-import { endsInRestart } from "../shell/supervisor/index.ts";
+import { endsInRestart, endTools } from "../shell/supervisor/index.ts";
 import type { NodeParts } from "./node-parts.ts";
 
 /** Longest time for the goodbye and the last lines of the log, in milliseconds. */
@@ -76,11 +76,17 @@ export async function closeNode(
   parts.transport?.close();
   parts.hints?.close();
   parts.inspector?.close();
-  await Promise.all([parts.questions?.close(), parts.api?.close()]);
+  const isLeaving = status === 0 && holdForSec === undefined;
+  await Promise.all([
+    parts.questions?.close(),
+    parts.api?.close(),
+    parts.unitStops?.close(isLeaving),
+  ]);
   if (parts.api !== null) removePidFile(parts.settings.runFolder);
   await parts.settings.disk.close();
   await Promise.all([parts.recorder?.close(status !== 0), parts.settings.events.close()]);
   await parts.settings.log.close();
+  if (status === 0) endTools();
   process.exit(status);
 }
 

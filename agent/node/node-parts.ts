@@ -13,6 +13,7 @@ import type { ClusterFiles } from "../shell/read-cluster-files.ts";
 import type { RunningQuestions } from "../shell/service-questions/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import type { MessageTransport } from "../shell/transport/index.ts";
+import type { UnitStops } from "../shell/unit-stops.ts";
 import type { OpenEvents } from "./open-events.ts";
 import type { ProcessRecorder } from "./open-recorder.ts";
 
@@ -44,6 +45,7 @@ export interface NodeParts {
   heartbeat: Heartbeat | null;
   transport: MessageTransport | null;
   hints: Hints | null;
+  unitStops: UnitStops | null;
   inspector: Inspector | null;
   questions: RunningQuestions | null;
   supervisor: Supervisor | null;
@@ -68,4 +70,9 @@ export interface NodeParts {
 /** Gives an event to the core, unless there is none yet or the node is ending. */
 export function post(parts: NodeParts, event: AgentEvent): void {
   if (!parts.isEnding) parts.driver?.post(event);
+}
+
+/** True when this process is lb-agent.service, so that servers can have units too. */
+export function isUnderSystemd({ settings }: NodeParts): boolean {
+  return (settings.environment["LB_AGENT_UNIT"] ?? "") !== "";
 }

@@ -11,6 +11,7 @@ import {
   initialAgent,
   isSettled,
   mayRepairHere,
+  planUnitStop,
   restingResources,
 } from "../core/agent/index.ts";
 import { listPrimitives } from "../core/model/index.ts";
@@ -34,9 +35,10 @@ import { openFileReader } from "../shell/inspector/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials.ts";
 import { openAttributeWriter } from "../shell/open-requests.ts";
 import { openReportParts } from "../shell/report-parts.ts";
+import { UnitStops } from "../shell/unit-stops.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { closeNode } from "./end-node.ts";
-import { type NodeParts, post } from "./node-parts.ts";
+import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
 import { openQuestions } from "./open-questions.ts";
@@ -83,6 +85,12 @@ export function openCore(
   const log = settings.log.write;
   const given = operationPorts(parts, addresses, agents);
   const executor = openRunner(parts, given, addresses);
+  parts.unitStops = new UnitStops({
+    ...given,
+    handle: requests.handle,
+    executor,
+    planStop: (resource) => askCore(parts, planUnitStop, resource),
+  });
   const strays = openStrays(parts, addresses);
   parts.hints = openHostHints(parts, addresses, executor, strays);
   const prober = openProber({
@@ -208,6 +216,7 @@ function openRunner(
     },
     watch: (resource, watches) => {
       parts.hints?.watch(resource, watches);
+      parts.unitStops?.watch(resource, watches);
       if (watches.length === 0) parts.questions?.release(resource);
       for (const { nic } of watches.filter((each) => each.kind === "address")) {
         post(parts, { kind: "addressPlaced", resource, nic });
@@ -233,13 +242,21 @@ function operationPorts(parts: NodeParts, addresses: AddressTable, agents: Resou
     peer: config.nodes.find(({ name }) => name !== localNode)?.name ?? "",
     toolsFolder: join(settings.programFolder, "attribute-tools"),
     writeAttributes: openAttributeWriter(requests.handle, localNode),
-    usesUnit: (resource: string): boolean => {
-      const state = settings.environment["LB_AGENT_UNIT"] ? parts.driver?.state() : undefined;
-      return state !== undefined && belongsInUnit(state, resource, Date.now() - state.wallAheadMs);
-    },
+    usesUnit: (resource: string): boolean =>
+      isUnderSystemd(parts) && askCore(parts, belongsInUnit, resource) === true,
     /** Hardware addresses of the other node; empty until it has reported them. */
     peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
   };
+}
+
+/** The answer of the core to a question about a resource; null before there is a core. */
+function askCore<Answer>(
+  { driver }: NodeParts,
+  question: (state: AgentState, resource: string, now: number) => Answer,
+  resource: string,
+): Answer | null {
+  const state = driver?.state();
+  return state === undefined ? null : question(state, resource, Date.now() - state.wallAheadMs);
 }
 
 /** The first turn after which this node is settled makes the unit ready. */

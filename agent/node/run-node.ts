@@ -29,6 +29,7 @@ export function runNode(settings: NodeSettings): void {
     heartbeat: null,
     transport: null,
     hints: null,
+    unitStops: null,
     inspector: null,
     questions: null,
     supervisor: null,

@@ -53,6 +53,7 @@ export const DOCTOR_CODES = {
   "name-unclear": ["failover", "commands that name a host reach the wrong one, or none"],
   "clocks-apart": ["nothing", "the logs of the two hosts do not line up, and certificates fail"],
   "hosts-differ": ["nothing", "what works on one host may not work after a takeover"],
+  "outside-unit": ["nothing", "systemctl, logrotate and package updates do not reach it"],
   "no-watchdog": ["nothing", "a host that hangs, or cannot stop a resource, is not reset"],
 } as const satisfies Readonly<Record<string, readonly [FindingStake, string]>>;
 

@@ -7,6 +7,7 @@ import { runCommand } from "../../resource-agents/child-process.ts";
 import type { Terminal } from "../session.ts";
 import { checkHost, checkLinks, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
+import { findServersOutsideUnits } from "./check-units.ts";
 import { askTool, type DoctorFacts, readDoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, renderStep, toReported } from "./doctor-finding.ts";
 
@@ -40,6 +41,7 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
     askOwners(addresses),
   ]);
   const findings = [...owners, ...checkHost(facts), ...checkLinks(facts, linkAddresses)];
+  findings.push(...findServersOutsideUnits(facts.name));
   const file = digest === undefined ? {} : { [CLUSTER_FILE]: digest };
   const report = {
     name: facts.name,

@@ -99,9 +99,11 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 /usr/bin/lb-agent
 %{programs}
 %dir /usr/libexec/lb-cluster
+/usr/libexec/lb-cluster/lb-handover
 /usr/libexec/lb-cluster/lb-watchdog
 /usr/libexec/lb-cluster/node
 %{_unitdir}/lb-agent.service
+%{_unitdir}/lb-handover@.service
 %{_unitdir}/lb-watchdog.service
 %{_sysusersdir}/lb-cluster.conf
 %{_tmpfilesdir}/lb-cluster.conf

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { lstat, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { messageOf, OCF_STATUS } from "../../base/index.ts";
 import {
   blocks,
@@ -16,7 +16,7 @@ import {
   type Watch,
   warns,
 } from "../contract.ts";
-import { overridePath, readText } from "../host-checks/index.ts";
+import { activeLinkOf, overridePath, readText } from "../host-checks/index.ts";
 import {
   SYSTEMD_RUNS,
   type SystemctlContext,
@@ -28,11 +28,6 @@ import {
 
 const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;
-/**
- * systemd keeps a link for each unit that is active, and removes it when the unit stops or fails,
- * whatever kind of unit it is: a watch that needs no bus and no child.
- */
-const ACTIVE_UNITS_FOLDER = "/run/systemd/units";
 
 /** The cluster's own unit, as its package names it. */
 const CLUSTER_UNIT = "lb-agent.service";
@@ -132,12 +127,12 @@ async function reload(context: ResourceAgentContext, unit: string): Promise<Reso
 }
 
 async function watches(context: ResourceAgentContext, unit: string): Promise<readonly Watch[]> {
-  const path = join(ACTIVE_UNITS_FOLDER, `invocation:${unit}`);
+  const path = activeLinkOf(unit);
   if (await isThere(path)) return [{ kind: "file", path }];
   // The name may be an alias: the link has the unit's own.
   const state = await showUnit(context, unit);
   if (state.kind === "unknown" || state.id === unit || state.id === "") return [];
-  const ownPath = join(ACTIVE_UNITS_FOLDER, `invocation:${state.id}`);
+  const ownPath = activeLinkOf(state.id);
   return (await isThere(ownPath)) ? [{ kind: "file", path: ownPath }] : [];
 }
 

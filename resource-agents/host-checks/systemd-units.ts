@@ -40,7 +40,9 @@ export function checkUnitDisabled(unit: string, root = "/"): Obstacle | null {
   if (readUnitState(unit, root) !== "enabled") return null;
   const problem = `unit "${unit}": enabled in systemd, expected only the cluster to start it`;
   const name = unit.replace(/\.service$/, "");
-  return warns(problem, `systemctl disable --now ${name}`, { code: "server-starts-itself" });
+  // The cluster's own server may run in it.
+  const now = isUnitActive(handoverUnitOf(unit)) ? "" : " --now";
+  return warns(problem, `systemctl disable${now} ${name}`, { code: "server-starts-itself" });
 }
 
 function isLinked(unit: string, root: string): boolean {

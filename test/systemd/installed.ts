@@ -31,7 +31,7 @@ import {
   tryForeign,
   useTwoReleases,
 } from "./replace-package.ts";
-import { tryServers } from "./servers.ts";
+import { moveIntoUnits, tryServers } from "./servers.ts";
 
 /** One thing that is done to the pair, in this order; later ones build on the earlier ones. */
 export interface Step {
@@ -85,7 +85,8 @@ export function stepsWith(
     fromCases("cut-witness"),
     {
       name: "servers",
-      promise: "nginx, HAProxy and httpd as built here: moved, and killed",
+      promise:
+        "nginx, HAProxy and httpd in their units: restart, update and logrotate lose nothing",
       run: tryServers,
     },
     ...upgrade("", present, next),
@@ -131,7 +132,12 @@ function packagesIn(folder: string, seenAs: string): readonly PackageFile[] {
 }
 
 /** The passive node first, both releases together, the other node, and the whole way back. */
-function upgrade(prefix: string, from: PackageFile, to: PackageFile): readonly Step[] {
+function upgrade(
+  prefix: string,
+  from: PackageFile,
+  to: PackageFile,
+  upgraded: readonly Step[] = [],
+): readonly Step[] {
   const onto = (file: PackageFile, which: keyof Parts, how: Installer): Step => {
     const name = `${prefix}${file === to ? "upgrade" : "back"}-${which}`;
     const promise = `${file.release} on the ${which} node: stays, no request fails`;
@@ -145,14 +151,16 @@ function upgrade(prefix: string, from: PackageFile, to: PackageFile): readonly S
       run: useTwoReleases,
     },
     onto(to, "active", "apt"),
+    ...upgraded,
     onto(from, "passive", "dpkg"),
     onto(from, "active", "dpkg"),
   ];
 }
 
-/** A pair that was made with an older package, upgraded and brought back. */
+/** A pair of the recommended form, made with an older package, upgraded and brought back. */
 function fromReleased(prefix: string, file: PackageFile, next: PackageFile): readonly Step[] {
-  return [
+  const promise = "the command of doctor moves httpd into its unit, no request fails";
+  const steps: readonly Step[] = [
     {
       name: `${prefix}pair`,
       promise: `${file.release} as it was released: a pair by the guide`,
@@ -161,9 +169,10 @@ function fromReleased(prefix: string, file: PackageFile, next: PackageFile): rea
         return found(pair);
       },
     },
-    ...upgrade(prefix, file, next),
+    ...upgrade(prefix, file, next, [{ name: `${prefix}use-units`, promise, run: moveIntoUnits }]),
     { name: `${prefix}purge`, promise: "nothing is left of the package", run: purge },
   ];
+  return steps.map((step) => ({ ...step, run: (pair) => step.run({ ...pair, form: "warm" }) }));
 }
 
 function byAnsible(folder: string): readonly Step[] {

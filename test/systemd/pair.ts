@@ -1,7 +1,7 @@
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import { activeNode, type Status } from "../drill/status.ts";
 import { monotonicMs, pause } from "../lab/clock.ts";
-import { orderedCommands, warmCommands } from "../lab/guide-commands.ts";
+import { orderedCommands, type ServerName, warmCommands } from "../lab/guide-commands.ts";
 import type { Machine } from "./machine.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -46,8 +46,12 @@ export async function setUpCluster(pair: Pair): Promise<void> {
 }
 
 /** The commands that make the resources, in either form, as the guide writes them. */
-export function guideCommands(form: Form): readonly string[] {
-  return form === "warm" ? warmCommands("apache") : orderedCommands("apache");
+export function guideCommands(form: Form, server: ServerName = "apache"): readonly string[] {
+  if (form === "ordered") return orderedCommands(server);
+  // Debian's own files, which run in Debian's unit. The lab's get a unit that the agent writes.
+  return warmCommands(server).map((line) =>
+    line.replace("/etc/httpd/conf/httpd.conf", "/etc/apache2/apache2.conf"),
+  );
 }
 
 /** What the agent of this machine says now. */

@@ -18,6 +18,8 @@ export interface Figures {
   /** Each outage as the client saw it: last success to the first that stays; null: not back. */
   readonly outagesMs: readonly (number | null)[];
   readonly failed: number;
+  /** Those of the failed ones that had no answer in time. */
+  readonly late: number;
   readonly requests: number;
   /** The longest time with the address on both machines, sampled every 5 ms. */
   readonly doubleOwnerMs: number;
@@ -90,6 +92,8 @@ export class Recorder {
   figures(sinceAt: number): Figures {
     const toAt = monotonicMs();
     const counted = this.#probes.filter(({ endAt }) => endAt >= sinceAt);
+    // Timers may fire a millisecond early.
+    const lateMs = this.#plan.timeoutMs - 5;
     const held = this.#owners.findLastIndex(({ at }) => at <= sinceAt);
     const owners = this.#owners.slice(Math.max(0, held));
     const noOwnerMs = owners.reduce((sum, record, index) => {
@@ -101,6 +105,7 @@ export class Recorder {
         recoveredAt === undefined ? null : Math.round(recoveredAt - lastGoodAt),
       ),
       failed: counted.filter(({ ok }) => !ok).length,
+      late: counted.filter((one) => !one.ok && one.endAt - one.startAt >= lateMs).length,
       requests: counted.length,
       doubleOwnerMs: Math.round(longestDoubleOwnerMs(this.#owners, { fromAt: sinceAt, toAt })),
       owners: owners.map((record) => record.owners.join("+") || "-"),

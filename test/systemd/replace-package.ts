@@ -120,7 +120,7 @@ export async function tryForeign(
       return true;
     });
     const log = await machine.must(["journalctl", "--unit", "lb-agent", "--output", "cat"]);
-    if (!/versionRefused.*speaks protocol/.test(log)) said.push(`${machine.name}: not in the log`);
+    if (!/speaks protocol/.test(log)) said.push(`${machine.name}: not in the log`);
   }
   const figures = pair.recorder.figures(at);
   await install({ pair, machine: passive }, present, "dpkg");

@@ -99,6 +99,8 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   transitionAborted: [],
   transitionFinished: [],
   transitionStarted: ['decisions="start virtual_ip, start webserver"'],
+  unitBack: ["resource=webserver", "resource=webserver unit=httpd.service isStopped=true"],
+  unitStops: ["unit=httpd.service"],
   versionRefused: ['text="ip2 speaks protocol 2"'],
   watchdogChanged: ['problem="/dev/watchdog is busy"'],
   witnessChanged: ["won", "lost", "answers", "silent"].map((is) => `is=${is}`),

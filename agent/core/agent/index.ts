@@ -9,7 +9,6 @@ export {
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { runsEverywhere } from "./queries/clone-instances.ts";
-export { belongsInUnit } from "./queries/effective-values.ts";
 export { isPeerFenced } from "./queries/fencing-due.ts";
 export {
   inspectedResources,
@@ -18,6 +17,7 @@ export {
   listDifferingFiles,
   restingResources,
 } from "./queries/inspected.ts";
+export { belongsInUnit, planUnitStop, withServerUnits } from "./queries/server-units.ts";
 export {
   describeWatched,
   hasSameWatchGrounds,

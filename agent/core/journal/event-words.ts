@@ -84,6 +84,11 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   transitionAborted: DETAIL,
   transitionFinished: DETAIL,
   transitionStarted: ({ decisions = "" }) => (decisions === "" ? null : `decides: ${decisions}`),
+  unitBack: ({ resource = "", unit = "", isStopped }) =>
+    isStopped === "true"
+      ? `${resource} started again: the cluster runs ${unit}; standby keeps it stopped`
+      : `${resource} restarted by systemd`,
+  unitStops: ({ unit = "" }) => `systemd is asked to stop or restart ${unit}`,
   versionRefused: ({ text = "" }) => text,
   watchdogChanged: ({ problem = "" }) => (problem === "" ? null : `watchdog: ${problem}`),
   witnessChanged: ({ is = "" }) => WITNESS_WORDS[is] ?? null,

@@ -117,6 +117,7 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
   const { node, atWallMs } = event;
   noteLosses(picture, event);
   noteWaiting(picture, event);
+  noteUnitRestart(picture, event);
   const end = readState(event);
   if (end === null) return;
   const resource = withoutNumber(end.resource);
@@ -144,6 +145,16 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
     const down = { resource, node, atWallMs: goodUntilMs, failedAtMs };
     noteDown(picture, down, loss?.shownBy ?? event);
   }
+}
+
+/** A restart by systemd without a handover is no failure, but clients notice it. */
+function noteUnitRestart(picture: Picture, event: ClusterEvent): void {
+  const { code, node, atWallMs, fields } = event;
+  const fromMs = atWallMs - numberOf(event, "downMs");
+  if (code !== "unitBack" || fromMs === atWallMs) return;
+  const resource = withoutNumber(fields["resource"] ?? "");
+  noteDown(picture, { resource, node, atWallMs: fromMs, failedAtMs: fromMs }, event);
+  noteUp(picture, { resource, node, atWallMs }, event);
 }
 
 function noteLosses({ lost }: Picture, event: ClusterEvent): void {

@@ -39,6 +39,8 @@ import {
 
 /** Longest wait for an agent's list of watches, which has to be cheap. */
 const WATCHES_MAX_MS = 1000;
+/** Least time for a start after somebody else's stop, which borrows the order of a monitor. */
+const START_AGAIN_MIN_MS = 40_000;
 /** Resources remembered; idle ones beyond it are forgotten, the oldest first. */
 const LANES_MAX = 512;
 
@@ -77,6 +79,7 @@ export class Executor implements OperationRunner {
     if (endsRecurring(order.operation)) lane.cancelRecurring();
     if (/^(start|stop|migrate_to)$/.test(order.operation)) {
       // The resource is about to change: a hint about what it held would be wrong.
+      lane.activeBy = null;
       this.#ports.watch(order.resource, []);
       this.#announcements.forget(order.resource);
     }
@@ -97,6 +100,28 @@ export class Executor implements OperationRunner {
   /** Runs a resource's quickest monitor at once, because something that it watches has gone. */
   noteEnd(resource: ResourceId): void {
     this.#lanes.get(resource)?.noteEnd(performance.now());
+  }
+
+  /**
+   * Lets somebody else stop an active resource: no operation runs during `work`. If that says so,
+   * the resource is started unless it runs. Its monitor has the last word, and only that is
+   * reported. Resolves after the monitor, to true if the start succeeded.
+   */
+  async interrupt(resource: ResourceId, work: () => Promise<boolean>): Promise<boolean> {
+    const lane = this.#laneOf(resource);
+    const { activeBy } = lane;
+    if (activeBy === null) return false;
+    const timeoutMs = Math.max(activeBy.timeoutMs, START_AGAIN_MIN_MS);
+    const order = { ...activeBy, operation: "start", intervalMs: 0, timeoutMs };
+    const isBack = await lane.between(order, async (cancel) => {
+      const agent = (await work()) ? await this.#findAgent(order) : null;
+      if (agent === null || "outcome" in agent) return false;
+      const call = { order, described: agent.metadata.parameters, cancel, act: agent.start };
+      return isSuccess((await runAction(call, this.#action(order))).outcome);
+    });
+    lane.trigger();
+    await lane.between(order, async () => {});
+    return isBack;
   }
 
   announceAgain(resources: readonly ResourceId[], isRepeat = false): void {
@@ -244,6 +269,7 @@ export class Executor implements OperationRunner {
     }
     const isWanted = !job.cancel.signal.aborted && !this.#isClosed;
     if (watches === null || !isWanted || lane.isChangeWaiting) return;
+    lane.activeBy = job.order;
     this.#announcements.setWatches(job.order.resource, watches);
     this.#ports.watch(job.order.resource, watches);
   }

@@ -9,6 +9,8 @@ export interface Job {
   /** Null for an order that is carried out once. */
   readonly recurring: Recurring | null;
   readonly cancel: AbortController;
+  /** Work that takes the lane in place of the order, and is not reported. */
+  readonly instead?: (cancel: AbortSignal) => Promise<void>;
 }
 
 /** A monitor that repeats until it is cancelled. */
@@ -36,6 +38,8 @@ const LATE_MAX_MS = 100;
 export class ResourceLane {
   /** Times of the recent repairs. */
   repairedAt: readonly number[] = [];
+  /** The last order that found the resource active; null: it has been told to change since. */
+  activeBy: OperationRequest | null = null;
   readonly #perform: (job: Job) => Promise<void>;
   readonly #recurring = new Map<string, Recurring>();
   readonly #queue: Job[] = [];
@@ -63,6 +67,15 @@ export class ResourceLane {
     if (this.#queue.length >= JOBS_WAITING_MAX) return false;
     this.#push({ orderId, order, recurring: null, cancel: new AbortController() });
     return true;
+  }
+
+  /** Does other work between two operations. Never settles if the lane is closed before. */
+  between<T>(order: OperationRequest, work: (cancel: AbortSignal) => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const instead = (cancel: AbortSignal) => work(cancel).then(resolve, reject);
+      const job = { orderId: 0, recurring: null, cancel: new AbortController(), instead };
+      this.#push({ ...job, order: { ...order, operation: "monitor" } });
+    });
   }
 
   /** Repeats an order, first at once; replaces one of the same name and interval. */
@@ -149,7 +162,7 @@ export class ResourceLane {
     await Promise.resolve();
     for (let job = this.#queue.shift(); job !== undefined; job = this.#queue.shift()) {
       this.#running = job;
-      await this.#perform(job);
+      await (job.instead?.(job.cancel.signal) ?? this.#perform(job));
       this.#running = null;
       if (job.recurring !== null) this.#rearm(job.recurring);
     }

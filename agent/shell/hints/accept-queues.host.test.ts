@@ -19,9 +19,14 @@ suite("connections that a server does not accept", function () {
   const clients: Socket[] = [];
   let queues: AcceptQueues;
   let told: (readonly [owner: string, forMs: number])[];
+  let closed: string[];
   setup(() => {
+    closed = [];
     told = [];
-    queues = new AcceptQueues((owner, forMs) => told.push([owner, forMs]));
+    queues = new AcceptQueues(
+      (owner, forMs) => told.push([owner, forMs]),
+      (owner) => closed.push(owner),
+    );
   });
   teardown(() => {
     queues.close();
@@ -61,6 +66,20 @@ suite("connections that a server does not accept", function () {
     process.kill(pid, "SIGCONT");
     await until(() => told.at(-1)?.[1] === 0);
     assert.deepEqual([...new Set(told.map(([owner]) => owner))], ["web"]);
+  });
+
+  test("a server that closes its ports and stays is told", async () => {
+    const stays = 'process.on("SIGWINCH", () => server.close()); setInterval(() => {}, 60_000);';
+    const { pid, port } = await start(`${SERVER}${stays}`);
+    queues.watch("web", [pid]);
+    process.kill(pid, "SIGSTOP");
+    ask(port);
+    await until(() => told.length > 0);
+    assert.equal(closed.length, 0);
+    process.kill(pid, "SIGCONT");
+    process.kill(pid, "SIGWINCH");
+    await until(() => closed.length > 0);
+    assert.deepEqual(closed, ["web"]);
   });
 
   test("are told of a server that has thousands of files open", async () => {

@@ -14,6 +14,8 @@ interface Server {
   readonly pids: readonly number[];
   /** Sockets that it listens on, by inode; null until the next poll. */
   sockets: ReadonlySet<string> | null;
+  /** The processes that had them open: itself, or its workers. */
+  holders: readonly number[];
   /** Time since which these processes are watched, or their sockets were last looked up again. */
   readonly sinceMs: number;
   /** The last time at which no connection waited. */
@@ -36,6 +38,7 @@ const ANY_WAITING = / 0A [0-9A-F]{8}:0*[1-9A-F]/;
  */
 export class AcceptQueues {
   readonly #tell: (owner: string, forMs: number) => void;
+  readonly #onClosed: (owner: string) => void;
   readonly #tables = [new ListenTable("/proc/net/tcp"), new ListenTable("/proc/net/tcp6")];
   readonly #servers = new Map<string, Server>();
   readonly #count = new ConnectionCount();
@@ -43,9 +46,13 @@ export class AcceptQueues {
   #countWhenEmpty: string | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  /** `tell`: connections of `owner` have waited for at most `forMs`; 0: none waits any more. */
-  constructor(tell: (owner: string, forMs: number) => void) {
+  /**
+   * `tell`: connections of `owner` have waited for at most `forMs`; 0: none waits any more.
+   * `onClosed`: its processes have none of their ports left, as after a graceful stop or a reload.
+   */
+  constructor(tell: (owner: string, forMs: number) => void, onClosed: (owner: string) => void) {
     this.#tell = tell;
+    this.#onClosed = onClosed;
   }
 
   /**
@@ -61,7 +68,14 @@ export class AcceptQueues {
     this.#servers.delete(owner);
     if (pids.length > 0) {
       const { emptyAtMs, isTold } = isSame ? before : { emptyAtMs: now, isTold: false };
-      this.#servers.set(owner, { pids, sockets: null, sinceMs: now, emptyAtMs, isTold });
+      this.#servers.set(owner, {
+        pids,
+        sockets: null,
+        holders: [],
+        sinceMs: now,
+        emptyAtMs,
+        isTold,
+      });
     }
     this.#arm();
   }
@@ -74,17 +88,25 @@ export class AcceptQueues {
   }
 
   #findNewSockets(): void {
-    const found = [...this.#servers.values()].filter(({ sockets }) => sockets === null);
+    const found = [...this.#servers].filter(([, server]) => !holdsAny(server));
     if (found.length === 0) return;
-    for (const server of found) server.sockets = this.#findSockets(server.pids);
+    for (const [owner, server] of found) {
+      const hadPorts = server.sockets !== null;
+      this.#findSockets(server);
+      // It may also have closed them before the first look.
+      if (hadPorts || server.sockets?.size === 0) this.#onClosed(owner);
+    }
     this.#chooseRows();
     this.#countWhenEmpty = null;
   }
 
-  #findSockets(pids: readonly number[]): ReadonlySet<string> {
-    const own = this.#listeningOf(pids);
+  #findSockets(server: Server): void {
+    server.holders = server.pids;
+    server.sockets = this.#listeningOf(server.holders);
+    if (server.sockets.size > 0) return;
     // A master may leave its sockets to its workers.
-    return own.size > 0 ? own : this.#listeningOf(pids.flatMap(childrenOf));
+    server.holders = server.pids.flatMap(childrenOf);
+    server.sockets = this.#listeningOf(server.holders);
   }
 
   #listeningOf(pids: readonly number[]): ReadonlySet<string> {
@@ -149,6 +171,15 @@ export class AcceptQueues {
       if (isTold) this.#tell(owner, Math.round(performance.now() - emptyAtMs));
     }
   }
+}
+
+/** False when the sockets have to be looked up. Reads a few links: ports are opened first. */
+function holdsAny({ sockets, holders }: Server): boolean {
+  if (sockets === null) return false;
+  for (const pid of sockets.size === 0 ? [] : holders) {
+    for (const inode of socketsOf(pid)) if (sockets.has(inode)) return true;
+  }
+  return sockets.size === 0;
 }
 
 /**

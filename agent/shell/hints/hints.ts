@@ -55,7 +55,9 @@ export class Hints {
 
   constructor(ports: HintsPorts) {
     this.#ports = ports;
-    this.#queues = new AcceptQueues(ports.onWaiting);
+    this.#queues = new AcceptQueues(ports.onWaiting, (owner) => {
+      for (const pid of this.processesOf(owner)) ports.onHint(owner, { kind: "process", pid });
+    });
     this.#monitor = new KernelMonitor({
       onLine: (line) => this.#onLine(line),
       onDoubt: () => this.#checkAll(),

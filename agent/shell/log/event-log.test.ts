@@ -17,7 +17,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 
 import { LINES_IN_WINDOW_MAX, openLog, RateLimit, WINDOW_MS } from "./event-log.ts";
-import type { EventName } from "./event-names.ts";
+import type { EventName, LogEvent } from "./event-names.ts";
 import { redactFields } from "./redact-fields.ts";
 
 suite("event log, with real files", () => {
@@ -37,7 +37,7 @@ suite("event log, with real files", () => {
 
   test("each event is one line of JSON with its node", async () => {
     const file = join(folder, "new", "agent.log");
-    const log = openLog({ file, standardError: "none", node: "ip1" });
+    const log = openLog({ file, node: "ip1" });
     log.write({ level: "warning", event: "ringChanged", fields: { ring: "1.2", why: "a\nb" } });
     log.write({ level: "info", event: "agentSaid", fields: { level: "x", message: "y" } });
     await log.close();
@@ -53,7 +53,7 @@ suite("event log, with real files", () => {
 
   test("a file that was deleted with its folder is made again", async () => {
     const file = join(folder, "cleaned", "agent.log");
-    const log = openLog({ file, standardError: "none", node: "ip1", lookEveryMs: 0 });
+    const log = openLog({ file, node: "ip1", lookEveryMs: 0 });
     const say = (): void => log.write({ level: "info", event: "agentSaid", fields: {} });
     say();
     while (!existsSync(file)) await nextTurn();
@@ -71,7 +71,7 @@ suite("event log, with real files", () => {
 
   test("nothing that an agent said steers the terminal that shows the log", async () => {
     const file = join(folder, "agent.log");
-    const log = openLog({ file, standardError: "none", node: "ip1" });
+    const log = openLog({ file, node: "ip1" });
     const line = "\u001b[31m \u009b2J \u202e \u2028 \ud83d";
     log.write({ level: "info", event: "agentSaid", fields: { line } });
     await log.close();
@@ -90,7 +90,7 @@ suite("event log, with real files", () => {
   test("the files are bounded in size and number", async () => {
     const names: EventName[] = ["ringChanged", "dcChanged", "quorumChanged", "cibCommitted"];
     const file = join(folder, "agent.log");
-    const log = openLog({ file, standardError: "none", node: "ip1", fileMaxBytes: 2000 });
+    const log = openLog({ file, node: "ip1", fileMaxBytes: 2000 });
     for (let count = 0; count < 40; count++) {
       const text = `${"x".repeat(100)} ${count}.`;
       for (const event of names) log.write({ level: "info", event, fields: { text } });
@@ -105,7 +105,7 @@ suite("event log, with real files", () => {
 
   test("too many lines of one event are counted, and the count is said", async () => {
     const file = join(folder, "agent.log");
-    const log = openLog({ file, standardError: "none", node: "ip1" });
+    const log = openLog({ file, node: "ip1" });
     for (let count = 0; count < 80; count++) {
       log.write({ level: "info", event: "agentSaid", fields: { count } });
     }
@@ -118,15 +118,17 @@ suite("event log, with real files", () => {
     assert.deepEqual([dropped?.["of"], dropped?.["count"]], ["agentSaid", 30]);
   });
 
-  test("a line for the journal begins with its priority", async () => {
+  test("the journal gets one line for a sentence, which begins with its priority", async () => {
     const path = join(folder, "journal");
     const descriptor = openSync(path, "w");
-    const log = openLog({ file: null, standardError: "journal", node: "ip1", descriptor });
+    const tellJournal = ({ event }: LogEvent) => (event === "paused" ? null : `${event}\n<0>x`);
+    const log = openLog({ file: null, tellJournal, node: "ip1", descriptor });
     log.write({ level: "error", event: "leaseLost", fields: {} });
+    log.write({ level: "info", event: "paused", fields: {} });
     log.write({ level: "info", event: "stopping", fields: {} });
     await log.close();
     closeSync(descriptor);
-    assert.match(readFileSync(path, "utf8"), /^<3>\{.*"leaseLost".*\}\n<6>\{.*"stopping".*\}\n$/);
+    assert.match(readFileSync(path, "utf8"), /^<3>leaseLost.*x\n<6>stopping.*x\n$/);
   });
 
   test("a journal that nobody reads never holds up the process, nor the file", async function () {
@@ -135,7 +137,7 @@ suite("event log, with real files", () => {
     execFileSync("mkfifo", [pipe]);
     const descriptor = openSync(pipe, "r+"); // Open at both ends, and never read.
     const file = join(folder, "agent.log");
-    const log = openLog({ file, standardError: "plain", node: "ip1", descriptor });
+    const log = openLog({ file, tellJournal: JSON.stringify, node: "ip1", descriptor });
     const names: EventName[] = ["ringChanged", "dcChanged", "quorumChanged", "cibCommitted"];
     const startedAtMs = performance.now();
     for (let count = 0; count < 50; count++) {
@@ -155,7 +157,7 @@ suite("event log, with real files", () => {
     writeFileSync(join(folder, "taken"), "");
     const log = openLog({
       file: join(folder, "taken", "agent.log"),
-      standardError: "none",
+
       node: "ip1",
     });
     log.write({ level: "info", event: "stopping", fields: {} });

@@ -4,7 +4,7 @@ import { basename, dirname } from "node:path";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createLogger, format, type Logger, transports } from "winston";
-import { asObject, visibleText } from "../../../base/index.ts";
+import { visibleLine, visibleText } from "../../../base/index.ts";
 import type { EventName, LogEvent, LogLevel, WriteLog } from "./event-names.ts";
 import { redactFields } from "./redact-fields.ts";
 
@@ -29,8 +29,8 @@ const PRIORITIES: Readonly<Record<LogLevel, number>> = { error: 3, warning: 4, i
 export interface LogOptions {
   /** The file, rotated at 8 MiB, four kept; null: none. Its folder is made when missing. */
   readonly file: string | null;
-  /** Lines on standard error, too: `journal` with priorities for journald, `plain`, or none. */
-  readonly standardError: "journal" | "plain" | "none";
+  /** The sentence for journald, on standard error; null leaves the event out. Absent: no lines. */
+  readonly tellJournal?: (event: LogEvent) => string | null;
   readonly node: string;
   readonly fileMaxBytes?: number;
   /** Time between two checks whether the file was deleted; the next line then begins a new one. */
@@ -106,7 +106,7 @@ class BoundedLog {
     if (nowMs - this.#lookedAtMs >= lookEveryMs) this.#lookForFile(nowMs);
     if (this.#limit.allows(event, nowMs)) {
       const shown = redactFields(fields, this.#secrets);
-      this.#send(level, event, { node: this.#options.node, ...shown });
+      this.#send({ level, event, fields: shown });
       this.#options.onWritten?.({ level, event, fields: shown });
     } else {
       this.#sayDroppedLater();
@@ -140,12 +140,14 @@ class BoundedLog {
     });
   }
 
-  #send(level: LogLevel, event: EventName, fields: LogEvent["fields"]): void {
+  #send(entry: LogEvent): void {
+    const { level, event } = entry;
     for (const sink of this.#sinks) {
+      const message = sink.render(entry);
+      if (message === null) continue;
       if (!isFull(sink)) {
         sink.unsent.count += 1;
-        // Fields stand below a name of their own: `level` and `message` are winston's.
-        sink.logger.log({ level, message: event, fields, atWallMs: Date.now() });
+        sink.logger.log({ level, message });
       } else {
         this.#limit.countDropped(event, performance.now());
         this.#sayDroppedLater();
@@ -160,7 +162,7 @@ class BoundedLog {
   #sayDropped(): void {
     this.#droppedTimer = null;
     for (const { event, count } of this.#limit.takeDropped()) {
-      this.#send("warning", "linesDropped", { node: this.#options.node, of: event, count });
+      this.#send({ level: "warning", event: "linesDropped", fields: { of: event, count } });
     }
   }
 }
@@ -169,6 +171,8 @@ class BoundedLog {
 interface Sink {
   readonly logger: Logger;
   readonly stream: Writable | null;
+  /** The line for an event, of which no character can control a terminal; null: none. */
+  readonly render: (event: LogEvent) => string | null;
   /** Lines given to the logger that its transport has not yet taken. */
   readonly unsent: { count: number };
 }
@@ -177,7 +181,7 @@ function isFull({ stream, unsent }: Sink): boolean {
   return unsent.count >= LINES_WAITING_MAX || (stream?.writableLength ?? 0) >= BYTES_WAITING_MAX;
 }
 
-function fileSink({ file, fileMaxBytes }: LogOptions): Sink | null {
+function fileSink({ file, fileMaxBytes, node }: LogOptions): Sink | null {
   if (file === null) return null;
   try {
     mkdirSync(dirname(file), { recursive: true, mode: FOLDER_MODE });
@@ -189,27 +193,32 @@ function fileSink({ file, fileMaxBytes }: LogOptions): Sink | null {
       maxFiles: FILES_MAX,
       tailable: true,
     });
-    return sinkOf(transport, null, false);
+    return sinkOf(transport, null, ({ level, event, fields }) =>
+      visibleText(JSON.stringify({ at: new Date().toISOString(), level, event, node, ...fields })),
+    );
   } catch {
     return null; // The folder cannot be made: the lines still go to standard error.
   }
 }
 
-function standardErrorSink({ standardError, descriptor }: LogOptions): Sink | null {
-  if (standardError === "none") return null;
+function standardErrorSink({ tellJournal, descriptor }: LogOptions): Sink | null {
+  if (tellJournal === undefined) return null;
   const stream = descriptorStream(descriptor ?? STANDARD_ERROR);
-  return sinkOf(new transports.Stream({ stream }), stream, standardError === "journal");
+  return sinkOf(new transports.Stream({ stream }), stream, (event) => {
+    const words = tellJournal(event);
+    return words === null ? null : `<${PRIORITIES[event.level]}>${visibleLine(words)}`;
+  });
 }
 
 function sinkOf(
   transport: transports.FileTransportInstance | transports.StreamTransportInstance,
   stream: Writable | null,
-  hasPriority: boolean,
+  render: Sink["render"],
 ): Sink {
   const logger = createLogger({
     levels: LEVELS,
     level: "info",
-    format: lineFormat(hasPriority),
+    format: format.printf(({ message }) => String(message)),
     transports: [transport],
     exitOnError: false,
   });
@@ -220,18 +229,7 @@ function sinkOf(
   transport.on("logged", () => {
     unsent.count -= 1;
   });
-  return { logger, stream, unsent };
-}
-
-function lineFormat(hasPriority: boolean): ReturnType<typeof format.printf> {
-  return format.printf((entry) => {
-    const { level, message: event, fields, atWallMs } = entry;
-    const at = typeof atWallMs === "number" ? new Date(atWallMs).toISOString() : "";
-    // The same JSON, and no character of it can control the terminal that shows it.
-    const line = visibleText(JSON.stringify({ at, level, event, ...asObject(fields) }));
-    const known = level === "error" || level === "warning" ? level : "info";
-    return hasPriority ? `<${PRIORITIES[known]}>${line}` : line;
-  });
+  return { logger, stream, render, unsent };
 }
 
 /**

@@ -21,8 +21,11 @@ export type ShellEventName =
   | "orderRefused"
   | "recordingFailed"
   | "rehearsalFailed"
+  | "unitBack"
+  | "unitStops"
   | "watchRefused";
 
+/** Every name that a line of the log can have. */
 export type EventName = LogEventName | ShellEventName;
 
 /** Urgency of a line; the same words as in the core's `log` effect. */

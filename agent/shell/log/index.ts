@@ -1,3 +1,3 @@
 export { type EventLog, openLog } from "./event-log.ts";
-export type { LogEvent, WriteLog } from "./event-names.ts";
+export type { EventName, LogEvent, WriteLog } from "./event-names.ts";
 export { hideSecrets } from "./redact-fields.ts";

@@ -16,6 +16,7 @@ import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
 import { waitUntilStable } from "../wait-until-stable.ts";
 
 const RESTART_LIMIT_MS = 600_000;
+const SERVER = /^ocf:(?:heartbeat|lb):(?:apache|nginx|haproxy)$/;
 const ACCEPTED = "accepted for pcs compatibility";
 
 /** `cleanup` and `refresh`, which fence devices have too. */
@@ -38,6 +39,12 @@ export const FAILURE_COMMANDS: readonly CommandSpec[] = [
     summary: "stop and start a resource, or only the copy of a clone on one node",
     options: [WAIT],
     run: restart,
+  },
+  {
+    name: "use-units",
+    summary: "move httpd, nginx and HAProxy into their systemd units, by a restart of each",
+    options: [WAIT],
+    run: useUnits,
   },
   {
     name: "reload ID",
@@ -114,6 +121,18 @@ function restart(call: Call, words: readonly string[]): Promise<void> {
     if (left.length > 0) throw failed(...describeLeftAlone(left));
     call.terminal.out(`${resource} successfully restarted`);
   });
+}
+
+async function useUnits(call: Call, words: readonly string[]): Promise<void> {
+  expectWords(words, [0, 0], "resource use-units");
+  const { resources } = await call.getStatus();
+  const servers = resources.filter(({ agent, nodes }) => SERVER.test(agent) && nodes.length > 0);
+  const ids = new Set(servers.map(({ id }) => withoutNumber(id)));
+  // A plan ends with its first change, and the restart is the one that has effects.
+  if (!call.isPlanned() || ids.size === 0) {
+    await call.change([{ kind: "setProperties", values: { "server-units": "true" } }]);
+  }
+  for (const id of ids) await restart(call, [id]);
 }
 
 function findRunning(

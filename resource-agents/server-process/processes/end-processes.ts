@@ -37,7 +37,8 @@ export function signalAll(processes: readonly ServerProcess[], signal: NodeJS.Si
   }
 }
 
-function signalOne(pid: number, signal: NodeJS.Signals): void {
+/** Signals a process that may have ended. */
+export function signalOne(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {

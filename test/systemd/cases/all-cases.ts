@@ -258,12 +258,15 @@ async function stopUnit(pair: Pair, { active, passive }: Parts): Promise<Outcome
 
 async function restartActive(pair: Pair, { active }: Parts, command: string): Promise<Outcome> {
   const at = monotonicMs();
+  const since = `@${(Date.now() / 1000).toFixed(3)}`;
   await show(pair, active, command);
   const tookMs = Math.round(monotonicMs() - at);
   const joined = await complainOfJoin(active);
   await pause(AFTERWARDS_MS);
   const outcome = await stayed(pair, { at, active, notes: [`restart ${tookMs} ms`] });
-  return { ...outcome, complaints: [...outcome.complaints, ...joined] };
+  const journal = await active.must(["journalctl", "-u", "lb-agent", "-o", "cat", "-S", since]);
+  const amiss = journal.split("\n").filter((line) => /^\{|left-over|remains running/.test(line));
+  return { ...outcome, complaints: [...outcome.complaints, ...joined, ...amiss] };
 }
 
 /** A unit that is started has joined: whoever goes on with the other host need not look. */

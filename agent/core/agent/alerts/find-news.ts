@@ -43,6 +43,7 @@ const WANTED: readonly EventCode[] = [
   "restarting",
   "stepsAside",
   "stopping",
+  "unitBack",
 ];
 
 export function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {

@@ -46,12 +46,6 @@ export function metaOf({ cib, wallAheadMs }: AgentState, id: ResourceId, now: In
   return metaAt(cib, findPrimitive(cib, id)?.id ?? id, now + wallAheadMs);
 }
 
-/** True when the resource's server belongs in a systemd unit, on a host that has systemd. */
-export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): boolean {
-  const byDefault = readBoolean(propertiesOf(state, now), "server-units", false);
-  return readBoolean(metaOf(state, id, now), "server-unit", byDefault);
-}
-
 /** Number of failures that ban a resource from a node; 0 and infinity: no number does. */
 export function migrationThreshold(state: AgentState, id: ResourceId, now: Instant): number {
   return readScore(metaOf(state, id, now), "migration-threshold", INFINITY_SCORE);

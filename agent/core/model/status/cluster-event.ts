@@ -67,6 +67,8 @@ const HOST_EVENT_NAMES = [
   "heartbeatExited",
   "linkChanged",
   "operationAbandoned",
+  "unitBack",
+  "unitStops",
 ] as const;
 
 /** Codes of all events that a node keeps; the closed list. */

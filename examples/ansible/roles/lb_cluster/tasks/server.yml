@@ -1,8 +1,13 @@
+- name: Look whether the host is in a cluster, which runs the server in its unit
+  ansible.builtin.stat:
+    path: /etc/lb-cluster/cluster.yaml
+  register: lb_cluster_joined_before
+
 - name: Leave the start of the server to the cluster
   ansible.builtin.systemd:
     name: "{{ item }}"
     enabled: false
-    state: stopped
+    state: "{{ omit if lb_cluster_joined_before.stat.exists else 'stopped' }}"
   loop: "{{ lb_cluster_chosen.units }}"
 
 - name: Enable the module that the status page names (httpd on Debian)

@@ -1,0 +1,203 @@
+/**
+ * Makes a planned move of a stop or restart that somebody else asks of a server's unit. The unit
+ * lb-handover@ holds the stop up, with a note in a folder, until the note is removed here.
+ *
+ * noted → aside (or refused) → released → systemd's job has ended → started, unless it runs
+ */
+import { randomUUID } from "node:crypto";
+import { existsSync, type FSWatcher, mkdirSync, rmSync, watch } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { messageOf } from "../../base/index.ts";
+import { isDone, type Watch } from "../../resource-agents/contract.ts";
+import {
+  handoverUnitOf,
+  isUnitActive,
+  listFolder,
+  unitOfProcess,
+} from "../../resource-agents/host-checks/index.ts";
+import { signalOne } from "../../resource-agents/server-process/processes/end-processes.ts";
+import { type AsideOrder, isAsideSettled, type ResourceId } from "../core/model/index.ts";
+import type { ActionPorts, Executor } from "./executor/index.ts";
+import type { OpenRequests } from "./open-requests.ts";
+
+/** Longest wait for a peer whose server restarts at the same moment. */
+const TURN_MAX_MS = 60_000;
+const LEASE_MS = 10_000;
+const RENEW_MS = 2000;
+/** Longest wait for systemd: its default limits for a stop and a start together. */
+const JOB_MAX_MS = 180_000;
+const ANSWER_MAX_MS = 5000;
+const POLL_MS = 50;
+
+export interface UnitStopPorts extends Pick<ActionPorts, "runCommand" | "log" | "runFolder"> {
+  readonly node: string;
+  readonly handle: OpenRequests["handle"];
+  readonly executor: Pick<Executor, "interrupt">;
+  /** Null: the cluster leaves the resource alone, so the stop is none of its business. */
+  readonly planStop: (resource: ResourceId) => "aside" | "inPlace" | null;
+}
+
+interface Guarded {
+  readonly resource: ResourceId;
+  readonly unit: string;
+  readonly pid: number;
+  readonly lingerMaxMs: number;
+}
+
+/** The units whose stops this agent wants to hear of. */
+export class UnitStops {
+  readonly #ports: UnitStopPorts;
+  readonly #folder: string;
+  readonly #guarded = new Map<ResourceId, Guarded>();
+  /** Units whose stop is being followed. */
+  readonly #stopping = new Set<string>();
+  readonly #closed = new AbortController();
+  #watcher: FSWatcher | null = null;
+
+  constructor(ports: UnitStopPorts) {
+    this.#ports = ports;
+    this.#folder = join(ports.runFolder, "stopping");
+    // A guard that the last agent has started may outlive its resource, and must get its answer.
+    if (existsSync(this.#folder)) this.#listen().catch((error) => this.#complain("", error));
+  }
+
+  /** Takes all watches of a resource; it is guarded while they name a unit and a process. */
+  watch(resource: ResourceId, watches: readonly Watch[]): void {
+    const unit = watches.find((one) => one.kind === "unit");
+    const pid = watches.find((one) => one.kind === "process")?.pid;
+    this.#guarded.delete(resource);
+    if (unit === undefined || pid === undefined) return;
+    this.#guarded.set(resource, { resource, unit: unit.name, pid, lingerMaxMs: unit.lingerMaxMs });
+    if (this.#stopping.has(unit.name)) return;
+    this.#guard(unit.name).catch((error: unknown) => this.#complain(resource, error));
+  }
+
+  /** Ends all waiting. A node that leaves takes its lb-handover@ units along. */
+  async close(isLeaving: boolean): Promise<void> {
+    this.#watcher?.close();
+    if (isLeaving && this.#watcher !== null) {
+      await this.#systemctl("stop", "--no-block", handoverUnitOf("*"));
+    }
+    this.#closed.abort();
+  }
+
+  async #listen(): Promise<void> {
+    if (this.#watcher !== null) return;
+    mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+    this.#watcher = watch(this.#folder, { persistent: false }, () => this.#readNotes());
+    this.#watcher.on("error", () => {
+      this.#watcher = null; // The next monitor opens another.
+    });
+    this.#readNotes();
+  }
+
+  async #guard(unit: string): Promise<void> {
+    await this.#listen();
+    const guard = handoverUnitOf(unit);
+    if (isUnitActive(guard)) return;
+    const said = await this.#systemctl("start", "--no-block", guard);
+    if (said === null) throw new Error(`systemctl start ${guard} failed`);
+  }
+
+  #readNotes(): void {
+    for (const unit of listFolder(this.#folder).filter((name) => !this.#stopping.has(name))) {
+      const server = [...this.#guarded.values()].find((one) => one.unit === unit);
+      // systemd also restarts a server that has crashed: that is a failure, for the monitor.
+      const isRunning = server !== undefined && unitOfProcess(server.pid) === unit;
+      const plan = isRunning ? this.#ports.planStop(server.resource) : null;
+      if (server === undefined || plan === null) {
+        this.#release(unit);
+        continue;
+      }
+      this.#stopping.add(unit);
+      this.#follow(server, plan === "aside")
+        .catch((error: unknown) => this.#complain(server.resource, error))
+        .finally(() => this.#finish(server));
+    }
+  }
+
+  async #follow(server: Guarded, stepsAside: boolean): Promise<void> {
+    const { node, handle, log, executor, planStop } = this.#ports;
+    const { resource, unit } = server;
+    log({ level: "info", event: "unitStops", fields: { resource, unit } });
+    const times = { forMs: LEASE_MS, waitMs: TURN_MAX_MS, drainMs: 0 };
+    const order: AsideOrder = { id: randomUUID(), node, cause: "unit-restart", by: unit, ...times };
+    const isAside = stepsAside && (await this.#stepAside(order, resource));
+    const renew = (forMs: number) => void handle({ kind: "stepAside", order: { ...order, forMs } });
+    const renewing = isAside ? setInterval(renew, RENEW_MS, LEASE_MS) : undefined;
+    const isWanted = (): boolean => this.#guarded.has(resource) && planStop(resource) !== null;
+    let releasedAt: number | null = null;
+    let isStopped = false;
+    try {
+      const isBack = await executor.interrupt(resource, async () => {
+        releasedAt = performance.now();
+        this.#release(unit);
+        isStopped = await this.#untilJobEnded(server);
+        return isWanted();
+      });
+      const downMs = isAside ? 0 : Math.round(performance.now() - (releasedAt ?? 0));
+      const fields = { resource, unit, isStopped, downMs };
+      if (isBack) log({ level: "info", event: "unitBack", fields });
+    } finally {
+      if (releasedAt === null) this.#release(unit);
+      clearInterval(renewing);
+      if (stepsAside) renew(0);
+    }
+  }
+
+  /** False: the other host cannot take the address, or the cluster stops the server itself. */
+  async #stepAside(order: AsideOrder, resource: ResourceId): Promise<boolean> {
+    while (this.#guarded.has(resource)) {
+      const reply = await this.#ports.handle({ kind: "stepAside", order });
+      if (reply.kind !== "aside") return false;
+      if (isAsideSettled(reply.progress)) return reply.progress.phase === "aside";
+    }
+    return false;
+  }
+
+  /**
+   * True when the job has left the unit stopped. A server that has closed its ports ends only with
+   * its last connection, and the new one waits for that, so it is killed when its time is over.
+   */
+  async #untilJobEnded({ resource, unit, pid, lingerMaxMs }: Guarded): Promise<boolean> {
+    const endsAt = performance.now() + JOB_MAX_MS;
+    let killedAt = Number.POSITIVE_INFINITY;
+    while (this.#guarded.has(resource) && performance.now() < endsAt) {
+      await pause(POLL_MS);
+      const said = await this.#systemctl("show", "--property=Job,ActiveState", unit);
+      if (said === null) continue;
+      const state = /^ActiveState=(.*)$/m.exec(said)?.[1];
+      if (!/^Job=[1-9]/m.test(said) && state !== "deactivating") return state !== "active";
+      if (state !== "deactivating") continue;
+      killedAt = Math.min(killedAt, performance.now() + lingerMaxMs);
+      if (performance.now() >= killedAt && unitOfProcess(pid) === unit) signalOne(pid, "SIGKILL");
+    }
+    return false;
+  }
+
+  /** The next stop may have been noted meanwhile; a plain stop has ended the guard. */
+  #finish({ resource, unit }: Guarded): void {
+    this.#stopping.delete(unit);
+    if (this.#closed.signal.aborted) return;
+    this.#readNotes();
+    if (!this.#guarded.has(resource)) return;
+    this.#guard(unit).catch((error: unknown) => this.#complain(resource, error));
+  }
+
+  #release(unit: string): void {
+    rmSync(join(this.#folder, unit), { force: true, recursive: true });
+  }
+
+  /** Its output; null after a failure. */
+  async #systemctl(verb: string, option: string, unit: string): Promise<string | null> {
+    const options = { timeoutMs: ANSWER_MAX_MS, signal: this.#closed.signal };
+    const result = await this.#ports.runCommand("systemctl", [verb, option, "--", unit], options);
+    return isDone(result) ? result.stdout : null;
+  }
+
+  #complain(resource: ResourceId, error: unknown): void {
+    const fields = { resource, reason: `stops of its unit: ${messageOf(error)}` };
+    this.#ports.log({ level: "warning", event: "watchRefused", fields });
+  }
+}

@@ -1,0 +1,65 @@
+/** Gives `systemd:httpd` and its relatives the checks of the built-in agent of that server. */
+import { OCF_STATUS } from "../base/index.ts";
+import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
+
+/** The agent and the parameters that stand for each unit. */
+const SERVERS: Readonly<Record<string, readonly [string, Record<string, string>]>> = {
+  "httpd.service": ["apache", { configfile: "/etc/httpd/conf/httpd.conf" }],
+  "apache2.service": ["apache", { configfile: "/etc/apache2/apache2.conf" }],
+  "nginx.service": ["nginx", {}],
+  "haproxy.service": ["haproxy", {}],
+};
+
+/**
+ * The agent of a unit, with the checks of its server for as long as the unit starts the usual
+ * program on the usual files. Any other agent is returned as it is.
+ */
+export function withServerChecks(
+  own: ResourceAgent,
+  builtIn: readonly ResourceAgent[],
+): ResourceAgent {
+  const { standard, type } = own.metadata;
+  const unit = `${type.replace(/\.service$/, "")}.service`;
+  const [name, parameters = {}] = SERVERS[unit] ?? [];
+  const server = builtIn.find(({ metadata }) => metadata.type === name);
+  const isUnit = standard === "systemd" || (standard === "service" && own.watches !== undefined);
+  if (server === undefined || !isUnit) return own;
+  const ask = async <Result>(
+    context: ResourceAgentContext,
+    question: ((context: ResourceAgentContext) => Promise<Result>) | undefined,
+  ): Promise<Result | undefined> => {
+    const asked = { ...context, parameters };
+    return (await server.findUnit?.(asked)) === unit ? question?.(asked) : undefined;
+  };
+  return {
+    ...own,
+    // What can fail or move a resource is for those that have chosen it.
+    monitor: async (context) => {
+      const result = await own.monitor(context);
+      if (result.status !== OCF_STATUS.ok || context.usesUnit !== true) return result;
+      const served = (await ask(context, server.monitor)) ?? result;
+      // The unit is active, so it has to be stopped before it can be started.
+      const isGone = served.status === OCF_STATUS.notRunning;
+      return isGone ? { ...served, status: OCF_STATUS.error } : served;
+    },
+    watches: async (context) => [
+      ...((await own.watches?.(context)) ?? []),
+      ...((context.usesUnit === true && (await ask(context, server.watches))) || []),
+    ],
+    describeServed: async (context) =>
+      (context.usesUnit === true && (await ask(context, server.describeServed))) || null,
+    checkReadiness: async (context) => [
+      ...((await own.checkReadiness?.(context)) ?? []),
+      ...((await ask(context, server.checkReadiness)) ?? []).filter(
+        ({ code }) => code !== "server-starts-itself",
+      ),
+    ],
+    listCompared: async (context) => {
+      const all = [
+        ...((await own.listCompared?.(context)) ?? []),
+        ...((await ask(context, server.listCompared)) ?? []),
+      ];
+      return [...new Map(all.map((item) => [`${item.kind} ${item.name}`, item])).values()];
+    },
+  };
+}
