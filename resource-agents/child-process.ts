@@ -57,7 +57,7 @@ export async function runCommand(
     ...(input === undefined ? { stdin: "ignore" } : { input }),
     env: childEnvironment(options.environment),
   });
-  const stdout = collect(child.stdout);
+  const stdout = collect(child.stdout, options.outputBytesMax);
   const stderr = collect(child.stderr);
   const closePipes = (): void => {
     child.stdout.destroy();
@@ -160,11 +160,11 @@ function killGroup(child: Child): void {
   }
 }
 
-function collect(stream: Readable | null): { text(): string } {
+function collect(stream: Readable | null, bytesMax = OUTPUT_MAX_BYTES): { text(): string } {
   const chunks: Buffer[] = [];
   let size = 0;
   stream?.on("data", (chunk: Buffer) => {
-    const kept = chunk.subarray(0, OUTPUT_MAX_BYTES - size);
+    const kept = chunk.subarray(0, bytesMax - size);
     if (kept.length > 0) chunks.push(kept);
     size += kept.length;
   });

@@ -12,6 +12,7 @@ import {
   parseJson,
   parseMs,
 } from "../base/index.ts";
+import type { ServerFiles } from "./server-process/server-files.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -341,6 +342,8 @@ export interface RunOptions {
   readonly timeoutMs?: number;
   readonly environment?: Readonly<Record<string, string>>;
   readonly input?: string;
+  /** Standard output that is kept, where the usual 64 KiB are too little. */
+  readonly outputBytesMax?: number;
 }
 
 /**
@@ -482,6 +485,8 @@ export interface ResourceAgent {
   readonly describeServed?: (context: ResourceAgentContext) => Promise<ServedParts | null>;
   /** The distribution's unit that starts the same program on the same files; null: none does. */
   readonly findUnit?: (context: ResourceAgentContext) => Promise<string | null>;
+  /** Present for servers whose files can be deployed. Null: its parameters are refused. */
+  readonly describeFiles?: (context: ResourceAgentContext) => Promise<ServerFiles | null>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */
   readonly listCompared?: (context: ResourceAgentContext) => Promise<readonly ComparedItem[]>;
 }

@@ -22,6 +22,7 @@ const whole = {
   "lb-agent": "agent/main.ts",
   "lb-heartbeat": "agent/heartbeat.ts",
   "lb-alert": "agent/alert-program.ts",
+  "lb-deploy": "agent/deploy-program.ts",
   "lb-ocf": "resource-agents/ocf.ts",
 };
 const options = {

@@ -74,6 +74,7 @@ export async function closeNode(
     leaveFencedMark(parts.settings.runFolder);
   }
   parts.transport?.close();
+  parts.deployments?.close();
   parts.hints?.close();
   parts.inspector?.close();
   const isLeaving = status === 0 && holdForSec === undefined;

@@ -8,6 +8,7 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   agentSaid: "a resource agent says",
   alertFailed: "an alert was not delivered",
   cibDamaged: "the stored configuration is damaged",
+  deployerFailed: "lb-deploy has failed",
   diskCleaned: "a leftover file was removed",
   diskFailed: "the state folder cannot be used",
   ipCommandFailed: "a command for the network failed",

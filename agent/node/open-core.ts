@@ -265,6 +265,7 @@ function noteTurn(parts: NodeParts, now: number): void {
   parts.signs.noteTurn();
   const { driver, supervisor, lookedAt } = parts;
   if (driver !== null) parts.noteChanges(driver.state());
+  parts.deployments?.noteTurn();
   if (driver === null || supervisor === null) return;
   if (!parts.isReady && parts.unopened.size === 0 && isSettled(driver.state(), now)) {
     parts.isReady = true;

@@ -75,7 +75,9 @@ function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
     peer,
     incarnation,
     authkeys: parts.settings.files.authkeys,
-    onPacket: (packet) => post(parts, { kind: "packetReceived", packet }),
+    onPacket: (packet) => {
+      if (parts.deployments?.take(packet) !== true) post(parts, { kind: "packetReceived", packet });
+    },
     relay: (link, bytes) =>
       parts.heartbeat?.send({ kind: "relay", link, sealed: Buffer.from(bytes).toString("base64") }),
     onOpened: () => parts.unopened.delete("messages"),

@@ -7,11 +7,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { type AgentState, looksTheSame } from "../core/agent/index.ts";
+import type { MessagePacket } from "../core/model/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
 import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
+import { DeploymentRelay } from "./deployment-relay.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";
 import { type NodeParts, type NodeSettings, post } from "./node-parts.ts";
 import { openAlerts } from "./open-alerts.ts";
@@ -34,6 +36,7 @@ export function runNode(settings: NodeSettings): void {
     questions: null,
     supervisor: null,
     api: null,
+    deployments: null,
     signs: new SignsOfLife(() => performance.now()),
     noteChanges: openChangeNotes(watch, settings.events.count),
     unopened: new Set(["tokens", "messages"]),
@@ -81,6 +84,10 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     return;
   }
   parts.api = api;
+  const state = () => parts.driver?.state();
+  const send = (packet: MessagePacket) => parts.transport?.send(packet);
+  parts.deployments = new DeploymentRelay({ ...settings, ...requests, state, send });
+  await parts.deployments.open();
   writeFileSync(join(runFolder, "agent.pid"), `${process.pid}\n`);
   log.write({ level: "info", event: "agentStarted", fields: { release, pid: process.pid } });
   parts.heartbeat = openHeartbeat(parts);

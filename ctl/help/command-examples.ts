@@ -25,6 +25,9 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   "resource update": [["resource update virtual_ip ip=192.0.2.11", "change the address"]],
+  "resource deploy": [
+    ["resource deploy webserver", "put the files of this host on both, the standby first"],
+  ],
   "resource move": [["resource move virtual_ip ip2", "move it to ip2"]],
   "resource ban": [["resource ban virtual_ip ip1 lifetime=PT1H", "keep it off ip1 for an hour"]],
   "resource cleanup": [["resource cleanup webserver", "let it run on every node again"]],

@@ -24,6 +24,10 @@ import { makeRunFolders, startServer, testConfig } from "./start-server.ts";
 import { findStatusPlace } from "./status-page.ts";
 import { stopServer } from "./stop-server.ts";
 
+/** The MPM with its limits, and the variables of Debian's envvars. A reload ignores them. */
+const START_ONLY =
+  /^[ \t]*(?:ServerLimit|ThreadLimit|PidFile|LoadModule\s+mpm_|export\s).*|\bmpm_\w+\.load$/gim;
+
 const APACHE: ServerKind<ApacheSettings, Server> = {
   name: "httpd",
   showConfig: ({ configFile }) => configFile,
@@ -58,6 +62,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
     const facts = (await describeServer(context, settings, true)).config?.facts;
     return facts === undefined ? null : { listeners: facts.served, groups: facts.memberGroups };
   },
+  describeFiles: ({ configFile }) => ({ configs: [configFile], startOnly: START_ONLY }),
   listCompared: listServerCompared,
 };
 

@@ -4,6 +4,7 @@ import {
   type ResourceAgentParameter,
 } from "../contract.ts";
 import {
+  DEPLOY_PARAMETERS,
   describeDeepChecks,
   describeGracefulStop,
   NOT_IN_SHELL_AGENT,
@@ -65,6 +66,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     defaultValue: "false",
     longDescription: "With localhost in an address, ::1 is tried before 127.0.0.1.",
   }),
+  ...DEPLOY_PARAMETERS,
   describeGracefulStop(
     "Idle connections do not delay a stop; parked requests do. At most half of the stop's " +
       `timeout. ${NOT_IN_SHELL_AGENT}`,

@@ -15,6 +15,8 @@ import type { ServerVariables } from "./server-environment.ts";
 import type { ApacheSettings } from "./settings.ts";
 
 const DUMP_TIMEOUT_MS = 10_000;
+/** Room for the names of 10,000 included files. */
+const DUMP_BYTES_MAX = 4 * 1024 * 1024;
 const CACHED_MAX = 64;
 /** Time for which a refusal is cached: its cause may be in no file, such as a missing folder. */
 const REFUSAL_KEPT_MS = 60_000;
@@ -90,6 +92,7 @@ export async function readRunConfig(
   const ran = await context.run(settings.binary, args, {
     environment: variables,
     timeoutMs: DUMP_TIMEOUT_MS,
+    outputBytesMax: DUMP_BYTES_MAX,
   });
   if (!isDone(ran)) {
     const reason = explainRefusal(ran);

@@ -52,5 +52,6 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
     const { served, memberGroups } = describeHaproxy(context, settings).config;
     return { listeners: served, groups: memberGroups };
   },
+  describeFiles: ({ configPaths }) => ({ configs: configPaths, hostOnly: /^\s*localpeer\s/m }),
   listCompared: listHaproxyCompared,
 });

@@ -5,6 +5,7 @@ import {
 } from "../contract.ts";
 import {
   ABOUT_REGEX,
+  DEPLOY_PARAMETERS,
   describeDeepChecks,
   describeGracefulStop,
 } from "../server-process/server-parameters.ts";
@@ -54,6 +55,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
   }),
   parameter("testregex", "Expected on the status page", { longDescription: ABOUT_REGEX }),
   ...describeDeepChecks({ relativeTo: "the first bind.", hasShellAgent: false }),
+  ...DEPLOY_PARAMETERS,
   describeGracefulStop(
     "Parked requests delay a stop by that much. At most a third of the stop's timeout.",
   ),

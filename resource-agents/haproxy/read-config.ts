@@ -174,7 +174,7 @@ function findServed(lines: readonly ConfigLine[]): readonly ServedListener[] {
     if (first === "mode") front.mode = rest[0] ?? "";
     if (first === "bind") front.binds.push(rest);
     const at = rest.indexOf("path_beg");
-    if (at >= 0) front.paths.push(rest.slice(at).find((word) => word.startsWith("/")) ?? "");
+    if (at >= 0) front.paths.push(...rest.slice(at).filter((word) => word.startsWith("/")));
   }
   const all = fronts.flatMap(({ mode, binds, paths }) =>
     binds.flatMap((words) =>

@@ -23,6 +23,9 @@ import {
 } from "./server.ts";
 import { askForDefaultConfig, neededFiles, readNginxSettings } from "./settings.ts";
 
+/** A reload refuses another key for a zone of limits. */
+const START_ONLY = /^[ \t]*limit_(?:req|conn)_zone\s.*/gm;
+
 /** The resource agent for an nginx server. */
 export const NGINX_AGENT: ResourceAgent = masterAgent({
   name: "nginx",
@@ -56,6 +59,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
     const { served, memberGroups } = (await describeNginx(context, settings)).config;
     return { listeners: served, groups: memberGroups };
   },
+  describeFiles: ({ configFile }) => ({ configs: [configFile], startOnly: START_ONLY }),
   listCompared: listNginxCompared,
 });
 

@@ -5,6 +5,7 @@ import {
 } from "../contract.ts";
 import {
   ABOUT_REGEX,
+  DEPLOY_PARAMETERS,
   describeDeepChecks,
   describeGracefulStop,
   NOT_IN_SHELL_AGENT,
@@ -64,6 +65,7 @@ const PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription:
       "Given to the server at each start and test, split at blanks; quotes keep them together.",
   }),
+  ...DEPLOY_PARAMETERS,
   describeGracefulStop(
     "Idle connections do not delay a stop; parked requests do. At most a third of the stop's " +
       `timeout. ${NOT_IN_SHELL_AGENT}`,

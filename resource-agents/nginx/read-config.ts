@@ -130,7 +130,7 @@ export function parseListen(args: readonly string[], isHttp: boolean): Listen | 
 function readFileTree(path: string, reader: Reader, depth: number): readonly Directive[] {
   if (depth > DEPTH_MAX) return [];
   // Each file counts once, however often it is included.
-  if (!reader.files.includes(path)) {
+  if (!reader.stamps.has(path)) {
     reader.files.push(path);
     reader.stamps.set(path, stampFile(path));
   }

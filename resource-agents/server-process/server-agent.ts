@@ -32,6 +32,7 @@ import {
   type ServerProcesses,
 } from "./processes/find-processes.ts";
 import type { SettingsResult, WithSettings } from "./read-parameters.ts";
+import type { ServerFiles } from "./server-files.ts";
 import { MONITOR_PARAMETERS } from "./server-parameters.ts";
 import { findRunningUnit } from "./server-unit.ts";
 
@@ -83,6 +84,7 @@ export interface ServerKind<Settings extends StopSettings, Server> {
   readonly checkReadiness: WithSettings<Settings, readonly Obstacle[]>;
   readonly findDeep: WithSettings<Settings, DeepFinding>;
   readonly describeServed: WithSettings<Settings, ServedParts | null>;
+  readonly describeFiles: (settings: Settings) => ServerFiles;
   readonly listCompared: WithSettings<Settings, readonly ComparedItem[]>;
 }
 
@@ -129,6 +131,10 @@ export function serverAgent<Settings extends StopSettings, Server>(
     ),
     findDeep: checked(kind.findDeep, () => ({ checks: null, groups: null })),
     describeServed: checked(kind.describeServed, () => null),
+    describeFiles: checked<ServerFiles | null>(
+      async (_context, settings) => kind.describeFiles(settings),
+      () => null,
+    ),
     listCompared: checked(kind.listCompared, () => []),
   };
 }

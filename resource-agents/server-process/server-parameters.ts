@@ -1,12 +1,14 @@
 import { describeParameter, type ResourceAgentParameter } from "../contract.ts";
 
 /**
- * Parameters of the load balancers that only monitors, stops and reloads read. A server that runs
- * need not notice a new value, so a change of these alone interrupts no client.
+ * Parameters of the load balancers that only monitors, stops, reloads and deployments read. A
+ * running server need not notice a new value, so a change of these alone interrupts no client.
  */
 export const MONITOR_PARAMETERS: readonly string[] = [
   "client",
   "deep_checks",
+  "deploy_exclude",
+  "deploy_include",
   "external_monitor30_cmd",
   "graceful_stop_timeout",
   "peers_wait",
@@ -79,3 +81,17 @@ export function describeGracefulStop(more: string): ResourceAgentParameter {
       `5s; 0 cuts them off at once. ${more}`,
   });
 }
+
+/** The parameters that only `lbctl resource deploy` reads. */
+export const DEPLOY_PARAMETERS: readonly ResourceAgentParameter[] = [
+  describeParameter("deploy_include", "More files to deploy", {
+    longDescription:
+      "Files and folders, separated by blanks, that a deployment takes beside the folder of the " +
+      "configuration and the certificates that it names.",
+  }),
+  describeParameter("deploy_exclude", "Files that belong to one host", {
+    longDescription:
+      "Files and folders, separated by blanks, that a deployment leaves alone; * stands for any " +
+      "characters.",
+  }),
+];

@@ -45,6 +45,7 @@ const CORE_MODULES = [
   "agent",
   "arbitration",
   "configuration", // Pure changes to the CIB and their validation.
+  "deployment", // Changes the files of a server on both hosts, or on neither.
   "execution", // Skips, undoes and repairs operations.
   "fencing",
   "guard", // Decides when the heartbeat process may hold an address.
@@ -114,6 +115,11 @@ const IMPORT_TABLE: readonly Row[] = [
   {
     files: "agent/shell/executor/",
     mayImport: ["agent/core/execution/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+  },
+  // The process that drives the machine of a deployment.
+  {
+    files: "agent/shell/deployment/",
+    mayImport: ["agent/core/deployment/", "agent/shell/", MODEL, AGENTS, ...OUTSIDE],
   },
   { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.

@@ -51,6 +51,14 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   commandRefused: [`${TYPED} leftOut=3`],
   dcChanged: [],
   deepCheckJudged: [],
+  deploymentBegun: [
+    "by=root resource=webserver revision=8 files=2 restores=0",
+    "by=root resource=webserver revision=9 files=2 restores=7",
+  ],
+  deploymentEnded: [
+    "resource=webserver revision=8",
+    "resource=webserver revision=8 stop=pageBroken node=ip2",
+  ],
   driftChanged: [],
   drillBegun: ["by=root scenario=switchover node=ip1"],
   drillEnded: [

@@ -37,6 +37,16 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   commandRefused: tellRefusal,
   dcChanged: DETAIL,
   deepCheckJudged: DETAIL,
+  deploymentBegun: ({ resource = "", revision = "", files = "", restores = "0", by = "" }) =>
+    `${personOf({ by })} deploys revision ${revision} of ${resource}: ` +
+    (restores === "0"
+      ? `${files} ${files === "1" ? "file" : "files"} changed`
+      : `back to revision ${restores}`),
+  deploymentEnded: ({ resource = "", revision = "", stop = "", node = "" }) =>
+    `revision ${revision} of ${resource} ` +
+    (stop === ""
+      ? "is in force on both hosts"
+      : `was taken back: ${STOP_WORDS[stop] ?? "a step failed"} on ${node}`),
   driftChanged: DETAIL,
   drillBegun: ({ by = "", scenario = "", node = "" }) =>
     `drill by ${personOf({ by })}: ${scenario} of ${node}`,
@@ -92,6 +102,16 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   versionRefused: ({ text = "" }) => text,
   watchdogChanged: ({ problem = "" }) => (problem === "" ? null : `watchdog: ${problem}`),
   witnessChanged: ({ is = "" }) => WITNESS_WORDS[is] ?? null,
+};
+
+const STOP_WORDS: Readonly<Record<string, string>> = {
+  testFailed: "the test failed",
+  memberDown: "a new member did not answer",
+  pageBroken: "a page broke",
+  pageGone: "a page was gone",
+  peerLost: "contact was lost with the agent",
+  interrupted: "it was interrupted",
+  cancelled: "the command was ended",
 };
 
 const WITNESS_WORDS: Readonly<Record<string, string>> = {

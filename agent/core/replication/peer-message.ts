@@ -44,6 +44,8 @@ export interface Hello {
   readonly answersDeep?: true;
   /** The sender takes part in the service watch; an older release is not asked. */
   readonly watchesService?: true;
+  /** The sender takes part in deployments; an older release does not say so. */
+  readonly deploys?: true;
   /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */
   readonly newer?: string;
   /** The `NEWER_PROPERTIES` that the sender knows, with their values; "": not set. */

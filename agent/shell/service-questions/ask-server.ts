@@ -40,6 +40,8 @@ export interface Request {
   readonly isPadded?: boolean;
   /** True: the connection stays open for the next request, if the server agrees. */
   readonly isKept?: boolean;
+  /** True: the reply has the HTTP status, whatever its outcome. */
+  readonly tellsStatus?: boolean;
 }
 
 /** An open connection. `flaw`: the problem of its certificate at this time. */
@@ -100,12 +102,13 @@ export class ServerLine {
       line.socket.destroy();
       return head;
     }
-    const judged = judgeHead(head);
+    const status = Number(/^HTTP\/\d\.\d (\d{3})/.exec(head)?.[1] ?? 0);
+    const judged = judgeStatus(status);
     const reply = judged.outcome === "serverError" ? judged : (line.flaw() ?? judged);
     const staysOpen = head.startsWith("HTTP/1.1") && !/^connection: *close/im.test(head);
     if (request.isKept === true && staysOpen) this.#keep(line);
     else line.socket.destroy();
-    return reply;
+    return request.tellsStatus === true ? { ...reply, status } : reply;
   }
 
   #keep(line: Line): void {
@@ -190,8 +193,7 @@ function readHead(socket: Socket, request: string, waitMs: number): Promise<stri
 }
 
 /** An answer that is not HTTP is still an answer. */
-function judgeHead(head: string): Reply {
-  const status = Number(/^HTTP\/\d\.\d (\d{3})/.exec(head)?.[1] ?? 0);
+function judgeStatus(status: number): Reply {
   const detail = String(status);
   if (status >= 500 && !NOT_IMPLEMENTED.has(status)) return { outcome: "serverError", detail };
   return NOT_FOUND.has(status) ? { outcome: "notFound", detail } : { outcome: "ok" };

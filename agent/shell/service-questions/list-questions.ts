@@ -12,6 +12,8 @@ import { measureWork, WorkerLives } from "./server-workers.ts";
 
 /** Most subjects of one kind. Those beyond it are not asked about. */
 export const SUBJECTS_MAX = 128;
+/** Most pages of one listener: large sites pass many paths on to the same few groups. */
+const PAGES_MAX = 32;
 /** Time between two questions whose answer may move the service. */
 const URGENT_MS = 2000;
 /** The same for questions that can wait, such as whether the standby is ready. */
@@ -113,7 +115,7 @@ function choosePages({ pages, speaks }: ServedListener, paths: readonly string[]
   const [first = { site: "", path: "/" }] = pages;
   if (speaks === "tcp") return [first];
   if (paths.length > 0) return paths.map((path) => ({ site: first.site, path }));
-  return pages.length === 0 ? [first] : pages;
+  return pages.length === 0 ? [first] : pages.slice(0, PAGES_MAX);
 }
 
 function askPage({ server, target, path, isOnLoopback }: Page, around: Surroundings): Plain {

@@ -11,6 +11,7 @@ export const KEPT_MS = 4000;
 export interface Reply {
   readonly outcome: ServiceOutcome | "slow";
   readonly detail?: string;
+  readonly status?: number;
 }
 
 /** The circumstances of one question. */

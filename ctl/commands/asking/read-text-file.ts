@@ -30,8 +30,12 @@ const UTF_16_MARKS: readonly (readonly [number, number, string])[] = [
  * not exist, is not a file, is too long, has more resources or constraints than the limits allow,
  * or is encoded in anything but UTF-8, or UTF-16 with a byte order mark.
  */
-export function readTextFile(file: string, limits = CLUSTER_LIMITS): string {
-  const text = decode(file, readBytes(file));
+export function readTextFile(
+  file: string,
+  limits = CLUSTER_LIMITS,
+  bytesMax = FILE_BYTES_MAX,
+): string {
+  const text = decode(file, readBytes(file, bytesMax));
   const problems = checkCounts(text, limits);
   if (problems.length > 0) throw refusedIn(file, problems);
   return text;
@@ -50,22 +54,22 @@ function decode(file: string, bytes: Buffer): string {
 }
 
 /** All bytes of a file, or of a pipe such as the shell makes for `<(COMMAND)`. */
-function readBytes(file: string): Buffer {
-  if (file === INPUT_WORD) return readToEnd(INPUT_HANDLE, file);
+function readBytes(file: string, bytesMax: number): Buffer {
+  if (file === INPUT_WORD) return readToEnd(INPUT_HANDLE, file, bytesMax);
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) throw refused(`${file} does not exist`);
   if (!stats.isFile() && !stats.isFIFO()) {
     const kind = stats.isDirectory() ? "directory" : stats.isSocket() ? "socket" : "device";
     throw refused(`${file} is a ${kind}: must be a file`);
   }
-  if (stats.size > FILE_BYTES_MAX) {
-    throw refused(`${file}: ${stats.size} bytes: at most ${FILE_BYTES_MAX} are read`);
+  if (stats.size > bytesMax) {
+    throw refused(`${file}: ${stats.size} bytes: at most ${bytesMax} are read`);
   }
   const isPipe = stats.isFIFO();
   // Without O_NONBLOCK, opening a pipe would wait for a writer.
   const handle = openSync(file, isPipe ? constants.O_RDONLY | constants.O_NONBLOCK : "r");
   try {
-    const bytes = readToEnd(handle, file);
+    const bytes = readToEnd(handle, file, bytesMax);
     if (!isPipe || bytes.length > 0) return bytes;
     throw refused(`${file} is a pipe with no writer: must be a file`);
   } finally {
@@ -73,9 +77,9 @@ function readBytes(file: string): Buffer {
   }
 }
 
-function readToEnd(handle: number, file: string): Buffer {
+function readToEnd(handle: number, file: string, bytesMax: number): Buffer {
   const chunks: Buffer[] = [];
-  for (let length = 0; length <= FILE_BYTES_MAX; ) {
+  for (let length = 0; length <= bytesMax; ) {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     const count = readSome(handle, chunk);
     if (count === null) {
@@ -86,7 +90,7 @@ function readToEnd(handle: number, file: string): Buffer {
     chunks.push(chunk.subarray(0, count));
     length += count;
   }
-  throw refused(`${nameOf(file)}: is longer than the limit of ${FILE_BYTES_MAX} bytes`);
+  throw refused(`${nameOf(file)}: is longer than the limit of ${bytesMax} bytes`);
 }
 
 /** The name of a file in messages. */

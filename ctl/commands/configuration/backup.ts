@@ -1,12 +1,14 @@
-/** A backup of the cluster in one file: `cluster.yaml`, the secret, the configuration. */
-import { existsSync, linkSync, mkdirSync, renameSync, statSync } from "node:fs";
-import { join } from "node:path";
+/** A backup in one file: `cluster.yaml`, the secret, the configuration, revisions. */
+import { spawnSync } from "node:child_process";
+import { existsSync, linkSync, mkdirSync, realpathSync, renameSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import {
   checkCib,
   hasSameContent,
   nextVersion,
   parseCib,
 } from "../../../agent/core/configuration/index.ts";
+import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
 import { type Cib, hasShape, NO_NOTES, object, TEXT } from "../../../agent/core/model/index.ts";
 import {
   CIB_FILE,
@@ -18,7 +20,7 @@ import {
   sealCib,
   sealRecord,
 } from "../../../agent/wire/index.ts";
-import { refused, refusedBy } from "../../ctl-error.ts";
+import { failed, refused, refusedBy } from "../../ctl-error.ts";
 import {
   parseConfigText,
   readClusterTexts,
@@ -33,6 +35,8 @@ import { findInForce, readKept } from "./kept-configurations.ts";
 const KIND = "lb-cluster-backup";
 const SECRET_MODE = 0o600;
 const FOLDER_MODE = 0o750;
+/** Room for the largest revision in base64, three times. */
+const BYTES_MAX = 256 * 1024 * 1024;
 const TEXTS = object({ config: TEXT, authkey: TEXT });
 
 /** Writes the backup into a file that only its owner can read, or to standard output. */
@@ -44,7 +48,7 @@ export function writeBackup(
   if (file === "") throw refused("the file name is empty");
   const { config, authkey } = readClusterTexts(paths.etc);
   const [{ cib }] = readKept(paths.lib);
-  const text = sealBackup({ config, authkey }, cib);
+  const text = sealBackup({ config, authkey }, cib, paths.lib);
   if (file === undefined || file === "-") {
     terminal.data(text.trimEnd());
     return;
@@ -58,19 +62,34 @@ export function writeBackup(
   terminal.out(`${file}: written; it holds the shared secret of the cluster: keep it safe`);
 }
 
-/** Writes the backup of a cluster that this host leaves. */
+/** Writes the backup of a cluster that this host leaves, into its state folder. */
 export function saveBackup(file: string, texts: ClusterTexts, cib: Cib): void {
-  replaceFile(file, sealBackup(texts, cib), SECRET_MODE);
+  replaceFile(file, sealBackup(texts, cib, dirname(file)), SECRET_MODE);
 }
 
-function sealBackup(texts: ClusterTexts, cib: Cib): string {
-  return sealRecord(KIND, { texts, cib });
+function sealBackup(texts: ClusterTexts, cib: Cib, lib: string): string {
+  const hasRevisions = existsSync(join(lib, REVISIONS_FOLDER));
+  const more = hasRevisions ? { revisions: runDeployer(["save", lib], "") } : {};
+  return sealRecord(KIND, { texts, cib, ...more });
+}
+
+/** `lb-deploy` alone knows the store of revisions. */
+function runDeployer(words: readonly string[], input: string): string {
+  const program = join(dirname(realpathSync(process.argv[1] ?? ".")), "lb-deploy.cjs");
+  const options = { input, encoding: "utf8", maxBuffer: BYTES_MAX } as const;
+  const { status, stdout, stderr, error } = spawnSync(
+    process.execPath,
+    [program, ...words],
+    options,
+  );
+  if (status === 0) return stdout;
+  throw failed(`revisions of the servers: ${error?.message ?? stderr.trim()}`);
 }
 
 /** Restores this host while no agent is running. Everything is checked before it is written. */
 export async function restoreBackup(session: Session, file: string): Promise<void> {
   const { paths, terminal } = session;
-  const { texts, cib } = parseBackup(file);
+  const { texts, cib, revisions } = parseBackup(file);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const names = config.nodes.map(({ name }) => name);
@@ -78,6 +97,8 @@ export async function restoreBackup(session: Session, file: string): Promise<voi
   if (problems.length > 0) throw refusedBy(problems);
   await refuseWhileRunning(session);
   refuseUnlessRoot(paths.etc);
+  const restored = revisions === "" ? "" : runDeployer(["restore", paths.lib], revisions);
+  if (restored !== "") terminal.out(restored.trimEnd());
   writeCib(paths.lib, cib);
   writeTexts(paths.etc, texts);
   const other = names.find((name) => name !== local.name);
@@ -88,20 +109,25 @@ export async function restoreBackup(session: Session, file: string): Promise<voi
   );
 }
 
-function parseBackup(file: string): { readonly texts: ClusterTexts; readonly cib: Cib } {
-  const opened = openRecord(KIND, readTextFile(file));
+function parseBackup(file: string) {
+  const opened = openRecord(KIND, readTextFile(file, undefined, BYTES_MAX));
   if (opened.kind === "bad") {
     throw refused(
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
   }
-  const { texts, cib } = { texts: null, cib: null, ...Object(opened.content) };
+  const { texts, cib, revisions } = {
+    texts: null,
+    cib: null,
+    revisions: "",
+    ...Object(opened.content),
+  };
   const parsed = parseCib(cib);
   if (parsed.kind === "damaged") throw refusedBy(parsed.problems);
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return { texts, cib: parsed.cib };
+  return { texts, cib: parsed.cib, revisions: String(revisions) };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

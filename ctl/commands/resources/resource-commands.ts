@@ -37,6 +37,7 @@ import { CHECK_COMMAND } from "./check-commands.ts";
 import { DEBUG_COMMANDS } from "./debug-commands.ts";
 import { defaultsCommand } from "./defaults-commands.ts";
 import { deleteResources } from "./delete-resources.ts";
+import { DEPLOY_COMMANDS } from "./deploy-commands.ts";
 import { expectPlaces, placeOf } from "./expect-places.ts";
 import { FAILURE_COMMANDS } from "./failure-commands.ts";
 import { enableResources, manageResources, unmanageResources } from "./manage-resources.ts";
@@ -216,6 +217,7 @@ export const RESOURCE_COMMAND: CommandSpec = {
     ...FAILURE_COMMANDS,
     ...RESOURCE_AGENT_COMMANDS,
     CHECK_COMMAND,
+    ...DEPLOY_COMMANDS,
     ...DEBUG_COMMANDS,
   ],
 };

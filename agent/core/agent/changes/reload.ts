@@ -43,7 +43,7 @@ const MEMBERSHIP_CHANGED = "the membership changed in the meantime";
 export function beginReload(
   state: AgentState,
   asker: Asker,
-  resource: ResourceId,
+  { resource, node }: { readonly resource: ResourceId; readonly node?: NodeName },
   now: Instant,
 ): AgentStep {
   const say = (text: string): AgentStep => answer(state, asker, { kind: "failed", text }, now);
@@ -54,7 +54,8 @@ export function beginReload(
   if (state.reload !== null) {
     return say(`resource "${state.reload.resource}" is being reloaded: try again after that`);
   }
-  const steps = planSteps(state, listPlaces(state, resource), now);
+  const places = listPlaces(state, resource).filter((one) => one.node === (node ?? one.node));
+  const steps = planSteps(state, places, now);
   if (steps.length === 0) return say(`resource "${resource}" runs on no node: nothing to reload`);
   const { id: transitionId, taken } = takeId(state);
   const reload: OpenReload = {

@@ -34,7 +34,7 @@ export function runCommand(
     case "restartResource":
       return forgetOn(state, { node: null, ...wanted, asker, what: "restart" }, now);
     case "reloadResource":
-      return beginReload(state, asker, wanted.resource, now);
+      return beginReload(state, asker, wanted, now);
     case "setTransientAttributes":
       return setTransient(state, { asker, ...wanted }, now);
     case "unblockQuorum":

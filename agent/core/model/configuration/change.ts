@@ -249,8 +249,8 @@ export const COMMAND = oneOf(
   kind("refresh", SCOPE),
   // Absent `node`: wherever it runs.
   kind("restartResource", { resource: TEXT, node: optional(TEXT) }),
-  // The running resource reads its configuration again, on one node after the other.
-  kind("reloadResource", { resource: TEXT }),
+  // The running resource reads its configuration again, on one node after the other, or on `node`.
+  kind("reloadResource", { resource: TEXT, node: optional(TEXT) }),
   kind("setTransientAttributes", { node: TEXT, values: VALUES }),
   kind("failcountReset", SCOPE),
   // `quorum unblock`: stop waiting for a node that has not been seen since the start.

@@ -64,6 +64,8 @@ const HOST_EVENT_NAMES = [
   "agentStarted",
   "agentFailed",
   "addressAnnounced",
+  "deploymentBegun",
+  "deploymentEnded",
   "heartbeatExited",
   "linkChanged",
   "operationAbandoned",

@@ -1,0 +1,123 @@
+/** What `lbctl`, the agent and the process `lb-deploy` tell each other. */
+import type {
+  ApiReply,
+  ApiRequest,
+  NodeName,
+  OperationRequest,
+  ResourceId,
+} from "../model/index.ts";
+import type { PageWish } from "./compare-answers.ts";
+import type { DeployStop } from "./deploy-stop.ts";
+import type { FileChange, RevisionList } from "./revision.ts";
+import type { DeployStep } from "./step-deployment.ts";
+
+/** The socket in the run folder on which `lbctl` reaches `lb-deploy`. Only root may open it. */
+export const DEPLOY_SOCKET = "deploy.sock";
+/** The folder of revisions in the state folder. */
+export const REVISIONS_FOLDER = "revisions";
+/** The file in it that has the deployment under way. */
+export const OPEN_DEPLOYMENT = "open.json";
+
+/** A server, as the agent of this node knows it now. */
+export interface DeployedServer {
+  readonly order: OperationRequest;
+  readonly peerIs: "member" | "away" | "older";
+  /** True once this node knows what runs on it, and has a DC. */
+  readonly isSettled: boolean;
+  /** True while operations or a transition are under way. */
+  readonly isBusy: boolean;
+  readonly isCloned: boolean;
+  readonly runsOn: readonly NodeName[];
+  /** The addresses of the service, and for each that is active its node. */
+  readonly addresses: readonly string[];
+  readonly holders: readonly NodeName[];
+  /** True when all addresses move without losing a request. */
+  readonly handsOver: boolean;
+  /** The properties `service-watch-paths` and `drift-ignore`, word by word. */
+  readonly paths: readonly string[];
+  readonly ignored: readonly string[];
+}
+
+/** The first line of a client. `revision`: null for the files as they are, 0 for the one before. */
+export interface DeployWish {
+  readonly kind: "deploy" | "list";
+  readonly resource: ResourceId;
+  readonly revision: number | null;
+  readonly checks: readonly PageWish[];
+  readonly drainMs: number;
+  readonly isForced: boolean;
+  readonly by: string;
+}
+
+/** A deployment before it begins. */
+export interface ShownPlan {
+  readonly resource: ResourceId;
+  readonly revision: number;
+  readonly restores: number;
+  /** The hosts in the order in which they get it. */
+  readonly nodes: readonly NodeName[];
+  /** The first changes, with the differences that may be shown, and the number of all. */
+  readonly changes: readonly (FileChange & { readonly lines: readonly string[] })[];
+  readonly changeCount: number;
+  /** Edits by hand that it replaces. */
+  readonly replaced: readonly { readonly node: NodeName; readonly path: string }[];
+  /** Files that the server reads, that differ, and that lie outside of the allowed folders. */
+  readonly outside: readonly string[];
+  readonly needsRestart: boolean;
+  /** False: the first host runs no server on which the revision could be tried. */
+  readonly isTried: boolean;
+}
+
+/** Facts about a step. */
+export interface StepNote {
+  readonly code:
+    | "sent"
+    | "tested"
+    | "loaded"
+    | "restarted"
+    | "compared"
+    | "unasked"
+    | "draining"
+    | "handedOver"
+    | "stays"
+    | "restored"
+    | "kept"
+    | "stuck";
+  readonly node: DeployStep["node"];
+  /** A number, a folder or a cause, as the code needs it. */
+  readonly value: string;
+}
+
+/** Lines to a client. It answers `plan` and `doubt` with a line `true` or `false`. */
+export type DeployNews =
+  | { readonly kind: "list"; readonly resource: ResourceId; readonly list: RevisionList }
+  | { readonly kind: "same"; readonly revision: number }
+  | { readonly kind: "plan"; readonly plan: ShownPlan }
+  | { readonly kind: "note"; readonly note: StepNote }
+  | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }
+  | { readonly kind: "overruled" | "retrying"; readonly stop: DeployStop }
+  | { readonly kind: "done"; readonly revision: number }
+  | { readonly kind: "stopped"; readonly stop: DeployStop; readonly revision: number };
+
+/** From the agent to `lb-deploy`. `client` comes with a socket. */
+export type ToDeployer =
+  | { readonly kind: "client" | "peerMet" | "peerLost" | "end" }
+  | { readonly kind: "text"; readonly text: string }
+  | {
+      readonly kind: "reply";
+      readonly id: number;
+      readonly reply: ApiReply | DeployedServer | null;
+    };
+
+/** From `lb-deploy` to the agent. `idle` has the number of messages that it has seen. */
+export type FromDeployer =
+  | { readonly kind: "text"; readonly text: string }
+  | { readonly kind: "request"; readonly id: number; readonly request: ApiRequest }
+  | { readonly kind: "describe"; readonly id: number; readonly resource: ResourceId }
+  | {
+      readonly kind: "log";
+      readonly event: "deploymentBegun" | "deploymentEnded";
+      readonly fields: Readonly<Record<string, string | number>>;
+    }
+  | { readonly kind: "filesWhole" }
+  | { readonly kind: "idle"; readonly seen: number };

@@ -1,0 +1,37 @@
+import type { NodeName } from "../model/index.ts";
+
+/** Reasons why a deployment is refused or taken back. `lbctl` has the words. */
+export type StopCode =
+  | "notServer"
+  | "noRevision"
+  | "badFolder"
+  | "badCheck"
+  | "tooLarge"
+  | "notAllowed"
+  | "noOwner"
+  | "namesHost"
+  | "behind"
+  | "busy"
+  | "peerAway"
+  | "peerOlder"
+  | "changed"
+  | "diskFull"
+  | "failed"
+  | "testFailed"
+  | "loadFailed"
+  | "memberDown"
+  | "pageBroken"
+  | "pageGone"
+  | "peerLost"
+  | "interrupted"
+  | "cancelled";
+
+/** A reason with its values. It never holds the content of a key. */
+export interface DeployStop {
+  readonly code: StopCode;
+  readonly node: NodeName;
+  /** A path, an address, or the words of a server or of the system; "": the code says it all. */
+  readonly subject: string;
+  /** The answer of the host that serves, and that of the new revision. */
+  readonly answers?: readonly [before: string, after: string];
+}

@@ -1,0 +1,191 @@
+/** Revisions: the files of a server at one time, and the places in which they may be. */
+import { compareText } from "../../../base/index.ts";
+import { fitsDriftEntry, type NodeName } from "../model/index.ts";
+
+/** Most files and links of a revision. */
+export const REVISION_FILES_MAX = 10_000;
+/** Most bytes in its files. */
+export const REVISION_BYTES_MAX = 64_000_000;
+/** Revisions that a host keeps, beside the one in force. */
+const KEPT_MAX = 30;
+
+/** One file, link or folder. */
+export interface FileEntry {
+  readonly path: string;
+  readonly kind: "file" | "link" | "folder";
+  /** The SHA-256 of a file, the target of a link. */
+  readonly content: string;
+  readonly mode: number;
+  /** `user:group` by name, because the numbers differ between hosts. */
+  readonly owner: string;
+  /** The SELinux type; "": the host has none. */
+  readonly label: string;
+  /** Taken alone, out of a folder that others use too. Nothing beside it is removed. */
+  readonly isSingle?: true;
+}
+
+/** The places that a host lets a deployment write to, by its own copy of the resource. */
+export interface FileScope {
+  /** Folders that are taken as a whole. */
+  readonly trees: readonly string[];
+  /** Folders of which only those files are taken that the server reads. */
+  readonly shared: readonly string[];
+  /** Patterns of files that belong to one host, as in `drift-ignore`. */
+  readonly excluded: readonly string[];
+}
+
+/** The difference in one path. `access`: mode, owner or label alone. */
+export interface FileChange {
+  readonly path: string;
+  readonly how: "added" | "changed" | "access" | "removed";
+}
+
+/** One entry of the list of revisions. */
+export interface Revision {
+  readonly number: number;
+  /** The deployment that made it. */
+  readonly id: string;
+  /** `found`: a host had these files when a deployment replaced them. */
+  readonly state: "deployed" | "stopped" | "found";
+  /** The digest of its list of `FileEntry`. */
+  readonly files: string;
+  readonly node: NodeName;
+  readonly by: string;
+  readonly atWallMs: number;
+  /** The revision that it replaced, and the one that a rollback brought back; 0: none. */
+  readonly replaces: number;
+  readonly restores: number;
+  /** The first changes, and the number of all. */
+  readonly changes: readonly FileChange[];
+  readonly changeCount: number;
+}
+
+/** The revisions of one resource on one host, oldest first. */
+export interface RevisionList {
+  /** The last one that this host has completed; 0: none. */
+  readonly inForce: number;
+  readonly revisions: readonly Revision[];
+  /** The scope at that time, for backups. */
+  readonly scope?: FileScope;
+}
+
+/** True for the folder itself and for all below it. */
+export function isWithin(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(`${folder}/`);
+}
+
+/** The outermost allowed folder that has the path. Only these folders may be links themselves. */
+export function findTop({ trees, shared }: FileScope, path: string): string | undefined {
+  const around = [...trees, ...shared].filter((folder) => isWithin(path, folder));
+  return around.sort((a, b) => a.length - b.length)[0];
+}
+
+/** True when the path, or a folder above it, belongs to one host. */
+export function isExcluded({ excluded }: FileScope, path: string): boolean {
+  const fits = (pattern: string): boolean =>
+    (["file", "link", "certificate", "key"] as const).some((kind) =>
+      fitsDriftEntry(pattern, { kind, name: path }),
+    );
+  return excluded.some((pattern) => fits(pattern) || fits(`${pattern}/*`));
+}
+
+/**
+ * The first entry that would be written outside of the scope. Each entry has to follow its own
+ * folder, and so nothing is ever written through a link.
+ */
+export function findForbidden(scope: FileScope, files: readonly FileEntry[]): string | undefined {
+  const kinds = new Map<string, FileEntry["kind"]>();
+  return files.find(({ path, kind, isSingle }) => {
+    const top = findTop(scope, path);
+    const isPlain = !/\/\.{0,2}(?:\/|$)|\0/.test(path) && !kinds.has(path);
+    const isPlaced = path === top ? kind !== "link" : kinds.get(parentOf(path)) === "folder";
+    const isOwn = isSingle === true || scope.trees.some((tree) => isWithin(path, tree));
+    kinds.set(path, kind);
+    return top === undefined || !isPlain || !isPlaced || !isOwn;
+  })?.path;
+}
+
+/**
+ * What turns one set of files into the other, by path. Files are removed only from folders that
+ * `to` has as a whole, or when `gone` names them.
+ */
+export function listChanges(
+  from: readonly FileEntry[],
+  to: readonly FileEntry[],
+  gone: readonly string[] = [],
+): readonly FileChange[] {
+  const [old, next] = [byPath(from), byPath(to)];
+  const isCovered = (path: string): boolean => {
+    const entry = next.get(path);
+    return entry === undefined ? path !== "" && isCovered(parentOf(path)) : !entry.isSingle;
+  };
+  const named = new Set(gone);
+  const removed = from
+    .filter(({ path }) => !next.has(path) && (named.has(path) || isCovered(path)))
+    .map(({ path }): FileChange => ({ path, how: "removed" }));
+  const others = to.flatMap((entry) => {
+    const how = compareEntries(old.get(entry.path), entry);
+    return how === null ? [] : [{ path: entry.path, how }];
+  });
+  return [...removed, ...others].sort((a, b) => compareText(a.path, b.path));
+}
+
+/** Changes that somebody has made on a host since a revision. Singles it lacks are not news. */
+export function listEdits(revision: readonly FileEntry[], found: readonly FileEntry[]) {
+  const now = byPath(found);
+  return listChanges(revision, found).filter(
+    ({ path, how }) => how !== "added" || now.get(path)?.isSingle !== true,
+  );
+}
+
+/** The files of a host without its edits since a revision: each as the other host has it. */
+export function withoutEdits(
+  own: readonly FileEntry[],
+  sides: { readonly revision: readonly FileEntry[]; readonly other: readonly FileEntry[] },
+): readonly FileEntry[] {
+  const edited = new Set(listChanges(sides.revision, own).map(({ path }) => path));
+  const kept = byPath(own.filter(({ path }) => !edited.has(path)));
+  const back = sides.other.filter((one) => edited.has(one.path) || one.isSingle);
+  const folders = new Set<string>();
+  const known = byPath([...own, ...sides.other]);
+  return sortEntries(byPath([...back, ...kept.values()]).values()).filter(({ path, kind }) => {
+    const isPlaced = folders.has(parentOf(path)) || !known.has(parentOf(path));
+    if (isPlaced && kind === "folder") folders.add(path);
+    return isPlaced;
+  });
+}
+
+/** The revisions of both hosts and new ones as one list, without the oldest. */
+export function joinRevisions(lists: readonly RevisionList[], added: readonly Revision[] = []) {
+  const all = new Map<number, Revision>();
+  for (const one of [...lists.flatMap(({ revisions }) => revisions), ...added]) {
+    if (all.get(one.number)?.state !== "deployed") all.set(one.number, one);
+  }
+  const sorted = [...all.values()].sort((a, b) => a.number - b.number);
+  // No number of failed attempts may push out the way back.
+  const needed = lists.flatMap(({ inForce }) => [inForce, all.get(inForce)?.replaces]);
+  return sorted.filter(
+    ({ number }, at) => sorted.length - at <= KEPT_MAX || needed.includes(number),
+  );
+}
+
+/** The entries by their paths. */
+export function byPath(files: readonly FileEntry[]): ReadonlyMap<string, FileEntry> {
+  return new Map(files.map((entry) => [entry.path, entry]));
+}
+
+/** In order of their paths, so that a folder comes before all that it has. */
+export function sortEntries(files: Iterable<FileEntry>): readonly FileEntry[] {
+  return [...files].sort((a, b) => compareText(a.path, b.path));
+}
+
+function compareEntries(old: FileEntry | undefined, next: FileEntry): FileChange["how"] | null {
+  if (old === undefined) return "added";
+  if (old.kind !== next.kind || old.content !== next.content) return "changed";
+  const isLabelled = old.label === next.label || old.label === "" || next.label === "";
+  return old.mode === next.mode && old.owner === next.owner && isLabelled ? null : "access";
+}
+
+function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf("/")));
+}

@@ -1,0 +1,226 @@
+/**
+ * The agent's side of deployments: it starts `lb-deploy` when there is work for it, and connects it
+ * with root's `lbctl`, with the core and with the peer's `lb-deploy`. Their texts use the port and
+ * the seal of the messages, on a channel of their own. So files never pass through the core or its
+ * recordings, and never wait in front of its messages.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { createServer, type Server, type Socket } from "node:net";
+import { join } from "node:path";
+import { messageOf, oneLine, type Step } from "../../base/index.ts";
+import { type AgentState, describeDeployed } from "../core/agent/index.ts";
+import {
+  DEPLOY_SOCKET,
+  type FromDeployer,
+  OPEN_DEPLOYMENT,
+  REVISIONS_FOLDER,
+  type ToDeployer,
+} from "../core/deployment/index.ts";
+import {
+  type Channel,
+  type ChannelEffect,
+  isUnheard,
+  nextDeadline,
+  openChannel,
+  receivePacket,
+  sendText,
+  stepTime,
+} from "../core/messaging/index.ts";
+import type { MessagePacket } from "../core/model/index.ts";
+import { withinMs } from "../shell/clock/index.ts";
+import type { EventLog } from "../shell/log/index.ts";
+import type { OpenRequests } from "../shell/open-requests.ts";
+
+/** No ring has this representative, so it marks the packets of this channel. */
+const MARK = 0;
+/** Tells the peer that its calls will get no answer. */
+const RESET = "!";
+const RESTART_MS = 1000;
+/** Longest delay of a start for half-written files; addresses outlive a restart by 10 s. */
+const REPAIR_MAX_MS = 8000;
+/** Young objects are collected early, so that files on their way do not pile up in memory. */
+const NODE_OPTIONS = ["--max-semi-space-size=2"];
+
+interface RelayPorts extends Pick<OpenRequests, "handle"> {
+  readonly stateFolder: string;
+  readonly runFolder: string;
+  readonly configFolder: string;
+  readonly programFolder: string;
+  readonly log: EventLog;
+  readonly state: () => AgentState | undefined;
+  readonly send: (packet: MessagePacket) => void;
+}
+
+export class DeploymentRelay {
+  readonly #ports: RelayPorts;
+  readonly #folder: string;
+  readonly #listener: Server;
+  #ends: Channel["ends"] | undefined;
+  #channel: Channel | null = null;
+  #timer: NodeJS.Timeout | undefined;
+  #worker: { readonly child: ChildProcess; sent: number } | null = null;
+  #isDeaf = false;
+  #onWhole = (): void => {};
+
+  constructor(ports: RelayPorts) {
+    this.#ports = ports;
+    this.#folder = join(ports.stateFolder, REVISIONS_FOLDER);
+    this.#listener = createServer({ pauseOnConnect: true }, (socket) => {
+      socket.on("error", () => {});
+      if (this.#start()) this.#tell({ kind: "client" }, socket);
+      else socket.destroy();
+    }).on("error", (error) => this.#complain(error.message));
+  }
+
+  /** Listens, and resumes a deployment. After a boot, waits until the server's files are whole. */
+  async open(): Promise<void> {
+    const { runFolder } = this.#ports;
+    rmSync(join(runFolder, DEPLOY_SOCKET), { force: true });
+    const umask = process.umask(0o177);
+    this.#listener.listen(join(runFolder, DEPLOY_SOCKET));
+    process.umask(umask);
+    if (!this.#resume() || existsSync(join(runFolder, "agent.pid"))) return;
+    const whole = new Promise<void>((resolve) => {
+      this.#onWhole = resolve;
+    });
+    await withinMs(whole, REPAIR_MAX_MS);
+  }
+
+  /** Follows the core's ring. Call it after each turn. */
+  noteTurn(): void {
+    const ends = this.#ports.state()?.channel?.ends;
+    if (ends === this.#ends) return;
+    if (this.#channel !== null) this.#tell({ kind: "peerLost" });
+    const ring = { representative: MARK, seq: ends?.ring.seq ?? 0 };
+    this.#channel = ends === undefined ? null : openChannel({ ...ends, ring });
+    [this.#ends, this.#isDeaf] = [ends, false];
+    if (ends !== undefined) this.#tell({ kind: "peerMet" });
+  }
+
+  /** Takes a packet of this channel; false: it is one for the core. */
+  take(packet: MessagePacket): boolean {
+    if (packet.ring.representative !== MARK) return false;
+    if (this.#channel !== null) this.#step(receivePacket(this.#channel, packet, now()));
+    return true;
+  }
+
+  close(): void {
+    this.#listener.close();
+  }
+
+  #step({ state, effects }: Step<Channel, ChannelEffect>): void {
+    this.#channel = state;
+    for (const effect of effects) {
+      if (effect.kind === "sendPacket") this.#ports.send(effect.packet);
+      if (effect.kind === "deliverText") this.#deliver(effect.text);
+    }
+    // A deadline only moves forward, and a timer that is early finds nothing to do.
+    const dueAt = this.#timer === undefined ? nextDeadline(state) : null;
+    if (dueAt !== null) this.#timer = setTimeout(() => this.#wake(), dueAt - now()).unref();
+    if (isUnheard(state) === this.#isDeaf) return;
+    this.#isDeaf = !this.#isDeaf;
+    this.#tell({ kind: this.#isDeaf ? "peerLost" : "peerMet" });
+    if (this.#isDeaf) this.#sendText(RESET);
+  }
+
+  #wake(): void {
+    this.#timer = undefined;
+    if (this.#channel !== null) this.#step(stepTime(this.#channel, now()));
+  }
+
+  #deliver(text: string): void {
+    if (text === RESET) this.#reset();
+    else if (this.#start()) this.#tell({ kind: "text", text });
+    else setImmediate(() => this.#sendText(RESET));
+  }
+
+  #reset(): void {
+    this.#tell({ kind: "peerLost" });
+    this.#tell({ kind: "peerMet" });
+  }
+
+  #sendText(text: string): void {
+    const sent = this.#channel === null ? null : sendText(this.#channel, text, now());
+    if (sent?.kind === "queued") this.#step(sent);
+    else if (sent !== null && text !== RESET) {
+      this.#reset();
+      this.#sendText(RESET);
+    }
+  }
+
+  #resume(): boolean {
+    return existsSync(join(this.#folder, OPEN_DEPLOYMENT)) && this.#start();
+  }
+
+  /** The lock keeps a new process waiting while that of an earlier agent still writes. */
+  #start(): boolean {
+    const state = this.#ports.state();
+    if (this.#worker !== null || state === undefined) return this.#worker !== null;
+    const { programFolder, stateFolder, configFolder, runFolder } = this.#ports;
+    const { local, peer } = state.identity;
+    const program = [process.execPath, ...NODE_OPTIONS, join(programFolder, "lb-deploy.cjs")];
+    const words = ["serve", stateFolder, configFolder, runFolder, local.name, peer.name];
+    try {
+      mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+      const child = spawn("flock", ["--no-fork", this.#folder, ...program, ...words], {
+        stdio: ["ignore", "ignore", "pipe", "ipc"],
+        detached: true,
+      });
+      this.#worker = { child, sent: 0 };
+      child.stderr?.on("data", (bytes: Buffer) => this.#complain(bytes.toString()));
+      child.on("message", (line) => void this.#hear(child, JSON.parse(String(line))));
+      child.on("error", (error) => this.#complain(error.message));
+      child.on("close", () => this.#noteEnd(child));
+    } catch (error) {
+      this.#complain(messageOf(error));
+      return false;
+    }
+    if (this.#channel !== null && !this.#isDeaf) this.#tell({ kind: "peerMet" });
+    return true;
+  }
+
+  #noteEnd(child: ChildProcess): void {
+    if (this.#worker?.child !== child) return;
+    this.#worker = null;
+    this.#onWhole();
+    this.#sendText(RESET);
+    setTimeout(() => this.#resume(), RESTART_MS).unref();
+  }
+
+  async #hear(child: ChildProcess, said: FromDeployer): Promise<void> {
+    const { handle, state, log } = this.#ports;
+    if (said.kind === "text") this.#sendText(said.text);
+    else if (said.kind === "log") log.write({ level: "info", ...said });
+    else if (said.kind === "filesWhole") this.#onWhole();
+    else if (said.kind === "idle") {
+      // It is not idle if a message is still on its way to it.
+      if (this.#worker?.child !== child || this.#worker.sent !== said.seen) return;
+      this.#tell({ kind: "end" });
+      this.#worker = null;
+    } else {
+      const known = state();
+      const reply =
+        said.kind === "request"
+          ? await handle(said.request)
+          : (known && describeDeployed(known, said.resource, Date.now())) || null;
+      if (this.#worker?.child === child) this.#tell({ kind: "reply", id: said.id, reply });
+    }
+  }
+
+  /** A process that cannot be told has ended, and that is noticed by itself. */
+  #tell(message: ToDeployer, socket?: Socket): void {
+    if (this.#worker?.child.connected !== true) return void socket?.destroy();
+    this.#worker.sent += 1;
+    this.#worker.child.send(JSON.stringify(message), socket, () => {});
+  }
+
+  #complain(text: string): void {
+    const fields = { problem: oneLine(text, 500) };
+    this.#ports.log.write({ level: "error", event: "deployerFailed", fields });
+  }
+}
+
+function now(): number {
+  return Math.floor(performance.now());
+}

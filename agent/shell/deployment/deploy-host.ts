@@ -1,0 +1,162 @@
+/** What one host answers, to itself and to the other one, and how it gets the other's objects. */
+import * as fs from "node:fs";
+import type { ServedParts } from "../../../resource-agents/contract.ts";
+import {
+  type AskedPage,
+  type Deployment,
+  type FileScope,
+  isWithin,
+  type PageAnswer,
+  type RevisionList,
+  type StepAnswer,
+  type StepNote,
+} from "../../core/deployment/index.ts";
+import type { AgentLink } from "./agent-link.ts";
+import { askMembers, askPages, type HostPlaces, type Member, openServer } from "./local-server.ts";
+import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
+import { scanFiles } from "./scan-files.ts";
+
+/** Bytes and objects in one answer. */
+const READ_BYTES_MAX = 256 * 1024;
+const READ_OBJECTS_MAX = 200;
+
+/** This host. */
+export interface Host extends HostPlaces {
+  readonly peer: string;
+  readonly store: RevisionStore;
+  readonly link: AgentLink<PeerCall>;
+}
+
+/** The files and the server of a host before a deployment. */
+export interface Survey {
+  readonly scope: FileScope;
+  /** The files that were looked for beside the trees. */
+  readonly names: readonly string[];
+  /** The digest of its list of files. */
+  readonly files: string;
+  /** Digests of the named files that lie outside of the scope. */
+  readonly outside: Readonly<Record<string, string>>;
+  /** The result of the server's test; "": it has passed. */
+  readonly problem: string;
+  readonly served: ServedParts;
+  readonly pid: number;
+}
+
+interface Questions {
+  readonly list: [{ readonly resource: string }, RevisionList];
+  readonly survey: [{ readonly resource: string; readonly names: readonly string[] }, Survey];
+  readonly served: [{ readonly resource: string }, ServedParts];
+  readonly pages: [{ readonly pages: readonly AskedPage[]; readonly times: number }, PageAnswer[]];
+  readonly members: [{ readonly members: readonly Member[] }, string[]];
+  /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
+  readonly read: [
+    { readonly digests: readonly string[]; readonly from: number },
+    { readonly parts: readonly string[]; readonly isCut: boolean },
+  ];
+}
+
+type Question<Kind extends keyof Questions> = { readonly kind: Kind } & Questions[Kind][0];
+
+/** All that one host asks or tells the other. */
+export type PeerCall =
+  | { [Kind in keyof Questions]: Question<Kind> }[keyof Questions]
+  | { readonly kind: "order"; readonly deployment: Deployment }
+  | { readonly kind: "answer"; readonly answer: StepAnswer }
+  | { readonly kind: "note"; readonly note: StepNote };
+
+const ANSWERS: {
+  readonly [Kind in keyof Questions]: (
+    host: Host,
+    question: Questions[Kind][0],
+  ) => Promise<Questions[Kind][1]>;
+} = {
+  list: async ({ store, link }, { resource }) =>
+    store.readList((await link.describe(resource)).order.resource),
+  survey,
+  served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
+  pages: (_host, { pages, times }) => askPages(pages, times),
+  members: (_host, { members }) => askMembers(members),
+  read: async ({ store }, { digests, from }) => {
+    const bytes = Buffer.allocUnsafe(READ_BYTES_MAX);
+    const parts: string[] = [];
+    let room = READ_BYTES_MAX;
+    for (const digest of digests) {
+      const file = fs.openSync(store.pathOf(digest), "r");
+      const size = fs.readSync(file, bytes, 0, room, parts.length === 0 ? from : 0);
+      fs.closeSync(file);
+      parts.push(bytes.toString("base64", 0, size));
+      room -= size;
+      if (room === 0) break;
+    }
+    return { parts, isCut: room === 0 };
+  },
+};
+
+/** Asks either host. */
+export function ask<Kind extends keyof Questions>(
+  host: Host,
+  node: string,
+  question: Question<Kind>,
+): Promise<Questions[Kind][1]> {
+  const kind: Kind = question.kind;
+  return node === host.node ? ANSWERS[kind](host, question) : host.link.call(Object(question));
+}
+
+/** The server of a resource on this host, by this host's copy of its definition. */
+export async function serverOf(host: Host, resource: string) {
+  return openServer(await host.link.describe(resource), host);
+}
+
+/** Lists the files of this host and stores them. Gives the digest of the list. */
+export function storeFiles(host: Host, scope: FileScope, names: readonly string[]) {
+  const { files, outside } = scanFiles(scope, names, true);
+  for (const { kind, path, content } of files)
+    if (kind === "file") host.store.addFile(path, content);
+  return { files: host.store.write(files), outside };
+}
+
+/** Gets what this host lacks of a revision from the other one. */
+export async function fetchRevision(host: Host, digest: string): Promise<void> {
+  if (digest === "") return;
+  await fetchObjects(host, [digest]);
+  await fetchObjects(host, listContents(host.store.readFiles(digest)));
+}
+
+/** Gets the objects that this host lacks. */
+export async function fetchObjects(host: Host, wanted: readonly string[]): Promise<void> {
+  const { store, peer } = host;
+  const missing = [...new Set(wanted)].filter((digest) => !store.has(digest));
+  let [at, from, part] = [0, 0, ""];
+  while (at < missing.length) {
+    const digests = missing.slice(at, at + READ_OBJECTS_MAX);
+    const { parts, isCut } = await ask(host, peer, { kind: "read", digests, from });
+    for (const [index, text] of parts.entries()) {
+      const bytes = Buffer.from(text, "base64");
+      part ||= store.newPart();
+      fs.appendFileSync(part, bytes, { mode: 0o600 });
+      from += bytes.length;
+      if (isCut && index === parts.length - 1) break;
+      store.adopt(part, digests[index] ?? "");
+      [at, from, part] = [at + 1, 0, ""];
+    }
+  }
+  store.settle();
+}
+
+async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey> {
+  const server = await serverOf(host, asked.resource);
+  const { scope } = server;
+  // What is too large is refused before the server has to read it.
+  const inTrees = scanFiles(scope, [], true).files;
+  const plain = new Set(inTrees.flatMap(({ kind, path }) => (kind === "file" ? [path] : [])));
+  const problem = await server.test();
+  const read = [...asked.names, ...(await server.listNames())];
+  const names = [...new Set(read)].filter((name) => !plain.has(name)).sort();
+  const { files, outside } = storeFiles(host, scope, names);
+  const others = outside.filter((name) => fs.statSync(name).isFile());
+  const digests = others
+    .filter((name) => !host.closed.some((folder) => isWithin(name, folder)))
+    .map((name) => [name, digestFile(name)]);
+  const [served, pid] = [await server.readServed(), await server.findPid()];
+  return { scope, names, files, outside: Object.fromEntries(digests), problem, served, pid };
+}

@@ -1,0 +1,171 @@
+/** The steps of a deployment that each host does for itself. */
+import { existsSync, statfsSync, statSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import {
+  type DeployedServer,
+  type Deployment,
+  hasReached,
+  listChanges,
+  mustRestore,
+  type StepNote,
+} from "../../core/deployment/index.ts";
+import { type Command, renderProblem } from "../../core/model/index.ts";
+import { fetchRevision, type Host, serverOf, storeFiles } from "./deploy-host.ts";
+import type { Plan } from "./make-plan.ts";
+import { checkFiles, putFiles } from "./put-files.ts";
+import { listContents } from "./revision-store.ts";
+import { Stopped } from "./stopped.ts";
+
+const POLL_MS = 50;
+/** Longest wait for the cluster: for a restart, or for an agent that has just started. */
+const WAIT_MAX_MS = 120_000;
+const RELOADS_MAX = 3;
+
+/** One step under way. `note` tells the operator, if one is watching. */
+export interface Doing {
+  readonly host: Host;
+  readonly plan: Plan;
+  readonly deployment: Deployment;
+  readonly note: (code: StepNote["code"], value?: string | number, node?: string) => void;
+}
+
+/** Makes sure that nothing has changed since the plan, and that all files are here. */
+export async function prepare(doing: Doing): Promise<void> {
+  const { host, plan } = doing;
+  const { store } = host;
+  const own = ownPart(doing);
+  // The scope is this host's own, never that of an order.
+  const { scope } = await serverOf(host, plan.resource);
+  const list = store.readList(plan.resource);
+  const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
+  const isSame = isDeepStrictEqual(scope, own.scope) && isLatest;
+  if (!isSame || storeFiles(host, scope, own.names).files !== own.files)
+    throw new Stopped("changed");
+  for (const digest of [plan.revision.files, own.fallback, plan.inForce]) {
+    await fetchRevision(host, digest);
+  }
+  const files = store.readFiles(plan.revision.files);
+  checkFiles(scope, files);
+  const changed = new Set(listChanges(store.readFiles(own.files), files).map(({ path }) => path));
+  const contents = listContents(files.filter(({ path }) => changed.has(path)));
+  const bytes = contents.reduce((sum, digest) => sum + statSync(store.pathOf(digest)).size, 0);
+  const [tree] = scope.trees.filter((one) => existsSync(one));
+  const space = tree === undefined ? null : statfsSync(tree);
+  if (space !== null && space.bfree * space.bsize < bytes) throw new Stopped("diskFull", tree);
+  store.writeList(plan.resource, { ...list, revisions: plan.revisions });
+}
+
+/** Puts the files in place, and has the server test them. */
+export async function put(doing: Doing): Promise<void> {
+  const { host, plan, note } = doing;
+  replaceFiles(doing, plan.revision.files, plan.gone);
+  const problem = await (await serverOf(host, plan.resource)).test();
+  if (problem !== "") throw new Stopped("testFailed", problem);
+  note("tested");
+}
+
+/** Makes the server use the files. One that should run here, and could not, gets a new try. */
+export async function load(doing: Doing): Promise<void> {
+  const { host, plan } = doing;
+  const pid = await (await serverOf(host, plan.resource)).findPid();
+  if (pid !== 0) return renew(doing, pid);
+  if ((await host.link.describe(plan.resource)).isCloned) await command(doing, "cleanup");
+}
+
+/** Notes that the revision is in force on this host. */
+export function commit(doing: Doing): void {
+  const { resource, revision, revisions } = doing.plan;
+  const marked = revisions.map((one) =>
+    one.number === revision.number ? ({ ...one, state: "deployed" } as const) : one,
+  );
+  const list = { inForce: revision.number, revisions: marked, scope: ownPart(doing).scope };
+  doing.host.store.writeList(resource, list);
+}
+
+/** Restores the files, and the server if it may have read the new ones. Only the first can fail. */
+export async function undo(doing: Doing): Promise<void> {
+  const { host, plan, deployment, note } = doing;
+  const own = ownPart(doing);
+  if (!mustRestore(deployment, host.node)) return;
+  replaceFiles(doing, own.fallback, []);
+  host.link.tell({ kind: "filesWhole" });
+  try {
+    await until(doing, ({ isSettled }) => isSettled);
+    const { findPid } = await serverOf(host, plan.resource);
+    const isLoaded = hasReached(deployment, "load", host.node) || (await findPid()) !== own.pid;
+    for (let tries = 1; isLoaded; tries++) {
+      const pid = await findPid();
+      const error = pid === 0 ? "" : await renew(doing, pid).catch((each: unknown) => each);
+      if (error === undefined || (pid === 0 && own.pid === 0)) break;
+      if (tries === RELOADS_MAX) throw error;
+      // The new files may have ended the server, and have failed its next start too.
+      await until(doing, ({ isBusy }) => !isBusy);
+      if ((await findPid()) !== 0) await sleep(tries * 500);
+      else return await command(doing, "cleanup");
+    }
+    if (own.fallback !== plan.revision.files) note("restored");
+  } catch (error) {
+    note("stuck", error instanceof Stopped ? error.stop.subject : "");
+  }
+}
+
+function replaceFiles(doing: Doing, digest: string, gone: readonly string[]): void {
+  const { host, plan, deployment, note } = doing;
+  const { store } = host;
+  // The leader keeps the edits of a deployment that is taken back; the follower has only copies.
+  const copies = host.node === deployment.leader ? "" : plan.revision.files;
+  const known = [plan.inForce, copies].flatMap((one) => store.readFiles(one));
+  const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
+  const putting = { scope: ownPart(doing).scope, files: store.readFiles(digest), gone, known };
+  if (putFiles(store, { ...putting, keptFolder })) note("kept", keptFolder);
+}
+
+/** Reloads or restarts through the cluster, which so expects what happens to the server. */
+async function renew(doing: Doing, pid: number): Promise<void> {
+  const { host, plan, note, deployment } = doing;
+  await command(doing, plan.needsRestart ? "restartResource" : "reloadResource");
+  if (plan.needsRestart) {
+    const { findPid } = await serverOf(host, plan.resource);
+    await until(doing, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
+    await until(doing, async ({ isBusy }) => !isBusy && (await findPid()) !== 0, true);
+    if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
+  }
+  if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
+}
+
+async function command(
+  { host, plan }: Doing,
+  kind: Command["kind"] & ("cleanup" | "restartResource" | "reloadResource"),
+): Promise<void> {
+  const { resource, revision } = plan;
+  const verb = { cleanup: "clean up", restartResource: "restart", reloadResource: "reload" }[kind];
+  const reply = await host.link.request({
+    kind: "command",
+    command: { kind, resource, node: host.node },
+    by: `deployment ${revision.number}`,
+    atWallMs: Date.now(),
+    asked: { command: `${verb} ${resource} on ${host.node}`, at: "" },
+  });
+  if (reply.kind === "failed") throw new Stopped("loadFailed", reply.text);
+  if (reply.kind !== "refused") return;
+  throw new Stopped("loadFailed", reply.problems.map(renderProblem).join("; "));
+}
+
+/** Waits for a condition. `isStart`: also ends when the cluster has done nothing for a second. */
+async function until(
+  { host, plan }: Doing,
+  holds: (cluster: DeployedServer) => boolean | Promise<boolean>,
+  isStart = false,
+): Promise<void> {
+  for (let [waitedMs, idleMs] = [0, 0]; waitedMs < WAIT_MAX_MS; waitedMs += POLL_MS) {
+    const cluster = await host.link.describe(plan.resource);
+    idleMs = cluster.isBusy ? 0 : idleMs + POLL_MS;
+    if ((await holds(cluster)) || (isStart && idleMs > 1000)) return;
+    await sleep(POLL_MS);
+  }
+}
+
+function ownPart({ host, plan, deployment }: Doing) {
+  return plan.hosts[host.node === deployment.leader ? 0 : 1];
+}

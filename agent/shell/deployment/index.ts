@@ -1,0 +1,3 @@
+export { restoreRevisions, saveRevisions } from "./revision-backup.ts";
+export { RevisionStore } from "./revision-store.ts";
+export { serveDeployments } from "./serve-deployments.ts";

@@ -1,0 +1,167 @@
+/** The server of this host, as its resource agent sees it, and the questions to it. */
+import { X509Certificate } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { isSameAddress, secretValues, withoutSecrets } from "../../../base/index.ts";
+import type {
+  ServedGroup,
+  ServedListener,
+  ServedParts,
+} from "../../../resource-agents/contract.ts";
+import { readInterfaces } from "../../../resource-agents/host-checks/index.ts";
+import {
+  findBuiltInResourceAgent,
+  ipCommandTable,
+  runCommand,
+} from "../../../resource-agents/index.ts";
+import {
+  type AskedPage,
+  type DeployedServer,
+  type FileScope,
+  isAnswer,
+  isWithin,
+  type PageAnswer,
+} from "../../core/deployment/index.ts";
+import { renderResourceAgentName } from "../../core/model/index.ts";
+import { questionContext, reasonLine } from "../executor/index.ts";
+import { MemberSample, ServerLine } from "../service-questions/index.ts";
+import { Stopped } from "./stopped.ts";
+
+/** Folders of certificates and keys, which other programs use too. */
+const SHARED = ["/etc/ssl", "/etc/pki", "/etc/letsencrypt"];
+const NEVER_TAKEN = ["*/.*.swp", "*/.git", "*/.certbot.lock"];
+/** Folders that belong to the system or to many programs. */
+const NOT_OF_A_SERVER =
+  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:usr\/[^/]+|usr\/local\/etc|var\/lib)$/;
+const TEST_MAX_MS = 60_000;
+const ANSWER_MAX_MS = 3000;
+/** Pages that are still open after this time count as not asked. */
+const ASKING_MAX_MS = 60_000;
+const AT_ONCE = 8;
+
+/** The server behind a balancer. */
+export type Member = ServedGroup["members"][number];
+
+/** This host. `closed`: the cluster's own folders, which no deployment may touch. */
+export interface HostPlaces {
+  readonly node: string;
+  readonly runFolder: string;
+  readonly closed: readonly string[];
+}
+
+/** Opens the questions about a server; throws for a resource that is none. */
+export async function openServer({ order, addresses, ignored }: DeployedServer, host: HostPlaces) {
+  const agent = findBuiltInResourceAgent(renderResourceAgentName(order.agent));
+  const contextOf = () => {
+    const signal = AbortSignal.timeout(TEST_MAX_MS);
+    const log = (): void => {};
+    const ports = { ...host, addresses: ipCommandTable({ log, signal }), runCommand, log };
+    const context = questionContext({ ...order, timeoutMs: TEST_MAX_MS }, ports, signal);
+    return { ...context, comingAddresses: addresses };
+  };
+  const described = await agent?.describeFiles?.(contextOf());
+  if (!agent || !described) throw new Stopped("notServer", order.resource);
+  const words = (name: string) => (order.parameters[name] ?? "").split(/\s+/).filter(Boolean);
+  const plain = (path: string): string => (path.startsWith("/") ? resolve(path) : path);
+  const scope: FileScope = {
+    trees: [
+      ...new Set([...described.configs.map(findTree), ...words("deploy_include").map(plain)]),
+    ],
+    shared: SHARED,
+    excluded: [...NEVER_TAKEN, ...ignored, ...words("deploy_exclude").map(plain)],
+  };
+  const isClosed = (tree: string) =>
+    host.closed.some((one) => isWithin(one, tree) || isWithin(tree, one));
+  const bad = scope.trees.find(
+    (one) => one[0] !== "/" || NOT_OF_A_SERVER.test(one) || isClosed(one),
+  );
+  if (bad !== undefined) throw new Stopped("badFolder", bad);
+  return {
+    ...described,
+    scope,
+    /** The files that it reads, by the readers for drift. */
+    listNames: async (): Promise<readonly string[]> => {
+      const items = (await agent.listCompared?.(contextOf())) ?? [];
+      const files = items.filter(({ kind }) => ["file", "certificate", "key"].includes(kind));
+      return files.map(({ name }) => name).filter((name) => name.startsWith("/"));
+    },
+    /** What would keep it from starting with the files as they are; "": nothing. */
+    test: async (): Promise<string> => {
+      const found = (await agent.checkReadiness?.(contextOf())) ?? [];
+      const { problem = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
+      return reasonLine(withoutSecrets(problem, secretValues(order.parameters, [])));
+    },
+    /** Where the files name no sites, as HAProxy's, those of the certificates stand for them. */
+    readServed: async (): Promise<ServedParts> => {
+      const { listeners = [], groups = [] } = (await agent.describeServed?.(contextOf())) ?? {};
+      const isBare = ({ pages, speaks }: ServedListener): boolean =>
+        speaks === "https" && pages.every(({ site }) => site === "");
+      const items = listeners.some(isBare) ? await agent.listCompared?.(contextOf()) : [];
+      const sites = (items ?? []).flatMap((one) =>
+        one.kind === "certificate" ? readSites(one.name) : [],
+      );
+      const more = sites.map((site) => ({ site, path: "/" }));
+      const named = listeners.map((one) =>
+        isBare(one) ? { ...one, pages: [...one.pages, ...more] } : one,
+      );
+      return { listeners: named, groups };
+    },
+    /** 0: it does not run. */
+    findPid: async (): Promise<number> => {
+      const [watch] = (await agent.watches?.(contextOf())) ?? [];
+      return watch?.kind === "process" ? watch.pid : 0;
+    },
+  };
+}
+
+/** Asks this host's server for each page, so many times that each member gets its turn. */
+export function askPages(pages: readonly AskedPage[], times: number): Promise<PageAnswer[]> {
+  const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const endsAtMs = performance.now() + ASKING_MAX_MS;
+  return inTurns(pages, async ({ host, path, ...target }) => {
+    const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
+    const isHere = ip.startsWith("127.") || own.some(({ address }) => isSameAddress(address, ip));
+    let answer: PageAnswer = null;
+    for (let turn = 0; isHere && turn < times && performance.now() < endsAtMs; turn++) {
+      const line = new ServerLine({ ...target, ip });
+      answer = (await line.ask({ path, waitMs: ANSWER_MAX_MS, tellsStatus: true })) ?? answer;
+      if (answer !== null && !isAnswer(answer)) break;
+    }
+    return answer;
+  });
+}
+
+/** Connects to each member: the outcome of the service watch, "ok" where nothing is known. */
+export function askMembers(members: readonly Member[]): Promise<string[]> {
+  return inTurns(members, async (member) => {
+    return (await new MemberSample({ name: "", members: [member] }).ask())?.outcome ?? "ok";
+  });
+}
+
+async function inTurns<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result>) {
+  const results: Result[] = [];
+  const queue = items.entries();
+  const work = async (): Promise<void> => {
+    for (const [at, item] of queue) results[at] = await ask(item);
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  return results;
+}
+
+/** The server's own folder, such as /etc/httpd; the file alone where it lies among others. */
+function findTree(given: string): string {
+  const config = resolve(given);
+  const [inEtc] = /^\/etc\/[^/]+/.exec(config) ?? [];
+  const isFolder = statSync(config, { throwIfNoEntry: false })?.isDirectory() === true;
+  return inEtc ?? (isFolder || NOT_OF_A_SERVER.test(dirname(config)) ? config : dirname(config));
+}
+
+/** The names of a server's certificate, without those that have a wildcard. */
+function readSites(file: string): readonly string[] {
+  try {
+    const { subjectAltName, subject } = new X509Certificate(readFileSync(file));
+    return (subjectAltName ?? subject).match(/(?<=DNS:|^CN=)[\w.-]+(?=,|$)/gm) ?? [];
+  } catch {
+    return []; // The server's own test says what is wrong with it.
+  }
+}

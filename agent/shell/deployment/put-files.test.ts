@@ -1,0 +1,149 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { setup, suite, teardown, test } from "mocha";
+import {
+  type FileEntry,
+  type FileScope,
+  REVISION_BYTES_MAX,
+  sortEntries,
+  withoutEdits,
+} from "../../core/deployment/index.ts";
+import { putFiles } from "./put-files.ts";
+import { restoreRevisions, saveRevisions } from "./revision-backup.ts";
+import { RevisionStore } from "./revision-store.ts";
+import { scanFiles } from "./scan-files.ts";
+import { Stopped } from "./stopped.ts";
+
+suite("the files of a revision", () => {
+  let root = "";
+  let scope: FileScope;
+  let store: RevisionStore;
+  const at = (path: string): string => join(root, path);
+  const write = (path: string, text: string, mode = 0o644): void => {
+    fs.mkdirSync(dirname(at(path)), { recursive: true });
+    fs.writeFileSync(at(path), text, { mode });
+  };
+  const take = (...names: string[]): readonly FileEntry[] => {
+    const { files } = scanFiles(scope, names.map(at), true);
+    for (const one of files) if (one.kind === "file") store.addFile(one.path, one.content);
+    store.settle();
+    return files;
+  };
+  const put = (files: readonly FileEntry[], gone: readonly string[] = []) =>
+    putFiles(store, { scope, files, gone, known: [], keptFolder: at("kept") });
+  const stops = (code: string) => (error: unknown) =>
+    error instanceof Stopped && error.stop.code === code;
+
+  setup(() => {
+    root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "lb-revision-")));
+    scope = { trees: [at("own")], shared: [at("ssl")], excluded: [at("own/local")] };
+    store = new RevisionStore(at("store"));
+    write("own/main.conf", "one");
+    write("outside/victim", "untouched");
+  });
+
+  teardown(() => fs.rmSync(root, { recursive: true }));
+
+  test("come back with their links, modes and kinds, and what was typed is kept", () => {
+    write("own/sites/new\nline.conf", "site", 0o600);
+    fs.symlinkSync("sites", at("own/enabled"));
+    const before = take();
+    write("own/main.conf", "two");
+    fs.rmSync(at("own/sites"), { recursive: true });
+    fs.unlinkSync(at("own/enabled"));
+    write("own/sites", "a file now");
+    write("own/enabled/added.conf", "added");
+    write("own/local/peer.conf", "of this host");
+    assert.equal(put(before), true);
+    assert.deepEqual(take(), before);
+    assert.ok(fs.existsSync(at("own/local/peer.conf")));
+    assert.equal(fs.readFileSync(join(at("kept"), at("own/enabled/added.conf")), "utf8"), "added");
+    assert.equal(put(before), false);
+  });
+
+  test("include a named certificate with the way to it, and nothing beside it", () => {
+    write("ssl/archive/cert1.pem", "certificate");
+    write("ssl/archive/other.pem", "of another program");
+    fs.symlinkSync("archive/cert1.pem", at("ssl/live.pem"));
+    fs.symlinkSync(at("outside/victim"), at("own/out.conf"));
+    assert.deepEqual(scanFiles(scope, [at("own/out.conf")]).outside, [at("own/out.conf")]);
+    const singles = take("ssl/live.pem").filter(({ isSingle }) => isSingle);
+    const names = ["ssl", "ssl/archive", "ssl/archive/cert1.pem", "ssl/live.pem"];
+    assert.deepEqual(
+      singles.map(({ path }) => path),
+      names.map(at),
+    );
+    put(take(), [at("ssl/archive/cert1.pem")]);
+    assert.deepEqual(fs.readdirSync(at("ssl/archive")), ["other.pem"]);
+  });
+
+  test("are never written outside of the allowed folders", () => {
+    const files = take();
+    const [folder, file] = files;
+    assert.ok(folder && file);
+    const link = { ...file, path: at("own/out"), kind: "link", content: at("outside") } as const;
+    const lists: readonly (readonly FileEntry[])[] = [
+      [{ ...file, path: at("outside/victim") }],
+      [{ ...file, path: `${at("own")}/../outside/victim` }],
+      [{ ...folder, path: `${at("own")}/..` }],
+      [{ ...file, path: at("own-not") }],
+      [link, { ...file, path: at("own/out/victim") }],
+      [{ ...folder, path: link.path }, link, { ...file, path: at("own/out/victim") }],
+      [{ ...link, path: at("ssl"), isSingle: true }],
+      [{ ...folder, path: at("ssl") }],
+    ];
+    for (const added of lists) assert.throws(() => put([...files, ...added]), stops("notAllowed"));
+    // This host has a link where the revision has a folder.
+    fs.symlinkSync(at("outside"), link.path);
+    put([...files, { ...folder, path: link.path }, { ...file, path: at("own/out/victim") }]);
+    assert.equal(fs.readFileSync(at("own/out/victim"), "utf8"), "one");
+    assert.equal(fs.readFileSync(at("outside/victim"), "utf8"), "untouched");
+  });
+
+  test("stay as they are when one of them cannot be written", () => {
+    write("own/z.conf", "last");
+    const files = take();
+    write("own/main.conf", "two");
+    write("own/z.conf", "other");
+    const before = take();
+    fs.writeFileSync(store.pathOf(files.at(-1)?.content ?? ""), "damaged");
+    assert.throws(() => put(files));
+    assert.throws(
+      () => put(files.map((one) => ({ ...one, owner: "no-such:root" }))),
+      stops("noOwner"),
+    );
+    assert.deepEqual(take(), before);
+  });
+
+  test("are refused when they are too large", () => {
+    fs.truncateSync(at("own/main.conf"), REVISION_BYTES_MAX + 1);
+    assert.throws(() => take(), stops("tooLarge"));
+  });
+
+  test("lose only this host's edits in an undo, not those of the other host", () => {
+    write("own/other.conf", "one");
+    const revision = take();
+    write("own/other.conf", "edited there");
+    const other = take();
+    put(revision);
+    write("own/main.conf", "edited here");
+    write("own/new/added.conf", "added here");
+    assert.deepEqual(withoutEdits(take(), { revision, other }), sortEntries(revision));
+  });
+
+  test("reach a new host through a backup", () => {
+    const files = take();
+    const revision = {
+      ...{ number: 7, id: "", files: store.write(files), node: "ip1", by: "" },
+      state: "deployed",
+      ...{ atWallMs: 0, replaces: 0, restores: 0, changes: [], changeCount: 0 },
+    } as const;
+    store.writeList("web", { inForce: 7, revisions: [revision], scope });
+    fs.rmSync(at("own"), { recursive: true });
+    const fresh = new RevisionStore(at("fresh"));
+    restoreRevisions(fresh, saveRevisions(store));
+    assert.deepEqual([take(), fresh.readList("web").inForce], [files, 7]);
+  });
+});

@@ -1,0 +1,197 @@
+/**
+ * The revisions of this host, in a folder that only root can read:
+ *
+ *   objects/SHA256   contents of files, lists of files and plans, each once
+ *   lists/RESOURCE   its revisions
+ *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never removed
+ *   open.json        the deployment under way
+ */
+import { execFileSync } from "node:child_process";
+import { createHash, randomUUID } from "node:crypto";
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import { assert } from "../../../base/index.ts";
+import {
+  type Deployment,
+  type FileEntry,
+  OPEN_DEPLOYMENT,
+  type RevisionList,
+} from "../../core/deployment/index.ts";
+import { Stopped } from "./stopped.ts";
+
+/** From this many files on, one flush of their file systems is faster than one for each. */
+const FLUSHED_SINGLY_MAX = 400;
+/** Files are read in parts of this size, so that a large one takes no more memory. */
+const PART = Buffer.allocUnsafe(256 * 1024);
+
+/** The store. A name in `objects` appears only when its content is whole and durable. */
+export class RevisionStore {
+  readonly #folder: string;
+  /** New objects that are not durable yet, with their temporary files. */
+  readonly #unsettled = new Map<string, string>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  pathOf(digest: string): string {
+    assert(/^[0-9a-f]{64}$/.test(digest), "the name of an object is a SHA-256");
+    return join(this.#folder, "objects", digest);
+  }
+
+  keptFolder(resource: string, revision: number): string {
+    return join(this.#folder, "kept", `${resource}-${revision}`);
+  }
+
+  has(digest: string): boolean {
+    return this.#unsettled.has(digest) || fs.existsSync(this.pathOf(digest));
+  }
+
+  /** The name of a file that `adopt` will take. */
+  newPart(): string {
+    return this.#made("objects", `${randomUUID()}.part`);
+  }
+
+  /** Takes a file as an object. It can be read after `settle`. */
+  adopt(part: string, digest: string): void {
+    if (digestFile(part) !== digest) throw new Stopped("changed");
+    this.#unsettled.set(digest, part);
+  }
+
+  /** Keeps a copy of a file. */
+  addFile(path: string, digest: string): void {
+    if (this.has(digest)) return;
+    const part = this.newPart();
+    fs.copyFileSync(path, part);
+    fs.chmodSync(part, 0o600);
+    this.adopt(part, digest);
+  }
+
+  settle(): void {
+    const parts = [...this.#unsettled];
+    this.#unsettled.clear();
+    if (parts.length === 0) return;
+    flush(parts.map(([, part]) => part));
+    for (const [digest, part] of parts) fs.renameSync(part, this.pathOf(digest));
+    flush([join(this.#folder, "objects")]);
+  }
+
+  /** Keeps bytes as an object, and gives their digest. */
+  addBytes(bytes: string | Buffer): string {
+    const digest = createHash("sha256").update(bytes).digest("hex");
+    if (this.has(digest)) return digest;
+    const part = this.newPart();
+    fs.writeFileSync(part, bytes, { mode: 0o600 });
+    this.#unsettled.set(digest, part);
+    return digest;
+  }
+
+  write(value: unknown): string {
+    const digest = this.addBytes(JSON.stringify(value));
+    this.settle();
+    return digest;
+  }
+
+  read<Value>(digest: string): Value {
+    return JSON.parse(fs.readFileSync(this.pathOf(digest), "utf8"));
+  }
+
+  /** The files of a revision; "": there is none. */
+  readFiles(digest: string): readonly FileEntry[] {
+    return digest === "" ? [] : this.read(digest);
+  }
+
+  listResources(): readonly string[] {
+    return this.#names("lists").filter((name) => !name.startsWith("."));
+  }
+
+  readList(resource: string): RevisionList {
+    return readRecord(join(this.#folder, "lists", resource)) ?? { inForce: 0, revisions: [] };
+  }
+
+  writeList(resource: string, list: RevisionList): void {
+    writeRecord(this.#made("lists", resource), list);
+  }
+
+  readOpen(): Deployment | null {
+    return readRecord(join(this.#folder, OPEN_DEPLOYMENT));
+  }
+
+  /** Null removes the record. */
+  writeOpen(deployment: Deployment | null): void {
+    const path = join(this.#folder, OPEN_DEPLOYMENT);
+    if (deployment !== null) return void writeRecord(path, deployment);
+    fs.rmSync(path, { force: true });
+    flush([this.#folder]);
+  }
+
+  /** Removes the objects that no revision needs. Call it while no deployment is under way. */
+  sweep(): void {
+    const lists = this.listResources().flatMap((resource) => this.readList(resource).revisions);
+    const needed = new Set(lists.map(({ files }) => files));
+    for (const digest of [...needed].filter((one) => this.has(one))) {
+      for (const content of listContents(this.readFiles(digest))) needed.add(content);
+    }
+    for (const name of this.#names("objects").filter((one) => !needed.has(one))) {
+      fs.rmSync(join(this.#folder, "objects", name));
+    }
+  }
+
+  #names(folder: string): readonly string[] {
+    const path = join(this.#folder, folder);
+    return fs.existsSync(path) ? fs.readdirSync(path) : [];
+  }
+
+  #made(folder: string, name: string): string {
+    fs.mkdirSync(join(this.#folder, folder), { recursive: true, mode: 0o700 });
+    return join(this.#folder, folder, name);
+  }
+}
+
+/** The objects that these entries need. */
+export function listContents(files: readonly FileEntry[]): readonly string[] {
+  return files.flatMap(({ kind, content }) => (kind === "file" ? [content] : []));
+}
+
+/** The SHA-256 of a file. `take` gets its parts, each valid until the next one. */
+export function digestFile(path: string, take?: (part: Buffer) => void): string {
+  const hash = createHash("sha256");
+  const file = fs.openSync(path, "r");
+  try {
+    for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
+      hash.update(PART.subarray(0, size));
+      take?.(PART.subarray(0, size));
+    }
+  } finally {
+    fs.closeSync(file);
+  }
+  return hash.digest("hex");
+}
+
+/** Makes files and folders durable. */
+export function flush(paths: readonly string[]): void {
+  if (paths.length > FLUSHED_SINGLY_MAX) {
+    const byDevice = new Map(paths.map((path) => [fs.statSync(path).dev, path]));
+    execFileSync("sync", ["--file-system", "--", ...byDevice.values()], { stdio: "pipe" });
+    return;
+  }
+  for (const path of paths) {
+    const file = fs.openSync(path, "r");
+    try {
+      fs.fsyncSync(file);
+    } finally {
+      fs.closeSync(file);
+    }
+  }
+}
+
+function readRecord<Value>(path: string): Value | null {
+  return fs.existsSync(path) ? JSON.parse(fs.readFileSync(path, "utf8")) : null;
+}
+
+function writeRecord(path: string, value: unknown): void {
+  const temporary = join(dirname(path), ".writing");
+  fs.writeFileSync(temporary, JSON.stringify(value), { mode: 0o600, flush: true });
+  fs.renameSync(temporary, path);
+  flush([dirname(path)]);
+}

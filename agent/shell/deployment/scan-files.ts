@@ -1,0 +1,118 @@
+/** Reads the files of a server as they are on this host. */
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import {
+  type FileEntry,
+  type FileScope,
+  findTop,
+  isExcluded,
+  isWithin,
+  REVISION_BYTES_MAX,
+  REVISION_FILES_MAX,
+  sortEntries,
+} from "../../core/deployment/index.ts";
+import { digestFile } from "./revision-store.ts";
+import { Stopped } from "./stopped.ts";
+
+/** Links that are followed from one name, as in the kernel. */
+const LINKS_MAX = 40;
+const ARGUMENTS_MAX = 500;
+
+/** The files of a scope. `outside`: named files that lie elsewhere, or whose links lead there. */
+export interface Scan {
+  readonly files: readonly FileEntry[];
+  readonly outside: readonly string[];
+}
+
+/**
+ * Lists the trees of the scope and the named files, with the links and folders on the way to them.
+ * With `isLimited`, too much is refused before anything is read.
+ */
+export function scanFiles(scope: FileScope, names: readonly string[], isLimited = false): Scan {
+  const found = new Map<string, fs.Stats>();
+  const size = { files: 0, bytes: 0 };
+  const isInTree = (path: string): boolean => scope.trees.some((tree) => isWithin(path, tree));
+  const visit = (path: string): fs.Stats | undefined => {
+    if (found.has(path) || isExcluded(scope, path)) return found.get(path);
+    const look = findTop(scope, path) === path ? fs.statSync : fs.lstatSync;
+    const stat = look(path, { throwIfNoEntry: false });
+    // A name that is not UTF-8 cannot be opened again, and must not be left out in silence.
+    if (stat === undefined && path.includes("\ufffd")) throw new Stopped("notAllowed", path);
+    if (!stat?.isFile() && !stat?.isDirectory() && !stat?.isSymbolicLink()) return undefined;
+    found.set(path, stat);
+    size.files += stat.isDirectory() ? 0 : 1;
+    size.bytes += stat.isFile() ? stat.size : 0;
+    const isLarge = size.files > REVISION_FILES_MAX || size.bytes > REVISION_BYTES_MAX;
+    if (isLimited && isLarge) throw new Stopped("tooLarge", path);
+    if (!stat.isDirectory() || !isInTree(path)) return stat;
+    for (const name of fs.readdirSync(path)) visit(join(path, name));
+    return stat;
+  };
+  /** False when the way leaves the scope. */
+  const follow = (name: string, links: number): boolean => {
+    const top = findTop(scope, name);
+    if (top === undefined || links > LINKS_MAX) return isExcluded(scope, name);
+    const parts = name.slice(top.length).split("/");
+    for (let count = 1; count <= parts.length; count++) {
+      const path = `${top}${parts.slice(0, count).join("/")}`;
+      const stat = visit(path);
+      if (stat?.isDirectory() === true) continue;
+      if (stat?.isSymbolicLink() !== true) break;
+      return follow(
+        resolve(dirname(path), fs.readlinkSync(path), ...parts.slice(count)),
+        links + 1,
+      );
+    }
+    return true;
+  };
+  for (const tree of scope.trees) follow(tree, 0);
+  const outside = [...new Set(names)].filter(
+    (name) => fs.existsSync(name) && !follow(resolve(name), 0),
+  );
+  const [users, groups] = [readAccounts("/etc/passwd"), readAccounts("/etc/group")];
+  const labels = readLabels([...found.keys()]);
+  const files = [...found].map(([path, stat], at): FileEntry => {
+    const kind = stat.isFile() ? "file" : stat.isDirectory() ? "folder" : "link";
+    return {
+      path,
+      kind,
+      content: kind === "file" ? digestFile(path) : kind === "link" ? fs.readlinkSync(path) : "",
+      // The agent's unit forbids the bits that set a user or a group.
+      mode: stat.mode & 0o1777,
+      owner: `${users.get(stat.uid) ?? stat.uid}:${groups.get(stat.gid) ?? stat.gid}`,
+      label: labels[at] ?? "",
+      ...(isInTree(path) ? {} : { isSingle: true }),
+    };
+  });
+  return { files: sortEntries(files), outside };
+}
+
+/** The names in /etc/passwd or /etc/group by their numbers; the first of several counts. */
+export function readAccounts(file: string): ReadonlyMap<number, string> {
+  const lines = fs.readFileSync(file, "utf8").split("\n").reverse();
+  const fields = lines.map((line) => line.split(":")).filter((each) => each.length > 2);
+  return new Map(fields.map(([name = "", , id]) => [Number(id), name]));
+}
+
+/** True where files have SELinux labels. */
+export function hasLabels(): boolean {
+  return fs.existsSync("/sys/fs/selinux/enforce");
+}
+
+/** The output of a command that is run for any number of paths. Node.js cannot reach labels. */
+export function runForAll(words: readonly string[], paths: readonly string[]): string {
+  const [command = "", ...options] = words;
+  let output = "";
+  for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
+    const some = paths.slice(at, at + ARGUMENTS_MAX);
+    output += execFileSync(command, [...options, "--", ...some], { stdio: "pipe" });
+  }
+  return output;
+}
+
+/** The type alone: the user of a label differs with the program that made the file. */
+function readLabels(paths: readonly string[]): readonly string[] {
+  const lines = hasLabels() ? runForAll(["stat", "--format=%C"], paths).split("\n") : [];
+  return lines.map((line) => line.split(":")[2] ?? "");
+}

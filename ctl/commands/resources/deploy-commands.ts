@@ -1,0 +1,168 @@
+/** `lbctl resource deploy`, `rollback` and `revisions`: the client of `lb-deploy`. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import {
+  DEPLOY_SOCKET,
+  type DeployNews,
+  type DeployWish,
+  type PageWish,
+} from "../../../agent/core/deployment/index.ts";
+import { visibleLine } from "../../../base/index.ts";
+import { badUsage, failed, refused, unreachable } from "../../ctl-error.ts";
+import { expectResources } from "../../named-resources.ts";
+import {
+  isInputStop,
+  renderDeployPlan,
+  renderNote,
+  renderRevisions,
+  renderStop,
+  renderWorse,
+} from "../../render/render-deployment.ts";
+import { whoAsks } from "../../session.ts";
+import { type Call, isRoot } from "../call.ts";
+import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
+import { DRAIN, parseDrain } from "../step-aside.ts";
+
+/** Pages that are named in one question. */
+const PAGES_SHOWN = 10;
+
+const OPTIONS = [
+  ["--plan", "show the difference, and change nothing"],
+  ["--yes", "do not ask; also accepts 404 for paths that the new files no longer name"],
+  ["--check <url...>", "also compare this page: a path, or a URL for its site and port"],
+  ["--force", "go on even if pages or members answer worse than before"],
+  DRAIN,
+  PLAN_FORMAT,
+] as const;
+
+export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "deploy ID",
+    summary:
+      "put this host's files of a server on both hosts, the standby first; takes them back if " +
+      "it answers worse than before",
+    options: OPTIONS,
+    run: (call, [resource, ...more]) => {
+      if (resource === undefined || more.length > 0) throw badUsage("resource deploy ID");
+      return talk(call, { kind: "deploy", resource, revision: null });
+    },
+  },
+  {
+    name: "revisions ID",
+    summary: "list the deployments of a server: who, when, which files",
+    options: [FORMAT],
+    run: (call, [resource, ...more]) => {
+      if (resource === undefined || more.length > 0) throw badUsage("resource revisions ID");
+      return talk(call, { kind: "list", resource, revision: null });
+    },
+  },
+  {
+    name: "rollback ID [REVISION]",
+    summary: "deploy an earlier revision again, by default the one before the last deployment",
+    options: OPTIONS,
+    run: (call, [resource, number, ...more]) => {
+      if (resource === undefined || more.length > 0)
+        throw badUsage("resource rollback ID [REVISION]");
+      if (number !== undefined && !/^[1-9]\d{0,8}$/.test(number)) {
+        throw refused(`revision ${visibleLine(number)}: expected a number of "resource revisions"`);
+      }
+      return talk(call, { kind: "deploy", resource, revision: Number(number ?? 0) });
+    },
+  },
+];
+
+async function talk(call: Call, wanted: Pick<DeployWish, "kind" | "resource" | "revision">) {
+  const wish: DeployWish = {
+    ...wanted,
+    checks: call.texts("check").map(parseCheck),
+    drainMs: parseDrain(call.text("drain")),
+    isForced: call.has("force"),
+    by: whoAsks(),
+  };
+  if (call.file !== undefined) throw refused("-f: deployments need the running cluster");
+  if (!isRoot()) throw unreachable("only root may deploy and list revisions: they include keys");
+  expectResources(await call.getStatus(), [wish.resource]);
+  const socket = connect(join(call.paths.run, DEPLOY_SOCKET));
+  try {
+    await once(socket, "connect").catch(() => {
+      throw unreachable("lb-agent on this host is of an older release. Restart it to deploy.");
+    });
+    // An error ends the lines, which is reported below.
+    socket.on("error", () => {}).write(`${JSON.stringify(wish)}\n`);
+    const lines = createInterface({ input: socket }).on("error", () => lines.close());
+    for await (const line of lines) {
+      const answer = await take(call, JSON.parse(line), wish.resource);
+      if (answer === "end") return;
+      if (answer !== null) socket.write(`${answer}\n`);
+    }
+  } finally {
+    socket.destroy();
+  }
+  throw failed(
+    "lb-deploy or lb-agent on this host has ended. The hosts settle on one revision by " +
+      `themselves. To see which: lbctl resource revisions ${wish.resource}`,
+  );
+}
+
+/** Shows one piece of news, and gives the answer to a question. */
+async function take(call: Call, news: DeployNews, id: string): Promise<boolean | "end" | null> {
+  const { terminal } = call;
+  switch (news.kind) {
+    case "list": {
+      const revisions = news.list.revisions.map(({ files, id: _id, ...shown }) => shown);
+      call.show(
+        { resource: news.resource, inForce: news.list.inForce, revisions },
+        renderRevisions,
+      );
+      return "end";
+    }
+    case "same":
+      call.show({ resource: id, revision: news.revision, changes: [], changeCount: 0 }, () => {
+        return `Nothing to deploy: both hosts have revision ${news.revision} of ${id}.`;
+      });
+      return "end";
+    case "plan":
+      call.show(news.plan, renderDeployPlan);
+      if (call.isPlanned()) return "end";
+      if (call.has("yes") || (await terminal.ask?.("Deploy? [y/N] "))) return true;
+      throw refused(`nothing was changed${terminal.ask ? "" : "; to deploy unasked, add --yes"}`);
+    case "note":
+      terminal.out(renderNote(news.note));
+      return null;
+    case "doubt": {
+      for (const page of news.pages.slice(0, PAGES_SHOWN)) terminal.out(renderWorse(page));
+      const more = news.pages.length - PAGES_SHOWN;
+      if (more > 0) terminal.out(`The same holds for ${more} more pages.`);
+      if (call.has("yes")) return news.areRemoved;
+      return (await terminal.ask?.("Is that intended? [y/N] ")) === true;
+    }
+    case "overruled":
+      terminal.err(`Warning: ${renderWorse(news.stop)}`);
+      return null;
+    case "retrying":
+      terminal.err(`Warning: ${renderStop(news.stop, id)} Trying again.`);
+      return null;
+    case "done":
+      terminal.out(`Revision ${news.revision} of ${id} is in force on both hosts.`);
+      return "end";
+    case "stopped": {
+      const end =
+        news.revision === 0 ? "Nothing was changed." : `Revision ${news.revision} was taken back.`;
+      const error = isInputStop(news.stop) ? refused : failed;
+      throw error(renderStop(news.stop, id, end));
+    }
+  }
+}
+
+/** The URL only chooses among this pair's own listeners: nothing else is ever asked. */
+function parseCheck(text: string): PageWish {
+  if (/^\/[!-~]*$/.test(text)) return { port: null, site: null, path: text };
+  const url = /^https?:\/\//.test(text) && URL.canParse(text) ? new URL(text) : null;
+  if (url === null) {
+    throw refused(`--check ${visibleLine(text)}: expected a path or a URL, such as /health`);
+  }
+  const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
+  return { port, site: url.hostname, path: `${url.pathname}${url.search}` };
+}

@@ -1,0 +1,190 @@
+/** Plans, steps, refusals and revisions of deployments, in words. */
+import {
+  type DeployStop,
+  REVISION_BYTES_MAX,
+  REVISION_FILES_MAX,
+  type Revision,
+  type ShownPlan,
+  type StepNote,
+  type StopCode,
+} from "../../agent/core/deployment/index.ts";
+import { visibleLine } from "../../base/index.ts";
+import { renderWallTime } from "./wall-time.ts";
+
+/** Changed files that the list of revisions names for each. */
+const CHANGES_SHOWN = 5;
+
+const INPUT_STOPS: readonly StopCode[] = [
+  "notServer",
+  "noRevision",
+  "badFolder",
+  "badCheck",
+  "tooLarge",
+  "notAllowed",
+  "namesHost",
+];
+
+const ANSWERS: Readonly<Record<string, string>> = {
+  ok: "a connection",
+  refused: "a refused connection",
+  noAnswer: "no connection",
+  noName: "no address for its name",
+  noRoute: "no route",
+  stalled: "no answer",
+  cut: "a closed connection",
+  expired: "an expired certificate",
+  wrongName: "a certificate for another name",
+};
+
+const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
+const FORCE = "To overrule, add --force.";
+
+/** The cause, and what to do. */
+const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonly string[]>> = {
+  notServer: ({ subject }) => [
+    `${subject} is not one httpd, nginx or HAProxy with valid parameters.`,
+  ],
+  noRevision: ({ subject }, id) => [
+    `${id} has no ${subject === "" ? "earlier revision" : `revision ${subject}`}.`,
+    `See: lbctl resource revisions ${id}`,
+  ],
+  badFolder: ({ subject }) => [
+    `"${subject}" cannot be deployed.`,
+    "Expected the full path of a file or folder that belongs to the server.",
+  ],
+  badCheck: ({ subject }) => [`--check: the server has no HTTP listener on port ${subject}.`],
+  tooLarge: ({ node, subject }) => [
+    `${node} has more than ${LIMITS} to deploy, at "${subject}".`,
+    "Leave some out with deploy_exclude.",
+  ],
+  notAllowed: ({ node, subject }) => [
+    `${node} may not write "${subject}".`,
+    "Expected a name in UTF-8, within the server's folders or deploy_include.",
+  ],
+  noOwner: ({ node, subject }) => [
+    `${node} has no user or group "${subject}".`,
+    "Create it there.",
+  ],
+  namesHost: ({ subject }) => [
+    `"${subject}" names one host, by localpeer.`,
+    "Move that line to a file of its own, and list it in deploy_exclude.",
+  ],
+  behind: ({ node, subject }, id) => [
+    `${node} has never had revision ${subject}, which is in force.`,
+    `To get it: lbctl resource rollback ${id} ${subject}`,
+  ],
+  busy: ({ node, subject }) => [
+    subject === "" ? `Another deployment is under way on ${node}.` : `Not now: ${subject}.`,
+    "Try again after it.",
+  ],
+  peerAway: ({ node }) => [`${node} is offline, and a deployment needs both hosts.`],
+  peerOlder: ({ node }) => [`${node} runs a release without deployments.`, "Upgrade it first."],
+  changed: ({ node }) => [`The files on ${node} have changed meanwhile.`, "Run the command again."],
+  diskFull: ({ node, subject }) => [`A disk of ${node} is full${subject && `, at "${subject}"`}.`],
+  failed: ({ node, subject }) => [`On ${node}: ${subject}.`],
+  testFailed: ({ node, subject }) => [`The test on ${node} fails: ${subject}.`],
+  loadFailed: ({ node, subject }) => [
+    subject === "" ? `The server on ${node} did not start.` : `${subject}.`,
+  ],
+  memberDown: (stop) => [renderWorse(stop), FORCE],
+  pageBroken: (stop) => [renderWorse(stop), FORCE],
+  pageGone: (stop) => [renderWorse(stop), FORCE],
+  peerLost: ({ node }) => [`Contact with ${node} was lost.`],
+  interrupted: ({ node }) => [`The deployment was interrupted on ${node}.`],
+  cancelled: () => ["The command was ended."],
+};
+
+const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
+  sent: () => "has received the revision",
+  tested: () => "the files are in place, and pass the test",
+  loaded: () => "reloaded",
+  restarted: () => "restarted",
+  compared: (count) => `pages compared with the former answers: ${count}`,
+  unasked: (count) => `pages that could not be compared here: ${count}`,
+  draining: (count) => `connections left: ${count}`,
+  handedOver: () => "has taken the address, and serves the clients",
+  stays: (why) => `keeps the address: ${why || "without allow-migrate, a move loses requests"}`,
+  restored: () => "has its former files again",
+  kept: (folder) => `the files that were replaced are kept in ${folder}`,
+  stuck: (why) => `has its former files, but has not loaded them: ${why}`,
+};
+
+/** True for a mistake in the command or in the resource, as opposed to a failure. */
+export function isInputStop({ code }: DeployStop): boolean {
+  return INPUT_STOPS.includes(code);
+}
+
+/** One line: the cause, the state of the hosts, and what to do. */
+export function renderStop(stop: DeployStop, resource: string, state = ""): string {
+  const [cause, ...advice] = STOPS[stop.code](stop, resource);
+  return visibleLine([cause, state, ...advice].filter(Boolean).join(" "));
+}
+
+/** A page or a member that answers worse than before. */
+export function renderWorse({ code, node, subject, answers = ["", ""] }: DeployStop): string {
+  const [before, after] = answers.map((one) => ANSWERS[one] ?? one);
+  return visibleLine(
+    code === "memberDown"
+      ? `The new member ${subject} gives ${node} ${after}.`
+      : `${subject} gave ${before}, and gives ${after} with the new files on ${node}.`,
+  );
+}
+
+/** One step, after the name of its host. */
+export function renderNote({ code, node, value }: StepNote): string {
+  return visibleLine(`${node}: ${NOTES[code](value)}`);
+}
+
+/** The difference, and all that the operator should know before agreeing. */
+export function renderDeployPlan(plan: ShownPlan): string {
+  const { resource, revision, restores, changes, changeCount, nodes } = plan;
+  const [first, second] = nodes;
+  const back = restores === 0 ? "" : `, with the files of revision ${restores}`;
+  const more = changeCount - changes.length;
+  return [
+    `Revision ${revision} of ${resource}${back}: first on ${first}, then on ${second}.`,
+    ...changes.flatMap(({ how, path, lines }) => [
+      `  ${how.padEnd(8)}${path}`,
+      ...lines.map((line) => `      ${line}`),
+    ]),
+    ...(more > 0 ? [`  and ${more} more`] : []),
+    ...(changeCount === 0 ? ["  No file differs between the hosts."] : []),
+    ...plan.replaced.map(
+      ({ node, path }) => `Changed by hand on ${node}, and replaced now: ${path}`,
+    ),
+    ...plan.outside.map((path) => `Differs, and is left out unless deploy_include has it: ${path}`),
+    ...(plan.needsRestart
+      ? ["A reload is not enough for this change: the server is restarted."]
+      : []),
+    ...(plan.isTried
+      ? []
+      : [
+          `The server does not run on ${first}, so only files and new members can be tested first.`,
+          `Pages are compared on ${second}, after its clients have met the change.`,
+        ]),
+  ].join("\n");
+}
+
+/** The revisions, newest first. */
+export function renderRevisions(list: {
+  readonly resource: string;
+  readonly inForce: number;
+  readonly revisions: readonly Omit<Revision, "files" | "id">[];
+}): string {
+  if (list.revisions.length === 0) return `${list.resource} has never been deployed.`;
+  const lines = list.revisions.toReversed().flatMap((one) => {
+    const { number, state, node, by, restores, changes, changeCount } = one;
+    const shown = number === list.inForce ? "in force" : state;
+    const who = state === "found" ? `on ${node}` : by;
+    const back = restores === 0 ? "" : `, back to ${restores}`;
+    const named = changes.slice(0, CHANGES_SHOWN).map(({ how, path }) => `${how.padEnd(8)}${path}`);
+    const more = named.length > 0 ? changeCount - named.length : 0;
+    return [
+      [String(number).padStart(3), shown.padEnd(8), renderWallTime(one.atWallMs), who + back].join(
+        "  ",
+      ),
+      ...[...named, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => `     ${line}`),
+    ];
+  });
+  return lines.join("\n");
+}
