@@ -3,6 +3,7 @@ import {
   endsRecurring,
   type Failcount,
   INFINITY_SCORE,
+  isAddressAgent,
   isReload,
   type NameValues,
   type NodeHistory,
@@ -70,8 +71,11 @@ function enterRecord(
   const entered = asEntered(record);
   const hasEnded = record.outcome.kind !== "pending";
   const endsOthers = hasEnded && endsRecurring(record.operation);
+  // Once the target's agent has restarted and lost its half, this one would look unfinished.
+  const endsHandover = isAddressReleased(record, call?.agent);
   const kept = own.records.filter(
     (entry) =>
+      !(endsHandover && entry.operation === "migrate_to" && !isFailure(entry)) &&
       !isSameKey(entry, record) &&
       !isSameKey(entry, entered) &&
       !(endsOthers && entry.intervalMs > 0),
@@ -95,6 +99,11 @@ function enterRecord(
   }
   const isFirstLook = isProbe(record) && own.lastCall === undefined;
   return isFirstLook ? { ...updated, probedWith: { agent, parameters } } : updated;
+}
+
+function isAddressReleased(record: OperationRecord, agent?: ResourceAgentName): boolean {
+  const isStopped = record.operation === "stop" && record.outcome.kind === "exited";
+  return isStopped && !isFailure(record) && agent !== undefined && isAddressAgent(agent);
 }
 
 function asEntered(record: OperationRecord): OperationRecord {
