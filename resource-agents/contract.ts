@@ -242,6 +242,8 @@ export interface AddressTable {
   countRings?(): number;
   /** Reports the hardware addresses of all other hosts that just answered one probe for it. */
   noteOwners?(place: { readonly ip: string; readonly nic: string }, macs: readonly string[]): void;
+  /** Reports that the interface of a held address has lost its network, or that this is over. */
+  noteCutOff?(ip: string, isCutOff: boolean): void;
   /** Reports that another host answers for an address that this host holds for the resource. */
   noteRival?(held: { readonly resource: string; readonly ip: string }, mac: string): void;
   /**

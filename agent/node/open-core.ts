@@ -71,6 +71,7 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
     expect: link.expect,
     noteOwners: link.noteOwners,
     noteRival: (held, answeredBy) => post(parts, { kind: "rivalSeen", ...held, answeredBy }),
+    noteCutOff: (ip, isCutOff) => parts.hints?.noteCutOff(ip, isCutOff),
     log,
   });
 }

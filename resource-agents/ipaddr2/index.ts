@@ -14,6 +14,7 @@ import {
   type Watch,
 } from "../contract.ts";
 import { type WithSettings, withSettings } from "../server-process/read-parameters.ts";
+import { awaitNetwork } from "./await-network.ts";
 import {
   clearHandover,
   fallSilent,
@@ -114,7 +115,7 @@ async function start(
   const cloneProblem = findCloneProblem(context);
   if (cloneProblem !== null) return failed(OCF_STATUS.notConfigured, cloneProblem);
   const hadIt = context.followsStop === true;
-  return hold(context, settings, {
+  return hold(context, settings, await look(context, settings), {
     ownerWaitMs: hadIt ? OWNER_WAIT_AFTER_STOP_MS : OWNER_WAIT_MS,
     peerEndsAt: performance.now() + Math.min(PEER_LETS_GO_MAX_MS, context.timeoutMs / 2),
   });
@@ -158,15 +159,20 @@ async function repair(
   context: ResourceAgentContext,
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
-  return hold(context, settings, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
+  const rings = context.addresses.countRings?.();
+  const found = await lookPatiently(context, settings, await look(context, settings));
+  if (context.addresses.countRings?.() !== rings) {
+    return failed(OCF_STATUS.error, `ip "${settings.ip}": the other node may have taken it over`);
+  }
+  return hold(context, settings, found, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
 }
 
 async function hold(
   context: ResourceAgentContext,
   settings: IpSettings,
+  { place, held }: Look,
   patience: Patience,
 ): Promise<ResourceAgentResult> {
-  const { place, held } = await look(context, settings);
   if (place.kind !== "place") return failed(statusOf(place), place.reason);
   const { request } = place;
   const { ip, nic } = request;
@@ -284,7 +290,7 @@ async function monitor(
   context: ResourceAgentContext,
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
-  const { place, held } = await look(context, settings);
+  const { place, held } = await lookAsMonitor(context, settings);
   if (held.length === 0) {
     if (context.isProbe && place.kind === "place") context.addresses.expect?.(place.request);
     const where = settings.nic ?? (place.kind === "place" ? place.request.nic : "any interface");
@@ -382,6 +388,20 @@ async function look(context: ResourceAgentContext, settings: IpSettings): Promis
   // Only here, because it costs a fork.
   const routes = await readLinkRoutes(context, settings.ip);
   return { place: findPlace(settings, { nics, addresses, routes }), held };
+}
+
+function lookPatiently(context: ResourceAgentContext, settings: IpSettings, first: Look) {
+  return awaitNetwork(context, { ip: settings.ip, first, look: () => look(context, settings) });
+}
+
+/** A recurring monitor waits for a network that has gone. */
+async function lookAsMonitor(context: ResourceAgentContext, settings: IpSettings): Promise<Look> {
+  const first = await look(context, settings);
+  const isAmbiguous = first.place.kind === "noNic" && first.held.length > 0;
+  if ((context.intervalMs ?? 0) === 0 || isAmbiguous) return first;
+  const last = await lookPatiently(context, settings, first);
+  // The renewal of the lease puts the address back, but without its network it serves nobody.
+  return last.place.kind === "place" ? last : first;
 }
 
 async function heldAddresses(context: ResourceAgentContext, { ip }: IpSettings) {

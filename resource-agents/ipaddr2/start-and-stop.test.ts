@@ -282,6 +282,66 @@ suite("IPaddr2: the first look at an address that was added by hand", () => {
   }
 });
 
+suite("IPaddr2: an interface that loses its addresses for a while", () => {
+  const OWN = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
+
+  /** A host that has `during` until the third wait, and `after` from then on. */
+  function reactivating(during: KernelAddress[], after: KernelAddress[], timeoutMs = 600_000) {
+    const host = { waits: 0, rings: 0, said: [] as string[] };
+    const addresses: AddressTable = {
+      list: async () => (host.waits < 3 ? during : after),
+      nics: async () => [{ name: "eth0", isUp: true }],
+      hold: async () => {
+        host.said.push("hold");
+        return null;
+      },
+      release: async () => null,
+      whoHas: async () => null,
+      announce: () => {},
+      countRings: () => host.rings,
+      noteCutOff: (_ip, isCutOff) => host.said.push(isCutOff ? "down" : "up"),
+    };
+    const wait = async () => {
+      host.waits += 1;
+    };
+    const parameters = { ip: "192.0.2.10", nic: "eth0" };
+    const context = { ...CONTEXT, parameters, intervalMs: 30_000, timeoutMs, addresses, wait };
+    return { host, context };
+  }
+  const { monitor } = IPADDR2_AGENT;
+  const repair = IPADDR2_AGENT.repair ?? assert.fail();
+
+  for (const [name, act, after, said] of [
+    ["monitor", monitor, [OWN, ON_ETH0], ["down", "up"]],
+    ["repair", repair, [OWN], ["down", "up", "hold"]],
+  ] as const) {
+    test(`a ${name} waits for them, and reports the link as down meanwhile`, async () => {
+      const { host, context } = reactivating([], [...after]);
+      assert.deepEqual([(await act(context)).status, host.said], [0, said]);
+    });
+  }
+
+  test("a repair adds nothing when the ring has changed during its wait", async () => {
+    const { host, context } = reactivating([], [OWN]);
+    const wait = async () => {
+      host.rings = ++host.waits;
+    };
+    assert.deepEqual([(await repair({ ...context, wait })).status, host.said], [1, ["down", "up"]]);
+  });
+
+  test("if only the lease comes back, monitor and repair fail after one wait", async () => {
+    const { host, context } = reactivating([], [ON_ETH0], 40);
+    const statuses = [(await monitor(context)).status, (await repair(context)).status];
+    assert.deepEqual(
+      [statuses, host.said],
+      [
+        [7, 1],
+        ["down", "up"],
+      ],
+    );
+  });
+});
+
 suite("IPaddr2: a tool that answers late has not failed", () => {
   const OWN = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
 

@@ -28,6 +28,7 @@ export interface AddressTablePorts {
   readonly expect?: (place: Place) => void;
   readonly noteOwners?: (place: Place, macs: readonly string[]) => void;
   readonly noteRival?: NonNullable<AddressTable["noteRival"]>;
+  readonly noteCutOff?: NonNullable<AddressTable["noteCutOff"]>;
   readonly log: WriteLog;
 }
 
@@ -64,6 +65,7 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
     ...(ports.expect === undefined ? {} : { expect: ports.expect }),
     ...(ports.noteOwners === undefined ? {} : { noteOwners: ports.noteOwners }),
     ...(ports.noteRival === undefined ? {} : { noteRival: ports.noteRival }),
+    ...(ports.noteCutOff === undefined ? {} : { noteCutOff: ports.noteCutOff }),
     isLeased: (place) => table.isLeased(place),
     removeStray: (address) => {
       // The stop of its resource follows, and reports an address that is still there.

@@ -31,6 +31,7 @@ export class Announcements {
       countRings: () => table.countRings?.() ?? 0,
       expect: (place) => table.expect?.(place),
       noteOwners: (place, macs) => table.noteOwners?.(place, macs),
+      noteCutOff: (ip, isCutOff) => table.noteCutOff?.(ip, isCutOff),
       release: (address) => {
         this.#announced.get(resource)?.delete(keyOf(address));
         return table.release(address);

@@ -49,6 +49,8 @@ export class Hints {
   readonly #pids = new Map<string, Map<number, () => void>>();
   readonly #paths = new Map<string, Map<string, () => void>>();
   readonly #links = new Map<string, boolean>();
+  /** Interfaces that have lost their network, by the address that waits for it. */
+  readonly #cutOff = new Map<string, string>();
   #isChecking = false;
   #isDoubtLeft = false;
   #isClosed = false;
@@ -88,6 +90,17 @@ export class Hints {
       owner,
       kept.flatMap((watch) => (watch.kind === "file" ? [watch.path] : [])),
     );
+  }
+
+  /** The interface of a watched address counts as down while it lacks that address's network. */
+  noteCutOff(ip: string, isCutOff: boolean): void {
+    const watched = [...this.#addresses.values()].flat().find((one) => one.ip === canonicalIp(ip));
+    const nic = this.#cutOff.get(ip) ?? watched?.nic;
+    if (nic === undefined || this.#isClosed) return;
+    const wasUp = this.#isUp(nic);
+    if (isCutOff) this.#cutOff.set(ip, nic);
+    else this.#cutOff.delete(ip);
+    if (this.#isUp(nic) !== wasUp) this.#ports.onLinkChanged(nic, !wasUp);
   }
 
   processesOf(owner: string): readonly number[] {
@@ -168,7 +181,11 @@ export class Hints {
   #setLink(nic: string, isUp: boolean): void {
     if (this.#links.get(nic) === isUp) return;
     this.#links.set(nic, isUp);
-    this.#ports.onLinkChanged(nic, isUp);
+    this.#ports.onLinkChanged(nic, this.#isUp(nic));
+  }
+
+  #isUp(nic: string): boolean {
+    return this.#links.get(nic) === true && ![...this.#cutOff.values()].includes(nic);
   }
 
   #tell(isConcerned: (watch: AddressWatch) => boolean): void {
