@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { checkHost, checkLinks, checkPeerName } from "./check-host.ts";
+import { checkHost, checkLeases, checkPeerName, listLinkNics } from "./check-host.ts";
 import { type DoctorFacts, type NicLook, parseAddresses, parseDenials } from "./doctor-facts.ts";
 
 const ETH0: NicLook = {
@@ -9,17 +9,16 @@ const ETH0: NicLook = {
   addresses: [{ ip: "192.0.2.18", length: 24, isLeased: false }],
   switches: { arp_ignore: 0, rp_filter: 0 },
   connection: null,
-  zone: null,
 };
 const WELL: DoctorFacts = {
   name: "ip1",
-  port: 5405,
   nics: [ETH0],
   hostsLines: [{ ip: "192.0.2.18", names: ["ip1"] }],
   enabledServers: [],
   enabledManagers: [],
   selinux: null,
   hasWatchdog: true,
+  isDebian: false,
   pages: [],
   versions: { ip: "6.1.0", arping: "20221126", httpd: "2.4.62" },
   nonlocalBind: "0",
@@ -39,12 +38,16 @@ function twoNics(switches: Partial<NicLook["switches"]>): Partial<DoctorFacts> {
 suite("doctor: checks of one host", () => {
   test("a host that is well has no findings", () => {
     assert.deepEqual(checkHost(WELL), []);
-    assert.deepEqual(checkLinks(WELL, []), []);
+    assert.deepEqual(checkLeases("ip1", WELL.nics), []);
   });
 
   const rows: readonly (readonly [Partial<DoctorFacts>, string, string | RegExp])[] = [
     [{ enabledServers: ["httpd"] }, "server-starts-itself", "systemctl disable httpd"],
-    [{ enabledManagers: ["keepalived"] }, "other-manager", "systemctl disable --now keepalived"],
+    [
+      { enabledManagers: ["keepalived"] },
+      "other-manager",
+      /^systemctl disable --now keepalived +#/,
+    ],
     [
       withNic({ switches: { arp_ignore: 8, rp_filter: 0 } }),
       "arp-silent",
@@ -57,27 +60,26 @@ suite("doctor: checks of one host", () => {
       /eth0\/rp_filter=2;.*eth0\.7\/rp_filter=2/,
     ],
     [
-      withNic({ zone: { name: "public", isOpen: false } }),
-      "firewall-closed",
-      "firewall-cmd --zone=public --add-service=lb-cluster; " +
-        "firewall-cmd --permanent --zone=public --add-service=lb-cluster",
-    ],
-    [
-      withNic({ connection: { name: "System eth0", isAutomatic: false } }),
+      withNic({ connection: { name: "System eth0", isAutomatic: false, lease: null } }),
       "link-off-at-boot",
       "nmcli connection modify 'System eth0' connection.autoconnect yes",
     ],
     [{ selinux: { refused: ["httpd", "cupsd"], mayProxy: true } }, "selinux-denials", /ausearch/],
     [{ selinux: { refused: [], mayProxy: false } }, "selinux-proxy", /^setsebool -P/],
-    [{ pages: [{ url: "http://127.0.0.1:8009/s", status: 404 }] }, "status-page", /server-status/],
+    [
+      { pages: [{ url: "http://127.0.0.1:8009/s", status: 404 }] },
+      "status-page",
+      /serverstatus\.conf/,
+    ],
     [{ hostsLines: [{ ip: "127.0.1.1", names: ["ip1"] }] }, "name-unclear", /hosts/],
     [{ versions: { ip: "6.1.0", arping: "" } }, "tool-missing", "dnf install iputils"],
+    [{ versions: { ip: "" }, isDebian: true }, "tool-missing", "apt-get install iproute2"],
     [{ hasWatchdog: false }, "no-watchdog", /softdog/],
   ];
   for (const [change, code, fix] of rows) {
     test(`${code} is found, with what fixes it`, () => {
       const facts = { ...WELL, ...change };
-      const found = [...checkHost(facts), ...checkLinks(facts, [])];
+      const found = checkHost(facts);
       assert.deepEqual(
         found.map((each) => [each.code, each.node]),
         [[code, "ip1"]],
@@ -96,20 +98,24 @@ suite("doctor: checks of one host", () => {
     assert.deepEqual(checkHost({ ...WELL, ...unknown }), []);
   });
 
-  test("DHCP and a closed firewall are found where the nodes talk, and nowhere else", () => {
-    const addresses = [{ ip: "192.0.2.18", length: 24, isLeased: true }];
-    const facts = { ...WELL, ...withNic({ addresses, zone: { name: "public", isOpen: false } }) };
-    const both = ["firewall-closed", "leased-address"];
-    for (const [linkAddresses, codes] of [
-      [[], both],
-      [["192.0.2.18"], both],
-      [["192.0.2.7"], []],
-    ] as const) {
-      assert.deepEqual(
-        checkLinks(facts, linkAddresses).map(({ code }) => code),
-        codes,
-      );
-    }
+  const addresses = [{ ip: "192.0.2.18", length: 24, isLeased: true }];
+
+  test("DHCP is found where the nodes talk, and nowhere else", () => {
+    const facts = { ...WELL, ...withNic({ addresses }) };
+    const counts = [[], ["192.0.2.18"], ["192.0.2.7"]].map(
+      (linkAddresses) => checkLeases("ip1", listLinkNics(facts, linkAddresses)).length,
+    );
+    assert.deepEqual(counts, [1, 1, 0]);
+  });
+
+  test("the fix for DHCP keeps what the lease gave, and ends the finding", () => {
+    const fixesWith = (lease: Record<string, string> | null) => {
+      const connection = { name: "eth0", isAutomatic: true, lease };
+      return checkLeases("ip1", [{ ...ETH0, addresses, connection }]).map(({ fix }) => fix);
+    };
+    const [fix = ""] = fixesWith({ "ipv4.gateway": "192.0.2.1" });
+    assert.match(fix, /manual \+ipv4.addresses 192.0.2.18\/24 ipv4.gateway 192.0.2.1 /);
+    assert.deepEqual(fixesWith(null), []);
   });
 
   test("the other host's name must not mean a third one", () => {

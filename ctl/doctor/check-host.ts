@@ -6,13 +6,12 @@ import { canonicalAddress } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
 
-/** File of kernel settings that survive a reboot. */
-const SYSCTL_FILE = "/etc/sysctl.d/90-lb-cluster.conf";
+/** Kernel settings that survive a reboot. The last file wins, and sysctl.conf is read as 99-sysctl. */
+const SYSCTL_FILE = "/etc/sysctl.d/99-z-lb-cluster.conf";
 /** From this value of arp_ignore on, the kernel answers no ARP request. */
 const ARP_IGNORES_ALL = 8;
 const STATUS_ADVICE =
-  '"<Location /server-status> SetHandler server-status Require local </Location>" in httpd.conf, ' +
-  "then: httpd -t";
+  "correct statusurl, or add the page as in /usr/share/doc/lb-cluster/examples/httpd/serverstatus.conf";
 
 type Check = (facts: DoctorFacts) => readonly Finding[];
 
@@ -58,7 +57,7 @@ function checkManagers({ name: node, enabledManagers }: DoctorFacts): readonly F
     doctorFinding("other-manager", {
       node,
       text: `${unit} is enabled too, and may move addresses`,
-      fix: `systemctl disable --now ${unit}`,
+      fix: `systemctl disable --now ${unit}  # once it no longer serves clients`,
     }),
   );
 }
@@ -106,7 +105,8 @@ function isInSameNetwork(one: NicLook, other: NicLook): boolean {
   });
 }
 
-function setSwitch(nic: string, name: string, value: number): FixStep[] {
+/** Sets a switch of IPv4 now and for every later boot. */
+export function setSwitch(nic: string, name: string, value: number): FixStep[] {
   // With slashes, because the name of an interface may have dots.
   const setting = `net/ipv4/conf/${nic}/${name}`;
   return [
@@ -147,54 +147,42 @@ function checkStatusPage({ name: node, pages }: DoctorFacts): readonly Finding[]
     );
 }
 
-function checkFirewall({ name: node, nics, port }: DoctorFacts): readonly Finding[] {
-  const closed = nics.flatMap(({ zone }) => (zone === null || zone.isOpen ? [] : [zone.name]));
-  return [...new Set(closed)].map((zone) => {
-    const ports = [port, port + 1].map((each) => `--add-port=${each}/udp`);
-    const what = port === 5405 ? ["--add-service=lb-cluster"] : ports;
-    return doctorFinding("firewall-closed", {
-      node,
-      text: `zone ${zone} of firewalld does not let UDP ${port} and ${port + 1} in`,
-      // Opened both now and permanently, because a reload would drop other runtime-only rules.
-      steps: [[], ["--permanent"]].map((when) => ({
-        words: ["firewall-cmd", ...when, `--zone=${zone}`, ...what],
-      })),
-    });
-  });
-}
-
 /**
- * Checks the interfaces that connect the nodes, which are those with one of `linkAddresses`. If
- * that list is empty, any interface may become a link, so all are checked.
+ * The interfaces that connect the nodes, each with only its addresses among `linkAddresses`. If
+ * that list is empty, any interface may become a link.
  */
-export function checkLinks(
-  facts: DoctorFacts,
+export function listLinkNics(
+  { nics }: DoctorFacts,
   linkAddresses: readonly string[],
-): readonly Finding[] {
+): readonly NicLook[] {
   const wanted = new Set(linkAddresses.map(canonicalAddress));
   const isLink = ({ ip }: { readonly ip: string }): boolean =>
     wanted.size === 0 || wanted.has(canonicalAddress(ip));
-  const nics = facts.nics
+  return nics
     .map((nic) => ({ ...nic, addresses: nic.addresses.filter(isLink) }))
     .filter(({ addresses }) => addresses.length > 0);
-  return [checkFirewall, checkLeases].flatMap((check) => check({ ...facts, nics }));
 }
 
-function checkLeases({ name: node, nics }: DoctorFacts): readonly Finding[] {
-  return nics.flatMap((nic) =>
-    nic.addresses
-      .filter(({ ip, isLeased }) => isLeased && isIPv4(ip))
+/** Finds leased addresses on links. A profile that was made static keeps its last lease a while. */
+export function checkLeases(node: string, links: readonly NicLook[]): readonly Finding[] {
+  return links.flatMap(({ name, addresses, connection }) =>
+    addresses
+      .filter(({ ip, isLeased }) => isLeased && isIPv4(ip) && connection?.lease !== null)
       .map(({ ip, length }) => {
-        const name = nic.connection?.name ?? "";
-        const words = ["ipv4.method", "manual", "ipv4.addresses", `${ip}/${length}`];
-        return doctorFinding("leased-address", {
-          node,
-          text: `${nic.name}: ${ip} is only leased (DHCP), and may change`,
-          fix:
-            name === ""
-              ? "give the interface a fixed address"
-              : renderStep({ words: ["nmcli", "connection", "modify", name, ...words] }),
-        });
+        const text = `${name}: ${ip} is only leased (DHCP), and may change`;
+        const words = [
+          ...["connection", "modify", connection?.name ?? "", "ipv4.method", "manual"],
+          ...[
+            "+ipv4.addresses",
+            `${ip}/${length}`,
+            ...Object.entries(connection?.lease ?? {}).flat(),
+          ],
+        ];
+        const fix =
+          connection === null
+            ? "give the interface a fixed address"
+            : `${renderStep({ words: ["nmcli", ...words] })}  # and take it out of the DHCP pool`;
+        return doctorFinding("leased-address", { node, text, fix });
       }),
   );
 }
@@ -231,20 +219,22 @@ export function checkPeerName(
   return [doctorFinding("name-unclear", { node, text: `${text}, which it does not have`, fix })];
 }
 
-function checkTools({ name: node, versions }: DoctorFacts): readonly Finding[] {
-  return ["ip", "arping"]
-    .filter((name) => versions[name] === "")
-    .map((name) =>
-      doctorFinding("tool-missing", {
-        node,
-        text: `${name} is not installed`,
-        fix: `dnf install ${name === "ip" ? "iproute" : "iputils"}`,
-      }),
+function checkTools({ name: node, versions, isDebian }: DoctorFacts): readonly Finding[] {
+  const fixes = isDebian
+    ? { ip: "apt-get install iproute2", arping: "apt-get install iputils-arping" }
+    : { ip: "dnf install iproute", arping: "dnf install iputils" };
+  return Object.entries(fixes)
+    .filter(([name]) => versions[name] === "")
+    .map(([name, fix]) =>
+      doctorFinding("tool-missing", { node, text: `${name} is not installed`, fix }),
     );
 }
 
 function checkWatchdog({ name: node, hasWatchdog }: DoctorFacts): readonly Finding[] {
   if (hasWatchdog) return [];
-  const fix = "modprobe softdog; lbctl stonith watchdog enable timeout=15";
+  // Enabling it changes cluster.yaml, which has to be the same on both hosts.
+  const fix =
+    "modprobe softdog && echo softdog >/etc/modules-load.d/softdog.conf  " +
+    "# then, on both hosts: lbctl stonith watchdog enable timeout=15";
   return [doctorFinding("no-watchdog", { node, text: "there is no watchdog", fix })];
 }

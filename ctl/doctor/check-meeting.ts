@@ -1,7 +1,8 @@
 /** Findings from a meeting of both hosts, about the network between them. */
 import type { Finding, NameValues } from "../../agent/core/model/index.ts";
 import { PACKET_SENT_BYTES_MAX } from "../../agent/wire/index.ts";
-import { doctorFinding, type HostReport } from "./doctor-finding.ts";
+import { setSwitch } from "./check-host.ts";
+import { doctorFinding, type HostReport, renderStep } from "./doctor-finding.ts";
 import { LINK_DOWN, type Met, type WayErrors } from "./meet-peer.ts";
 import { type Heard, lossPercent, type SelfLook, type Way } from "./meeting.ts";
 
@@ -144,7 +145,7 @@ function checkWay(heard: Heard | undefined, direction: Direction): readonly Find
 }
 
 function explainBlocked(path: string, { way, from, to, drops, error }: Direction): Finding {
-  const open = openPorts(way);
+  const open = openPorts([way]);
   if (error?.last === "EPERM") {
     const text = `${path}: the firewall of ${from} does not let it out`;
     return doctorFinding("way-blocked", { node: from, text, fix: "nft list ruleset" });
@@ -155,7 +156,7 @@ function explainBlocked(path: string, { way, from, to, drops, error }: Direction
   }
   if (drops.returnPathDropCount >= DROPS_MIN) {
     const text = `${path}: arrives, but rp_filter on ${to} drops it`;
-    const fix = "sysctl -w net.ipv4.conf.all.rp_filter=2, and the same for the interface";
+    const fix = setSwitch("all", "rp_filter", 2).map(renderStep).join("; ");
     return doctorFinding("way-blocked", { node: to, text, fix });
   }
   if (drops.firewallDropCount >= DROPS_MIN || error?.last === "EHOSTUNREACH") {
@@ -167,20 +168,20 @@ function explainBlocked(path: string, { way, from, to, drops, error }: Direction
   return doctorFinding("way-blocked", { text, fix: `on ${from}: nft list ruleset` });
 }
 
-function openPorts({ port }: Way): string {
-  const words =
-    port === 5405 || port === 5406 ? "--add-service=lb-cluster" : `--add-port=${port}/udp`;
+/** Without a reload, which would drop runtime rules. */
+function openPorts(ways: readonly Way[]): string {
+  const ports = [...new Set(ways.map(({ port }) => port))];
+  const words = ports.map((port) => `--add-port=${port}/udp`).join(" ");
   return (
-    `firewall-cmd --permanent ${words}; firewall-cmd --reload ` +
-    `(nftables: nft insert rule inet filter input udp dport ${port} accept)`
+    `firewall-cmd ${words}; firewall-cmd --permanent ${words}  ` +
+    `# nftables: nft insert rule inet filter input udp dport {${ports.join(", ")}} accept`
   );
 }
 
 /** Explains a host that was never heard, by the errors and counters of the local kernel. */
 function explainSilence(met: Met, { here, there }: Names): Finding {
   const { meeting, errors, self, peerCommand } = met;
-  const [way] = meeting.ways;
-  const open = way === undefined ? "" : openPorts(way);
+  const open = openPorts(meeting.ways);
   const codes = errors.map(({ last }) => last);
   if (meeting.foreignCount > 0) {
     const text = "sends unexpected packets: lb-agent, or another release of lbctl, runs there";

@@ -6,6 +6,7 @@
 import http from "node:http";
 import https from "node:https";
 import { hostname, release } from "node:os";
+import type { NameValues } from "../../agent/core/model/index.ts";
 import { asList, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import {
@@ -43,20 +44,23 @@ export interface NicLook {
   }[];
   readonly switches: Readonly<Record<"arp_ignore" | "rp_filter", number>>;
   /** NetworkManager's connection; null: it does not run, or does not manage the interface. */
-  readonly connection: { readonly name: string; readonly isAutomatic: boolean } | null;
-  /** Zone of firewalld, and whether it lets the cluster's packets in; null: it does not run. */
-  readonly zone: { readonly name: string; readonly isOpen: boolean } | null;
+  readonly connection: {
+    readonly name: string;
+    readonly isAutomatic: boolean;
+    /** What DHCP gives besides the address, as settings of nmcli; null: the profile is static. */
+    readonly lease: NameValues | null;
+  } | null;
 }
 
 export interface DoctorFacts {
   readonly name: string;
-  readonly port: number;
   readonly nics: readonly NicLook[];
   readonly hostsLines: readonly HostsLine[];
   readonly enabledServers: readonly string[];
   readonly enabledManagers: readonly string[];
   readonly selinux: SelinuxLook | null;
   readonly hasWatchdog: boolean;
+  readonly isDebian: boolean;
   /** Answers to the status pages that resources name, where httpd gave one. */
   readonly pages: readonly { readonly url: string; readonly status: number }[];
   /** Versions by program; "": it is not installed. */
@@ -73,12 +77,9 @@ export interface SelinuxLook {
 }
 
 /** Reads all facts in parallel; takes a second or two. */
-export async function readDoctorFacts(
-  port: number,
-  statusUrls: readonly URL[],
-): Promise<DoctorFacts> {
+export async function readDoctorFacts(statusUrls: readonly URL[]): Promise<DoctorFacts> {
   const [nics, selinux, pages, versions] = await Promise.all([
-    readNics(port),
+    readNics(),
     readSelinux(),
     Promise.all(statusUrls.map(askStatusPage)),
     readVersions(),
@@ -87,13 +88,13 @@ export async function readDoctorFacts(
     names.filter((name) => readUnitState(`${name}.service`) === "enabled");
   return {
     name: hostname(),
-    port,
     nics,
     hostsLines: readHostsLines(),
     enabledServers: enabled(SERVER_UNITS),
     enabledManagers: enabled(MANAGER_UNITS),
     selinux,
     hasWatchdog: listFolder("/dev").some((name) => /^watchdog\d*$/.test(name)),
+    isDebian: readText("/etc/debian_version") !== "",
     pages: pages.flat(),
     versions,
     nonlocalBind: readText("/proc/sys/net/ipv4/ip_nonlocal_bind").trim(),
@@ -107,9 +108,8 @@ export async function askTool(command: string, args: readonly string[]): Promise
   return `${result.stdout}${result.stderr}`.trim();
 }
 
-async function readNics(port: number): Promise<readonly NicLook[]> {
+async function readNics(): Promise<readonly NicLook[]> {
   const known = parseAddresses((await askTool("ip", ["-j", "address"])) ?? "");
-  const isFirewalld = (await askTool("firewall-cmd", ["--state"])) === "running";
   return Promise.all(
     known.map(async (nic) => ({
       ...nic,
@@ -118,7 +118,6 @@ async function readNics(port: number): Promise<readonly NicLook[]> {
         rp_filter: readSwitch(nic.name, "rp_filter"),
       },
       connection: await readConnection(nic.name),
-      zone: isFirewalld ? await readZone(nic.name, port) : null,
     })),
   );
 }
@@ -152,26 +151,44 @@ function readSwitch(nic: string, name: string): number {
 }
 
 async function readConnection(nic: string): Promise<NicLook["connection"]> {
-  const shown = await askTool("nmcli", ["-g", "GENERAL.CONNECTION", "device", "show", nic]);
-  if (shown === null || shown === "") return null;
-  const name = shown.replace(/\\(.)/g, "$1");
-  const words = ["-g", "connection.autoconnect", "connection", "show", "id", name];
-  const isAutomatic = await askTool("nmcli", words);
-  return isAutomatic === null ? null : { name, isAutomatic: isAutomatic !== "no" };
+  const device = await askNetworkManager("GENERAL.CONNECTION,IP4,DHCP4", ["device", "show", nic]);
+  const [name = ""] = device("GENERAL.CONNECTION");
+  if (name === "") return null;
+  const [profile, routes] = await Promise.all([
+    askNetworkManager("connection.autoconnect,ipv4.method", ["connection", "show", "id", name]),
+    askTool("ip", ["-j", "-4", "route", "list", "dev", nic, "proto", "dhcp"]),
+  ]);
+  const [autoconnect] = profile("connection.autoconnect");
+  if (autoconnect === undefined) return null;
+  const lease = profile("ipv4.method").includes("auto") ? listLease(device, routes ?? "") : null;
+  return { name, isAutomatic: autoconnect !== "no", lease };
 }
 
-async function readZone(nic: string, port: number): Promise<NicLook["zone"]> {
-  const own = await askTool("firewall-cmd", [`--get-zone-of-interface=${nic}`]);
-  const name = own ?? (await askTool("firewall-cmd", ["--get-default-zone"]));
-  if (name === null) return null;
-  const target = `--zone=${name}`;
-  const [service, ...ports] = await Promise.all([
-    port === 5405 ? askTool("firewall-cmd", [target, "--query-service=lb-cluster"]) : null,
-    ...[port, port + 1].map((each) =>
-      askTool("firewall-cmd", [target, `--query-port=${each}/udp`]),
+/** Gives the values of a field, in order. */
+type Fields = (name: string) => readonly string[];
+
+async function askNetworkManager(fields: string, words: readonly string[]): Promise<Fields> {
+  const shown = await askTool("nmcli", ["--terse", "--escape", "no", "--fields", fields, ...words]);
+  const lines = [...(shown ?? "").matchAll(/^([\w.-]+)(?:\[\d+\])?:(.+)$/gm)];
+  return (name) => lines.flatMap(([, field, value = ""]) => (field === name ? [value] : []));
+}
+
+function listLease(device: Fields, routesJson: string): NameValues {
+  const routes = asList(parseJson(routesJson))
+    .filter(isObject)
+    .filter(({ dst }) => dst !== "default")
+    .map(({ dst, gateway }) => [dst, gateway ?? ""].join(" ").trim());
+  const settings = {
+    "ipv4.gateway": device("IP4.GATEWAY"),
+    "ipv4.dns": device("IP4.DNS"),
+    "ipv4.dns-search": [...new Set([...device("IP4.SEARCHES"), ...device("IP4.DOMAIN")])],
+    "+ipv4.routes": routes,
+    "ethernet.mtu": device("DHCP4.OPTION").flatMap(
+      (option) => /^interface_mtu = (\d+)$/.exec(option)?.[1] ?? [],
     ),
-  ]);
-  return { name, isOpen: service === "yes" || ports.every((answer) => answer === "yes") };
+  };
+  const given = Object.entries(settings).filter(([, values]) => values.length > 0);
+  return Object.fromEntries(given.map(([name, values]) => [name, values.join(",")]));
 }
 
 async function readSelinux(): Promise<SelinuxLook | null> {

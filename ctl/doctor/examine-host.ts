@@ -2,14 +2,17 @@
 
 import { hostname } from "node:os";
 import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
-import { addressFamily, asList, isObject, parseJson } from "../../base/index.ts";
+import { addressFamily, asList, canonicalAddress, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
 import type { Terminal } from "../session.ts";
-import { checkHost, checkLinks, listSettings } from "./check-host.ts";
+import { checkFirewall } from "./check-firewall.ts";
+import { checkHost, checkLeases, listLinkNics, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
 import { findServersOutsideUnits } from "./check-units.ts";
-import { askTool, type DoctorFacts, readDoctorFacts } from "./doctor-facts.ts";
+import { askTool, type DoctorFacts, type NicLook, readDoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, renderStep, toReported } from "./doctor-finding.ts";
+import type { PeerLink } from "./find-ways.ts";
 
 const FIX_MAX_MS = 60_000;
 
@@ -18,8 +21,10 @@ export interface HostPlan {
   readonly port: number;
   /** Addresses that should be unused now. */
   readonly addresses: readonly string[];
-  /** Addresses of the links between the nodes. Empty: any address may become one. */
-  readonly linkAddresses: readonly string[];
+  /** The links between the nodes. Empty: any address may become one. */
+  readonly links: readonly PeerLink[];
+  /** The cluster's multicast group; null: it has none. */
+  readonly group: string | null;
   /** The status pages that the cluster's httpd resources name. */
   readonly statusUrls: readonly URL[];
   /** Digest of cluster.yaml, if there is one. */
@@ -35,12 +40,15 @@ export interface ExaminedHost {
 
 /** Examines this host; changes nothing. */
 export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
-  const { port, addresses, linkAddresses, digest } = plan;
+  const { addresses, links, digest } = plan;
   const [facts, owners] = await Promise.all([
-    readDoctorFacts(port, plan.statusUrls),
+    readDoctorFacts(plan.statusUrls),
     askOwners(addresses),
   ]);
-  const findings = [...owners, ...checkHost(facts), ...checkLinks(facts, linkAddresses)];
+  const locals = links.map(({ local }) => local);
+  const nics = listLinkNics(facts, locals);
+  const closed = await examineFirewall(facts.name, nics, plan);
+  const findings = [...owners, ...checkHost(facts), ...closed, ...checkLeases(facts.name, nics)];
   findings.push(...findServersOutsideUnits(facts.name));
   const file = digest === undefined ? {} : { [CLUSTER_FILE]: digest };
   const report = {
@@ -50,6 +58,21 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
     findings: findings.map(toReported),
   };
   return { facts, findings, report };
+}
+
+function examineFirewall(node: string, nics: readonly NicLook[], { port, links, group }: HostPlan) {
+  const inlets = nics.flatMap(({ name, addresses }) =>
+    addresses.map(({ ip }) => {
+      const link = links.find(({ local }) => canonicalAddress(local) === canonicalAddress(ip));
+      return { nic: name, peer: link?.peer ?? null };
+    }),
+  );
+  // A switch stops sending a group to a host that does not answer its queries.
+  const queries = group !== null && addressFamily(group) === 4 ? ["igmp"] : [];
+  const needs = [`${port}/udp`, `${port + 1}/udp`, ...queries];
+  const hasZoneDrifting = /^AllowZoneDrifting=yes/m.test(readText("/etc/firewalld/firewalld.conf"));
+  const plan = { node, inlets, needs, hasZoneDrifting };
+  return checkFirewall(plan, (words) => askTool("firewall-cmd", words));
 }
 
 /**

@@ -59,18 +59,18 @@ async function examine(call: Call): Promise<void> {
     );
   }
   const { examineHost, fixFindings } = await import("../../doctor/examine-host.ts");
-  const { linksTo, readCluster } = await import("../../doctor/find-ways.ts");
+  const { linksOf, linksTo, readCluster } = await import("../../doctor/find-ways.ts");
   const cluster = await readCluster(call.paths);
   const typed = request.peers.length === 0 ? [] : await linksTo(request.peers);
   const port = request.port ?? cluster?.config.port ?? CLUSTER_LIMITS.port;
   const held = request.addresses.filter((each) => cluster?.virtualAddresses.includes(each));
   const what = "a cluster resource already has it; expected an address that is not configured yet";
   refuseAll(held.map((each) => `--address ${each}: ${what}`));
-  const links = typed.map(({ local }) => local);
-  const known = cluster?.config.nodes.flatMap(({ addresses }) => addresses) ?? [];
-  const linkAddresses = typed.length > 0 ? links : known;
+  const found = typed.length > 0 || cluster === null ? typed : linksOf(cluster.config);
+  const links = "code" in found ? [] : found;
+  const group = cluster?.config.multicastGroup ?? null;
   const { digest, statusUrls = [] } = cluster ?? {};
-  const plan = { port, addresses: request.addresses, linkAddresses, statusUrls, digest };
+  const plan = { port, addresses: request.addresses, links, group, statusUrls, digest };
   let own = await examineHost(plan);
   const beside = await examinePair(call, { own, request, port, typed, cluster, isAgentHere });
   if (call.has("fix")) {
