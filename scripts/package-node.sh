@@ -81,6 +81,3 @@ build_deb() {
 }
 
 for family in "$@"; do "build_$family"; done
-for file in "$output"/lb-cluster-node[-_]"$version"-*; do
-  printf 'package: %s %s\n' "$(sha256sum "$file" | cut -d' ' -f1)" "${file##*/}"
-done

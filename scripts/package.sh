@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Makes the packages of lb-cluster: packages/*.rpm for Enterprise Linux 8, 9 and 10, and
 # packages/*.deb for Debian. From the same commit come the same bytes, on any host.
-# Usage: scripts/package.sh [--output DIR] [--without-node] [rpm|deb]...; without a word both.
+# Usage: scripts/package.sh [--output DIR] [--without-node] [--sign KEY] [rpm|deb]...
+#   rpm, deb        only this format; without a word both
+#   --sign KEY      signs with this key of gpg, and makes DIR/repository for dnf and apt
 #   --without-node  not lb-cluster-node, the Node.js for hosts whose own is too old: it is large,
 #                   and the same until packaging/node/source names another version. It is also
 #                   left out where micromamba is missing, which it is made with
@@ -18,18 +20,24 @@ fail() { printf 'package: %s\n' "$*" >&2; exit 1; }
 output=packages
 families=()
 with_node=yes
+key=
 while [ $# -gt 0 ]; do
   case $1 in
     --output) output=${2:?--output needs a folder}; shift ;;
     --without-node) with_node=no ;;
+    --sign) key=${2:?--sign needs a key}; shift ;;
     rpm | deb) families+=("$1") ;;
-    *) fail "$1: expected --output DIR, --without-node, rpm or deb" ;;
+    *) fail "$1: expected --output DIR, --without-node, --sign KEY, rpm or deb" ;;
   esac
   shift
 done
 if [ "${#families[@]}" -eq 0 ]; then families=(rpm deb); fi
 
 bash scripts/setup.sh package
+if [ -n "$key" ]; then
+  bash scripts/setup.sh sign
+  bash scripts/package-repository.sh "$key"
+fi
 if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
   SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null) ||
     fail "no commit here to take the time from: set SOURCE_DATE_EPOCH"
@@ -115,11 +123,13 @@ for family in "${families[@]}"; do
   building+=($!)
 done
 for child in "${building[@]}"; do wait "$child"; done
-for file in "$output"/lb-cluster{,-cockpit,-pacemaker-tools}[-_]"$version"-*; do
-  printf 'package: %s %s\n' "$(sha256sum "$file" | cut -d' ' -f1)" "${file##*/}"
-done
 if [ "$with_node" = yes ] && command -v micromamba >/dev/null; then
   bash scripts/package-node.sh "$output" "${families[@]}"
 elif [ "$with_node" = yes ]; then
   echo "package: lb-cluster-node is left out: it is made with micromamba, which is not here"
 fi
+if [ -n "$key" ]; then bash scripts/package-repository.sh "$key" "$output"; fi
+for file in "$output"/lb-cluster{,-cockpit,-pacemaker-tools}[-_]"$version"-* \
+  "$output"/lb-cluster-node[-_]*; do
+  [ ! -e "$file" ] || printf 'package: %s %s\n' "$(sha256sum "$file" | cut -d' ' -f1)" "${file##*/}"
+done

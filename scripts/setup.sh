@@ -9,6 +9,7 @@
 #   export    pcs and Pacemaker's tools, which read exported configurations
 #   import    an old pair of corosync and Pacemaker beside a new one
 #   package   the tools that make packages
+#   sign      the tools that sign packages and make repositories
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
 # Usage: scripts/setup.sh [PURPOSE [SERVER...]]
@@ -24,10 +25,10 @@ say() { printf 'setup: %s\n' "$*"; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
 
 case $purpose in
-  test | drill | sim | planner | export | import | package | systemd | vagrant) ;;
+  test | drill | sim | planner | export | import | package | sign | systemd | vagrant) ;;
   *)
     fail "unknown purpose \"$purpose\": expected test, drill, sim, planner, export, import," \
-      "package, systemd or vagrant"
+      "package, sign, systemd or vagrant"
     ;;
 esac
 for server in "${@:2}"; do
@@ -129,6 +130,10 @@ test                              /usr/lib/cockpit/cockpit-ws  cockpit-ws    -
 test                              /usr/libexec/cockpit-ws      -             cockpit-ws
 test,package                      rpmbuild            rpm                    rpm-build
 test,package                      dpkg-deb            dpkg                   dpkg
+sign                              gpg                 gnupg                  gnupg2
+sign                              rpmsign             rpm                    rpm-sign
+sign                              createrepo_c        createrepo-c           createrepo_c
+sign                              dpkg-scanpackages   dpkg-dev               dpkg-dev
 test                              rpmlint             rpmlint                rpmlint
 test                              lintian             lintian                -
 test                              mandoc              mandoc                 mandoc

@@ -39,6 +39,7 @@ const COPIED = [
   ["packaging/systemd/lb-watchdog.service", "usr/lib/systemd/system/lb-watchdog.service"],
   ["packaging/sysusers.d/lb-cluster.conf", "usr/lib/sysusers.d/lb-cluster.conf"],
   ["packaging/tmpfiles.d/lb-cluster.conf", "usr/lib/tmpfiles.d/lb-cluster.conf"],
+  ["packaging/firewalld/firewall-service", `${PROGRAMS}/firewall-service`],
   ["packaging/firewalld/lb-cluster.xml", "usr/lib/firewalld/services/lb-cluster.xml"],
   [
     "packaging/config/lb-agent",

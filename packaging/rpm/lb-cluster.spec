@@ -22,7 +22,7 @@ BuildArch:      noarch
 
 # A module stream on EL 8 and 9; a plain or a parallel package on EL 10; or the one that we bring.
 Requires:       (nodejs >= 1:20 or nodejs20 or nodejs22 or nodejs24 or lb-cluster-node)
-Requires:       (/usr/bin/node or lb-cluster-node)
+Requires:       (/usr/bin/node or nodejs24 or lb-cluster-node)
 Requires:       iproute
 Requires:       iputils
 Requires:       systemd
@@ -74,12 +74,13 @@ systemd-sysusers lb-cluster.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create lb-cluster.conf >/dev/null 2>&1 || :
 if [ "$1" -eq 1 ]; then
   systemctl --no-reload preset lb-agent.service >/dev/null 2>&1 || :
+  %{programs}/firewall-service install || :
 fi
-if [ -x /usr/bin/firewall-cmd ]; then firewall-cmd --reload --quiet || :; fi
 
 %preun
 # A removal, not an upgrade: resources move to the other node first.
 if [ "$1" -eq 0 ]; then
+  %{programs}/firewall-service remove || :
   systemctl --no-reload disable --now lb-agent.service lb-watchdog.service >/dev/null 2>&1 || :
   # An agent that was killed may have left its counters.
   if [ -e /run/lb-cluster/watch-table ]; then nft delete table inet lb_cluster_watch 2>/dev/null || :; fi
