@@ -9,7 +9,7 @@
 #               over a base that has what they need.
 #   --release NAME  the hosts' Debian, 11 to 13, testing, or a code name; 13 unless it is said.
 #               With --installed they install our Node.js where theirs is too old; without it they
-#               use that of this machine.
+#               use that of this machine. `el`: Debian 13 made like Enterprise Linux, with own steps.
 #   --older FILE    with --installed: an older package of ours, which is upgraded and comes back;
 #               may be repeated. --only-older leaves all other steps out.
 #   --playbook  with --installed, on Debian 13: examples/ansible sets the hosts up too
@@ -83,10 +83,10 @@ suite_of() {
   case $1 in
     11 | bullseye) echo bullseye ;;
     12 | bookworm) echo bookworm ;;
-    13 | trixie) echo trixie ;;
+    13 | trixie | el) echo trixie ;;
     14 | forky) echo forky ;;
     testing) echo testing ;;
-    *) fail "--release $1: expected 11, 12, 13, testing or a code name" ;;
+    *) fail "--release $1: expected 11, 12, 13, testing, el or a code name" ;;
   esac
 }
 
@@ -149,6 +149,11 @@ build_tree() {
 
 tree=${base:-$work/base}/$suite
 if [ "$installed" = yes ]; then tree=$tree-bare; fi
+if [ "$release" = el ]; then
+  tree=${tree%/*}/el options=(--dpkgopt=force-unsafe-io)
+  packages=systemd,systemd-sysv,dbus,procps,iproute2,iputils-arping,iputils-ping,nftables,kmod,curl
+  packages+=,nodejs,apache2-bin,media-types,logrotate,network-manager,firewalld,dnf,rpm,dnsmasq-base
+fi
 make_once "$tree" build_tree
 
 # Whether the Node.js of the hosts' Debian is new enough for the package.
@@ -203,7 +208,24 @@ package_foreign_node() {
   rm -rf "$tree" "$tree.ours"
 }
 
+# Runs the drill on hosts made of the layer and the tree, and ends with its status.
+run_hosts() {
+  unshare --net --mount --pid --fork --kill-child --mount-proc \
+    bash -c 'node --import=tsx "$0" "$@"; exit $?' "$main" \
+    --base "$layer:$tree" --work "$work" --group "$group" \
+    ${arguments[@]+"${arguments[@]}"} &
+  child=$!
+  status=0
+  wait "$child" || status=$?
+  exit "$status"
+}
+
 layer=$work/layer
+if [ "$release" = el ]; then
+  bash test/systemd/el/make-layer.sh "$tree" "$work"
+  arguments+=(--el --packages "$work/packages")
+  run_hosts
+fi
 if [ "$installed" = yes ]; then
   version=$(node -p 'require("./package.json").version')
   minor=${version#*.}
@@ -254,11 +276,4 @@ UNIT
 ln -s ../lab-network.service "$layer/etc/systemd/system/multi-user.target.wants/"
 chmod -R u=rwX,go=rX "$layer"
 
-unshare --net --mount --pid --fork --kill-child --mount-proc \
-  bash -c 'node --import=tsx "$0" "$@"; exit $?' "$main" \
-  --base "$layer:$tree" --work "$work" --group "$group" \
-  ${arguments[@]+"${arguments[@]}"} &
-child=$!
-status=0
-wait "$child" || status=$?
-exit "$status"
+run_hosts

@@ -70,3 +70,14 @@ suite("paths of pages", () => {
     assert.deepEqual(missing, []);
   });
 });
+
+test("every page copies the status page under its own name, or httpd would listen twice", () => {
+  const copies = PAGES.flatMap((page) => [
+    ...readFileSync(page, "utf8").matchAll(/cp \S+\/serverstatus\.conf (\S+)/g),
+  ]);
+  assert.ok(copies.length > 0);
+  assert.deepEqual(
+    copies.map(([, to = ""]) => to).filter((to) => !to.endsWith("/")),
+    [],
+  );
+});

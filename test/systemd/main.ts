@@ -5,6 +5,7 @@
 import { parseArgs } from "node:util";
 import { killAllStarted } from "../lab/run-command.ts";
 import { CASES, type Case } from "./cases/all-cases.ts";
+import { EL_STEPS } from "./el/index.ts";
 import { stepsFromReleased, stepsWith } from "./installed.ts";
 import { LINK } from "./machine.ts";
 import { HEAD, type Outcome, renderOutcome } from "./outcome.ts";
@@ -29,6 +30,8 @@ interface Options {
   readonly playbook: boolean;
   /** Only the upgrades from older packages. */
   readonly isOnlyOlder: boolean;
+  /** The hosts are like Enterprise Linux. */
+  readonly isEl: boolean;
   readonly form: Form;
   readonly work: string;
   readonly group: string;
@@ -49,6 +52,7 @@ function readOptions(): Options {
       "fence-agent": { type: "boolean", default: false },
       playbook: { type: "boolean", default: false },
       "only-older": { type: "boolean", default: false },
+      el: { type: "boolean", default: false },
       form: { type: "string", default: "ordered" },
       runs: { type: "string" },
       verbose: { type: "boolean", default: false },
@@ -72,6 +76,7 @@ function readOptions(): Options {
     playbook,
     hasFenceAgent: values["fence-agent"],
     isOnlyOlder: values["only-older"],
+    isEl: values.el,
   };
   return { ...room, ...steps, form, cases, runs, isVerbose };
 }
@@ -110,7 +115,8 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
   const { packages, isOnlyOlder, isVerbose } = options;
-  const steps = isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options);
+  const ofDebian = () => (isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options));
+  const steps = options.isEl ? EL_STEPS : ofDebian();
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;

@@ -4,7 +4,7 @@ import { isOnly } from "../judge.ts";
 import type { Machine } from "../machine.ts";
 import type { Recorder } from "../recorder.ts";
 import { type DocumentCommand, findMissing, type Place, type Section } from "./document.ts";
-import { findStandIn } from "./stand-ins.ts";
+import { findStandIn, STAND_INS, type StandIn } from "./stand-ins.ts";
 
 /** So many complaints are enough. */
 const COMPLAINTS_MAX = 6;
@@ -35,14 +35,16 @@ interface Said {
 /** Runs the sections of a document on two machines, as somebody would who types what is printed. */
 export class DocumentRun {
   readonly #hosts: Hosts;
+  readonly #replaced: readonly StandIn[];
   #token = "";
   #commands = 0;
   #standIns = 0;
   #promises = 0;
   readonly #complaints: string[] = [];
 
-  constructor(hosts: Hosts) {
+  constructor(hosts: Hosts, standIns = STAND_INS) {
     this.#hosts = hosts;
+    this.#replaced = standIns;
   }
 
   /** Runs a section. Throws when so much has gone wrong that the rest would tell nothing. */
@@ -84,7 +86,7 @@ export class DocumentRun {
 
   async #run(command: DocumentCommand, place: Machine | null): Promise<void> {
     const { say } = this.#hosts;
-    const standIn = findStandIn(command.text);
+    const standIn = findStandIn(command.text, this.#replaced);
     say(`[${place?.name ?? "client"}]# ${command.text}`);
     if (standIn !== undefined) say(`  in its place: ${standIn.instead}`);
     if (standIn === undefined) this.#commands += 1;

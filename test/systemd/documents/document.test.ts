@@ -96,7 +96,7 @@ suite("documents that the drill runs", () => {
     const texts = all.flatMap(([, sections]) =>
       sections.flatMap(({ commands }) => commands.map(({ text }) => text)),
     );
-    const used = new Set(texts.map(findStandIn));
+    const used = new Set(texts.map((text) => findStandIn(text)));
     const unused = STAND_INS.filter((each) => !used.has(each)).map(({ printed }) => printed);
     assert.deepEqual(unused, []);
   });

@@ -68,8 +68,8 @@ export const STAND_INS: readonly StandIn[] = [
 ];
 
 /** The stand-in of a command; undefined when it is run as printed. */
-export function findStandIn(text: string): StandIn | undefined {
-  return STAND_INS.find(({ printed }) =>
+export function findStandIn(text: string, standIns = STAND_INS): StandIn | undefined {
+  return standIns.find(({ printed }) =>
     printed.endsWith("*") ? text.startsWith(printed.slice(0, -1)) : text === printed,
   );
 }

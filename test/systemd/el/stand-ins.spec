@@ -1,0 +1,74 @@
+# What the installation page takes from Enterprise Linux. httpd is Debian's, at the paths of
+# Enterprise Linux, and iputils has Debian's arping. The others are empty: the tree has their files.
+%global __os_install_post %{nil}
+%global _build_id_links none
+%global _binary_payload w0.ufdio
+%global modules mpm_event authz_core authz_host dir mime alias status headers proxy proxy_http
+Name: httpd
+Version: 2.4
+Release: 1
+Summary: Stand-in
+License: Apache-2.0
+AutoReqProv: no
+%description
+
+%package -n iputils
+Summary: Stand-in
+AutoReqProv: no
+%description -n iputils
+
+%package -n nodejs
+Summary: Stand-in
+Epoch: 1
+Version: 22.0.0
+Provides: /usr/bin/node
+%description -n nodejs
+
+%package -n base
+Summary: Stand-in
+Provides: /bin/sh, /bin/bash, iproute, systemd, tar, util-linux, nftables, libndp
+%description -n base
+
+%install
+cd %{buildroot}
+mkdir -p etc/httpd/conf.d etc/httpd/conf.modules.d usr/sbin usr/lib/tmpfiles.d var/log/httpd
+# The server's root is compiled in, and so is the name of the file in it.
+LC_ALL=C sed 's|/etc/apache2\x00|/etc/httpd\x00\x00\x00|g' %{tree}/usr/sbin/apache2 >usr/sbin/httpd
+chmod 755 usr/sbin/httpd
+ln -s conf/httpd.conf etc/httpd/apache2.conf
+ln -s ../../var/log/httpd etc/httpd/logs
+ln -s /run/httpd etc/httpd/run
+ln -s ../../usr/lib64/httpd/modules etc/httpd/modules
+for name in %{modules}; do
+  install -D -t usr/lib64/httpd/modules %{tree}/usr/lib/apache2/modules/mod_$name.so
+  echo "LoadModule ${name}_module modules/mod_$name.so"
+done >etc/httpd/conf.modules.d/00-base.conf
+echo 'd /run/httpd 710 root apache' >usr/lib/tmpfiles.d/httpd.conf
+install -D -m 644 -t etc/httpd/conf %{_sourcedir}/httpd.conf
+install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/httpd.service %{_sourcedir}/httpd.socket
+install -D -m 644 %{_sourcedir}/logrotate etc/logrotate.d/httpd
+install -D -t usr/sbin %{tree}/usr/bin/arping
+
+%post
+getent passwd apache >/dev/null || useradd --system --user-group apache
+systemd-tmpfiles --create httpd.conf
+systemctl daemon-reload
+
+%posttrans
+systemctl try-restart --no-block httpd.service
+
+%files
+/etc/httpd
+/etc/logrotate.d/httpd
+/usr/lib/systemd/system/httpd.*
+/usr/lib/tmpfiles.d/httpd.conf
+/usr/lib64/httpd
+/usr/sbin/httpd
+%attr(0700, root, root) /var/log/httpd
+
+%files -n iputils
+/usr/sbin/arping
+
+%files -n nodejs
+
+%files -n base
