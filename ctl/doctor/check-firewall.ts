@@ -16,7 +16,7 @@ export interface FirewallPlan {
   readonly inlets: readonly Inlet[];
   /** What has to get in: "5405/udp", or a protocol such as "igmp". */
   readonly needs: readonly string[];
-  /** True if a packet that the zone of its source leaves undecided goes to that of its interface. */
+  /** True if the interface's zone gets the packets that their source's zone leaves undecided. */
   readonly hasZoneDrifting: boolean;
 }
 
@@ -67,7 +67,7 @@ async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): P
   const text = `zone ${first.zone} of firewalld blocks ${first.needs.join(" and ")}${later}`;
   if (first.isByRule) {
     const words = [...first.when, `--zone=${first.zone}`, "--list-rich-rules"];
-    const fix = `${renderStep({ words: ["firewall-cmd", ...words] })}  # remove the one that blocks`;
+    const fix = `${renderStep({ words: ["firewall-cmd", ...words] })}  # remove that rule`;
     return [doctorFinding("firewall-closed", { node, text: `a rich rule in ${text}`, fix })];
   }
   // No reload, which drops runtime rules; no service, which firewalld knows only after a reload.

@@ -6,12 +6,13 @@ import { canonicalAddress } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
 
-/** Kernel settings that survive a reboot. The last file wins, and sysctl.conf is read as 99-sysctl. */
+/** Kernel settings for each boot. The last file wins, and sysctl.conf is read as 99-sysctl. */
 const SYSCTL_FILE = "/etc/sysctl.d/99-z-lb-cluster.conf";
 /** From this value of arp_ignore on, the kernel answers no ARP request. */
 const ARP_IGNORES_ALL = 8;
 const STATUS_ADVICE =
-  "correct statusurl, or add the page as in /usr/share/doc/lb-cluster/examples/httpd/serverstatus.conf";
+  "correct statusurl, or add the page as in " +
+  "/usr/share/doc/lb-cluster/examples/httpd/serverstatus.conf";
 
 type Check = (facts: DoctorFacts) => readonly Finding[];
 

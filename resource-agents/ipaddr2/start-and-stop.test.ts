@@ -287,7 +287,8 @@ suite("IPaddr2: an interface that loses its addresses for a while", () => {
 
   /** A host that has `during` until the third wait, and `after` from then on. */
   function reactivating(during: KernelAddress[], after: KernelAddress[], timeoutMs = 600_000) {
-    const host = { waits: 0, rings: 0, said: [] as string[] };
+    const said: string[] = [];
+    const host = { waits: 0, rings: 0, said };
     const addresses: AddressTable = {
       list: async () => (host.waits < 3 ? during : after),
       nics: async () => [{ name: "eth0", isUp: true }],

@@ -67,7 +67,7 @@ export async function tryZones(pair: Pair): Promise<Outcome> {
   return { figures: pair.recorder.figures(at), notes: [], complaints };
 }
 
-/** The kernel answers "port unreachable" to what gets in. The rules here answer otherwise, or not. */
+/** The kernel answers "port unreachable" to what gets in. The firewall has other answers. */
 function isLetIn(address: string): Promise<boolean> {
   const socket = createSocket("udp4");
   return new Promise<boolean>((resolve) => {
@@ -89,8 +89,8 @@ const FAULTS: Readonly<Record<string, string>> = {
     "printf '[Service]\\nExecStart=sleep 1d\\n[Install]\\nWantedBy=multi-user.target\\n'" +
     " >/usr/lib/systemd/system/keepalived.service && systemctl enable --now keepalived",
   "two-in-one-network":
-    "nmcli connection add type macvlan dev eth0 mode bridge con-name eth1 ifname eth1 ipv4.method manual" +
-    " ipv4.addresses 192.168.33.118/24 && nmcli connection up eth1",
+    "nmcli connection add type macvlan dev eth0 mode bridge con-name eth1 ifname eth1" +
+    " ipv4.method manual ipv4.addresses 192.168.33.118/24 && nmcli connection up eth1",
   "arp-silent": "echo net.ipv4.conf.eth0.arp_ignore=8 >>/etc/sysctl.d/99-sysctl.conf",
   "strict-return-path":
     "echo net.ipv4.conf.eth0.rp_filter=1 >>/etc/sysctl.d/99-sysctl.conf &&" +

@@ -1,4 +1,4 @@
-/** Hosts like Enterprise Linux: dnf, its paths, NetworkManager and firewalld, and no unit masked. */
+/** Hosts like Enterprise Linux: dnf, its paths, NetworkManager and firewalld, no unit masked. */
 import { monotonicMs } from "../../lab/clock.ts";
 import { DocumentRun } from "../documents/document-run.ts";
 import { STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
