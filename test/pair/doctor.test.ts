@@ -146,7 +146,7 @@ suite("pair: lbctl doctor", function () {
     const fixed = await examine(pair.first, "--here --fix --yes");
     assert.deepEqual(codesOf(fixed), []);
     assert.equal((await must(pair.first, "sysctl -n net.ipv4.conf.eth0.arp_ignore")).trim(), "1");
-    await must(pair.first, "grep -q arp_ignore /etc/sysctl.d/90-lb-cluster.conf");
+    await must(pair.first, "grep -q arp_ignore /etc/sysctl.d/99-z-lb-cluster.conf");
   });
 
   test("what cannot be meant is refused", async () => {

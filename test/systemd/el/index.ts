@@ -6,7 +6,7 @@ import type { Step } from "../installed.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Pair, show, untilReady } from "../pair.ts";
 import { askDoctor, runFixes, tryZones } from "./doctor-steps.ts";
-import { reactivateBoth, tryQueries } from "./network-steps.ts";
+import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
 
@@ -28,9 +28,13 @@ export const EL_STEPS: readonly Step[] = [
   { name: "habits", promise: "logrotate, a restart, an update: no failed request", run: useHabits },
   { name: "upgrade", promise: "no reload of the firewall, and no failed request", run: upgrade },
   { name: "igmp", promise: "with the packaged service a switch keeps a group", run: tryQueries },
-  { name: "nmcli", promise: "reactivations leave no failure", run: reactivateBoth },
+  {
+    name: "nmcli",
+    promise: "reactivations leave no failure",
+    run: (pair) => reactivate(pair, ON_ACTIVE),
+  },
   { name: "other-form", promise: "section 12, and no auto-recovery", run: useOtherForm },
-  { name: "nmcli-other-form", promise: "the same", run: reactivateBoth },
+  { name: "nmcli-other-form", promise: "the same", run: (pair) => reactivate(pair, ON_BOTH) },
   { name: "zones", promise: "the doctor says what packets find", run: tryZones },
   { name: "fixes", promise: "the doctor's fixes work, also after a reboot", run: runFixes },
   {

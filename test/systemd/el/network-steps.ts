@@ -3,25 +3,28 @@ import { monotonicMs, pause } from "../../lab/clock.ts";
 import { mustRun } from "../../lab/run-command.ts";
 import { complain } from "../judge.ts";
 import type { Outcome } from "../outcome.ts";
-import { LIMIT_MS, type Pair, show, until, untilAtRest, untilReady } from "../pair.ts";
+import { LIMIT_MS, type Pair, type Parts, show, until, untilAtRest, untilReady } from "../pair.ts";
 import { BRIDGE } from "../two-machines.ts";
 import { complainOfFailcounts } from "./el-checks.ts";
 
 const UP = "nmcli connection up eth0";
 const DOWN_AND_UP = `nmcli connection down eth0; sleep 3; ${UP}`;
 
-/** The second `down` meets the host that has just taken over; the last one the standby. */
-export async function reactivateBoth(pair: Pair): Promise<Outcome> {
+type Typed = readonly (readonly [keyof Parts, string])[];
+
+/** The second `down` meets the host that has just taken over. */
+export const ON_ACTIVE: Typed = [
+  ["active", UP],
+  ["active", DOWN_AND_UP],
+  ["active", DOWN_AND_UP],
+];
+export const ON_BOTH: Typed = [...ON_ACTIVE, ["passive", UP], ["passive", DOWN_AND_UP]];
+
+export async function reactivate(pair: Pair, typed: Typed): Promise<Outcome> {
   let parts = await untilAtRest(pair);
   const at = monotonicMs();
   const complaints: string[] = [];
-  for (const [which, line] of [
-    ["active", UP],
-    ["passive", UP],
-    ["active", DOWN_AND_UP],
-    ["active", DOWN_AND_UP],
-    ["passive", DOWN_AND_UP],
-  ] as const) {
+  for (const [which, line] of typed) {
     await show(pair, parts[which], line);
     parts = await untilReady(pair);
     complaints.push(...(await complainOfFailcounts(pair)));

@@ -40,6 +40,7 @@ export async function removeAndReturn(pair: Pair): Promise<Outcome> {
   const aptUpdate = (key: string) =>
     `echo '${APT_SOURCE.replace("KEY", key)}' >/etc/apt/sources.list && apt update`;
   const complaints = await complainOfLines(pair, passive, [
+    "firewall-cmd --permanent --add-service=lb-cluster",
     "dnf remove -y --noautoremove lb-cluster",
     STILL_OPEN,
     "! dnf install -y --setopt=localpkg_gpgcheck=1 /root/lb-cluster-*.rpm",
