@@ -23,6 +23,7 @@ export {
   type ResourceAgentFolders,
 } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/local-addresses.ts";
+export { countConnections } from "./ipaddr2/connections.ts";
 export {
   isResourceAgentStandard,
   type KnownResourceAgents,

@@ -9,6 +9,7 @@ import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
 import type {
   AddressProber,
   Clock,
+  ConnectionCounter,
   DeepLooks,
   Disk,
   DrillFaults,
@@ -41,6 +42,7 @@ export interface DriverPorts {
   readonly monitorTrials: MonitorTrials;
   readonly fenceDevices: FenceDevices;
   readonly drillFaults: DrillFaults;
+  readonly connections: ConnectionCounter;
   readonly inspector: InspectorPort;
   readonly witness: WitnessStore;
   readonly replies: Replies;
@@ -142,14 +144,8 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
     case "readFiles":
       ports.files.read(effect.askId, effect.names);
       break;
-    case "lookDeep":
-      ports.deepLooks.look(effect.lookId, effect.order);
-      break;
     case "focusWatch":
       ports.serviceQuestions.focus(effect.focus);
-      break;
-    case "tryMonitor":
-      ports.monitorTrials.tryOnce(effect.askId, effect.order);
       break;
     case "fence":
       ports.fenceDevices.fence(effect.callId, effect.order);
@@ -157,8 +153,11 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
     case "strike":
       ports.drillFaults.strike(effect);
       break;
+    case "countConnections":
     case "inspectNow":
-      ports.inspector.inspectNow(effect.askId);
+    case "lookDeep":
+    case "tryMonitor":
+      check(effect, ports);
       break;
     case "reply":
       ports.replies.reply(effect.requestId, effect.reply);
@@ -172,6 +171,17 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
     default:
       assertNever(effect);
   }
+}
+
+type CheckEffect = AgentEffect & {
+  readonly kind: "countConnections" | "inspectNow" | "lookDeep" | "tryMonitor";
+};
+
+function check(effect: CheckEffect, ports: DriverPorts): void {
+  if (effect.kind === "countConnections") ports.connections.count(effect.ips);
+  else if (effect.kind === "inspectNow") ports.inspector.inspectNow(effect.askId);
+  else if (effect.kind === "lookDeep") ports.deepLooks.look(effect.lookId, effect.order);
+  else ports.monitorTrials.tryOnce(effect.askId, effect.order);
 }
 
 type RunnerEffect = AgentEffect & {

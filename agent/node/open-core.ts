@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { AddressTable } from "../../resource-agents/contract.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+import { countConnections, runCommand } from "../../resource-agents/index.ts";
 import {
   type AgentState,
   belongsInUnit,
@@ -132,6 +132,7 @@ export function openCore(
     runner: executor,
     disk: settings.disk,
     drillFaults: openDrillFaults({ ...given, hints: () => parts.hints }),
+    connections: { count: (ips) => void postConnections(parts, ips) },
     replies: requests,
     heartbeat: { send: (command) => tellHeartbeat(parts, command) },
     transport: { send: (packet) => parts.transport?.send(packet) },
@@ -153,6 +154,10 @@ export function openCore(
       strays.look();
     },
   });
+}
+
+async function postConnections(parts: NodeParts, ips: readonly string[]): Promise<void> {
+  post(parts, { kind: "connectionsCounted", count: await countConnections(ips) });
 }
 
 /** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */

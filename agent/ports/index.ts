@@ -4,6 +4,7 @@ export type { KernelAddresses, KernelTalk, Watchdog } from "./kernel.ts";
 export type { OperationReport, OperationRunner } from "./operation-runner.ts";
 export type {
   AddressProber,
+  ConnectionCounter,
   DeepLooks,
   DrillFaults,
   FenceDevices,

@@ -71,6 +71,11 @@ export interface InspectorPort {
   inspectNow(askId: number): void;
 }
 
+/** Counts open connections. Each call ends in one `connectionsCounted` event. */
+export interface ConnectionCounter {
+  count(ips: readonly string[]): void;
+}
+
 /** Answers clients of the API. An answer to a client that has gone is dropped. */
 export interface Replies {
   reply(requestId: number, reply: ApiReply): void;

@@ -22,6 +22,7 @@ import {
   WAIT,
 } from "./command-kit.ts";
 import { CAPACITY_COMMAND } from "./resources/utilization-commands.ts";
+import { DRAIN, parseDrain, whileAside } from "./step-aside.ts";
 
 const SWITCHES = [
   ["standby", "run no resources on a node", { standby: "on" }],
@@ -38,7 +39,7 @@ export const NODE_COMMAND: CommandSpec = {
       ([verb, summary, values]): CommandSpec => ({
         name: `${verb} [NODE...]`,
         summary: `${summary}; by default this node`,
-        options: [["--all", "both nodes"], WAIT],
+        options: [["--all", "both nodes"], WAIT, ...(verb === "standby" ? [DRAIN] : [])],
         run: (call, words) => switchNodes(call, words, values),
       }),
     ),
@@ -61,6 +62,10 @@ export const NODE_COMMAND: CommandSpec = {
 function switchNodes(call: Call, words: readonly string[], values: NameValues): Promise<void> {
   const isForAll = call.has("all");
   if (isForAll && words.length > 0) throw refused("name nodes or use --all, not both");
+  const drainMs = parseDrain(call.text("drain"));
+  if (drainMs > 0 && (isForAll || words.length > 1 || call.file !== undefined)) {
+    throw refused("--drain: is for one node of a running cluster");
+  }
   return call.withAgent(async (agent) => {
     // Given names are left for the agent to check, which saves a request before the move.
     const names = words.length > 0 ? words : await unnamedNodes(agent, isForAll);
@@ -75,7 +80,9 @@ function switchNodes(call: Call, words: readonly string[], values: NameValues): 
         call.printNotes(await agent.runCommand(command));
       }
     };
-    await call.doAndWait(agent, act);
+    const wanted = { node: names[0] ?? "", cause: "standby", drainMs } as const;
+    const drained = () => whileAside(agent, wanted, call.terminal.out, act);
+    await call.doAndWait(agent, drainMs === 0 || call.isPlanned() ? act : drained);
   });
 }
 

@@ -9,7 +9,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
 import type { AgentClient, AsideWish } from "../agent-client/connect.ts";
-import { failed, orError, refused } from "../ctl-error.ts";
+import { CtlError, EXIT, orError, refused } from "../ctl-error.ts";
 
 /** A command that is killed leaves its host aside for this long. */
 const LEASE_MS = 10_000;
@@ -22,6 +22,16 @@ export const DRAIN = [
   "--drain <time>",
   "let open connections finish on the host that is left, for at most this time, such as 10m",
 ] as const;
+
+/** A node could not step aside. */
+export class AsideRefusal extends CtlError {
+  readonly reason: AsideProgress["reason"];
+
+  constructor(node: string, { reason, text }: AsideProgress) {
+    super(EXIT.failed, `${node} cannot step aside: ${text || "the order has expired"}`);
+    this.reason = reason;
+  }
+}
 
 /** Milliseconds of `--drain TIME`; 0 when it was not given. */
 export function parseDrain(text: string | undefined): number {
@@ -52,16 +62,12 @@ export async function whileAside<Result>(
 ): Promise<Result> {
   const order = { ...wanted, id: randomUUID(), forMs: LEASE_MS, waitMs: WAIT_MS };
   let shown = "";
-  const { phase, text } = await stepAside(agent, order, (progress) => {
+  const end = await stepAside(agent, order, (progress) => {
     const line = describeProgress(order.node, progress);
     if (line !== "" && line !== shown) print(line);
     shown = line;
   });
-  if (phase !== "aside") {
-    throw failed(
-      `${order.node} cannot step aside: ${visibleLine(text) || "the order has expired"}`,
-    );
-  }
+  if (end.phase !== "aside") throw new AsideRefusal(order.node, end);
   // An agent that has gone is noticed by the work.
   const renewing = setInterval(() => void orError(agent.stepAside(order)), RENEW_MS);
   try {
@@ -74,7 +80,7 @@ export async function whileAside<Result>(
 
 function describeProgress(node: string, { phase, text, connections }: AsideProgress): string {
   if (phase === "waiting") return text === "" ? "" : `Waiting: ${visibleLine(text)}`;
-  if (connections === 0) return "";
+  if (connections === 0 || phase === "refused") return "";
   const count = connections === 1 ? "1 connection" : `${connections} connections`;
   return phase === "draining" ? `${count} left on ${node}` : `${count} cut on ${node}`;
 }

@@ -24,6 +24,18 @@ export async function hasConnections(ip: string): Promise<boolean> {
   return (await findConnected(ip)).has(ip);
 }
 
+/** The number of open connections to these addresses of this host. */
+export async function countConnections(ips: readonly string[]): Promise<number> {
+  const wanted = new Set(ips.flatMap(kernelForms));
+  let count = 0;
+  for (const table of ["tcp", "tcp6"]) {
+    for await (const lines of readTable(table)) {
+      count += lines.filter((line) => isOpenAt(line, wanted)).length;
+    }
+  }
+  return count;
+}
+
 /** True for a line of /proc/net/tcp that is an open connection to one of these addresses. */
 export function isOpenAt(line: string, wanted: ReadonlySet<string>): boolean {
   const [, local = "", , state = ""] = line.trim().split(/\s+/);
@@ -47,30 +59,34 @@ export function hexOfV6(ip: string): string {
   return wordsOfV6(ip).map(hex).join("");
 }
 
-/**
- * Streams the table, and stops once every address is found: it may have hundreds of thousands of
- * rows.
- */
+/** Stops once every address is found. */
 async function findOpenIn(table: string, ips: readonly string[]): Promise<readonly string[]> {
   const wanted = new Set(ips.flatMap(kernelForms));
   const found: string[] = [];
+  for await (const lines of readTable(table)) {
+    for (const line of lines) {
+      if (!isOpenAt(line, wanted)) continue;
+      const open = ips.filter((ip) => isOpenAt(line, new Set(kernelForms(ip))));
+      for (const form of open.flatMap(kernelForms)) wanted.delete(form);
+      found.push(...open);
+    }
+    if (wanted.size === 0) break;
+  }
+  return found;
+}
+
+/** Streams the table: it may have hundreds of thousands of rows. */
+async function* readTable(table: string): AsyncGenerator<readonly string[]> {
   let rest = "";
   try {
     for await (const text of createReadStream(`/proc/net/${table}`, "latin1")) {
       const lines = `${rest}${text}`.split("\n");
       rest = lines.pop() ?? "";
-      for (const line of lines) {
-        if (!isOpenAt(line, wanted)) continue;
-        const open = ips.filter((ip) => isOpenAt(line, new Set(kernelForms(ip))));
-        for (const form of open.flatMap(kernelForms)) wanted.delete(form);
-        found.push(...open);
-      }
-      if (wanted.size === 0) break;
+      yield lines;
     }
   } catch {
     // A kernel without IPv6 has no tcp6.
   }
-  return found;
 }
 
 function bytesOfV4(ip: string): readonly number[] {

@@ -28,12 +28,31 @@ const MARK_VALID_MS = 120_000;
 const KEPT_AT_LEAST_MS = 250;
 const DRAIN_POLL_MS = 20;
 /** Connections that may begin at the target while it passes others on; more go to the source. */
-const CONNECTIONS_MAX = 65_535;
+const CONNECTIONS_MAX = 1_048_575;
+/** A connection that began at the target is remembered for this long after its client has closed. */
+const CLOSED_MS = 120_000;
 
 /** The source notes that its next stop is the end of a planned move. */
 export function markHandover(context: ResourceAgentContext): void {
   mkdirSync(context.runFolder, { recursive: true });
   writeFileSync(markOf(context), String(sinceBootMs()));
+  if (drainMsOf(context) > 0) writeFileSync(drainOf(context), "");
+}
+
+/** Time for which the cluster may hold back the stop of this handover, while connections finish. */
+export function drainMsOf({ meta }: ResourceAgentContext): number {
+  return Number(meta?.["CRM_meta_drain_ms"]) || 0;
+}
+
+/** True on the source of a drain, which has to stay silent until its stop. */
+export function isDraining(context: ResourceAgentContext): boolean {
+  return existsSync(drainOf(context));
+}
+
+/** The cluster has lost track of a drain. This host may keep the address, so it has to answer. */
+export async function giveUpDrain(context: ResourceAgentContext): Promise<void> {
+  await clearHandover(context, { olderThanMs: 0 });
+  rmSync(drainOf(context), { force: true });
 }
 
 /** True once for a stop that ends a planned move; it is noted as begun until `forgetHandover`. */
@@ -50,7 +69,9 @@ export function wasStopCutShort(context: ResourceAgentContext): boolean {
 
 /** No handover is open any more: the address is gone, or is held anew. */
 export function forgetHandover(context: ResourceAgentContext): void {
-  for (const path of [markOf(context), begunOf(context)]) rmSync(path, { force: true });
+  for (const path of [markOf(context), begunOf(context), drainOf(context)]) {
+    rmSync(path, { force: true });
+  }
 }
 
 /**
@@ -75,7 +96,10 @@ export async function passOnToSource(
     `size ${CONNECTIONS_MAX}; }`,
     `set open { type ${type}; flags timeout; elements = { ${ip} timeout ${forMs}ms }; }`,
     `chain arriving { type filter hook ingress device "${nic}" priority 0; policy accept;`,
-    `${family} daddr @open tcp flags & (syn|ack) == syn add @begun { ${sender} } accept`,
+    `${family} daddr @open tcp flags & (syn|ack) == syn update @begun { ${sender} } accept`,
+    // An hour of connections would not fit into the set.
+    `${family} daddr @open tcp flags & (fin|rst) != 0 ${sender} @begun ` +
+      `update @begun { ${sender} timeout ${Math.min(CLOSED_MS, 2 * forMs)}ms }`,
     `${family} daddr @open meta l4proto tcp ${sender} != @begun ` +
       `ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${nic}"`,
     "}",
@@ -178,6 +202,10 @@ function markOf(context: ResourceAgentContext): string {
 
 function begunOf(context: ResourceAgentContext): string {
   return `${markOf(context)}-begun`;
+}
+
+function drainOf(context: ResourceAgentContext): string {
+  return `${markOf(context)}-drain`;
 }
 
 function isValidMark(path: string): boolean {

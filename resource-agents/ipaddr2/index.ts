@@ -17,8 +17,11 @@ import { type WithSettings, withSettings } from "../server-process/read-paramete
 import { awaitNetwork } from "./await-network.ts";
 import {
   clearHandover,
+  drainMsOf,
   fallSilent,
   forgetHandover,
+  giveUpDrain,
+  isDraining,
   letConnectionsEnd,
   markHandover,
   passOnToSource,
@@ -127,11 +130,12 @@ async function migrateTo(
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
   const found = await monitor(context, settings);
-  if (found.status !== OCF_STATUS.ok || settings.handoverMs === 0) return found;
+  const forMs = settings.handoverMs + drainMsOf(context);
+  if (found.status !== OCF_STATUS.ok || forMs === 0) return found;
   markHandover(context);
-  // A failure is not reported here: the stop tries again, and logs it.
-  await fallSilent(context, { ip: settings.ip, forMs: settings.handoverMs, isWithTarget: true });
-  return found;
+  // This is no failure: the stop tries again, and logs it. With a reason it is not held back.
+  const problem = await fallSilent(context, { ip: settings.ip, forMs, isWithTarget: true });
+  return problem === null || drainMsOf(context) === 0 ? found : { ...found, reason: problem };
 }
 
 /** The target: from now on both hold the address, and only this one is announced. */
@@ -144,12 +148,12 @@ async function migrateFrom(
   const { request } = place;
   const { ip, nic } = request;
   const sourceMac = held.length > 0 ? null : await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS);
+  const forMs = settings.handoverMs + drainMsOf(context);
   if (sourceMac !== null && isStranger(context, sourceMac)) {
     // Packets that clients send to the source must not go to an unknown machine.
     context.log(`${explainOwner(request, sourceMac)}: open connections will be cut`);
-  } else if (sourceMac !== null && settings.handoverMs > 0) {
-    const options = { sourceMac, forMs: settings.handoverMs };
-    const problem = await passOnToSource(context, request, options);
+  } else if (sourceMac !== null && forMs > 0) {
+    const problem = await passOnToSource(context, request, { sourceMac, forMs });
     if (problem !== null) context.log(`ip "${ip}": open connections will be cut: ${problem}`);
   }
   return take(context, settings, request, held);
@@ -309,6 +313,10 @@ async function monitor(
     // A fresh agent takes over the renewal, or the address of its predecessor would expire.
     const problem = await context.addresses.hold(place.request, { lease: true });
     if (problem !== null) return failed(OCF_STATUS.error, problem);
+  }
+  if (isDraining(context)) {
+    if (!context.isProbe) return SUCCEEDED;
+    await giveUpDrain(context);
   }
   await clearHandover(context, { olderThanMs: settings.handoverMs });
   if (!context.isProbe && place.kind === "place") {

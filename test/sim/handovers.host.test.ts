@@ -27,9 +27,10 @@ const FAULTS = [
 ] as const;
 
 const STEPS = [
-  "run until operation=migrate_to",
-  "run until T + ip",
-  "run until T + ip; run 100 ms",
+  "ask a: move ip to T; run until operation=migrate_to",
+  "ask a: move ip to T; run until T + ip",
+  "ask a: move ip to T; run until T + ip; run 100 ms",
+  "ask a: clear ip; run 100 ms; ask a: S steps aside for 5 s, drains 5 s; run until reply: draining",
 ] as const;
 
 suite("a handover with a fault in its middle leaves one owner", () => {
@@ -42,7 +43,7 @@ suite("a handover with a fault in its middle leaves one owner", () => {
         for (const step of STEPS) {
           const script =
             "cluster of token 1000 ms, supervised; start a; start b; run until dcChanged dc=b; " +
-            "run 100 ms; create warm on a; ask a: move ip to S; run 2 s; #; ask a: move ip to T; " +
+            "run 100 ms; create warm on a; ask a: move ip to S; run 2 s; #; " +
             `${step}; ${fault}; run 9 s; expect one owner of ip; ${end}; run 4 s; ` +
             "expect a stable cluster with ip, copy";
           const commands = script.replaceAll(/\bS\b/g, source).replaceAll(/\bT\b/g, target);

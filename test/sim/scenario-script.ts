@@ -105,6 +105,11 @@ const COMMANDS: readonly Command[] = [
       askChange(sim, sideOf(asked), { kind: "moveResource", id: "ip", node, activeOn: [] });
     },
   },
+  {
+    form: /^ask (a|b): clear ip$/,
+    run: (sim, [asked]) =>
+      askChange(sim, sideOf(asked), { kind: "clearResource", id: "ip", node: null }),
+  },
   { form: /^cut cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, 1)) },
   { form: /^heal cluster$/, run: (sim) => bothWays((side) => sim.cutCluster(side, -1)) },
   {
@@ -229,6 +234,19 @@ const COMMANDS: readonly Command[] = [
       const times = { forMs: 1000 * Number(seconds), waitMs: 8000, drainMs: 1000 * Number(drainS) };
       const order = { id, node, cause: "unit-restart", by: "admin", ...times } as const;
       ask(sim, sideOf(asked), { kind: "stepAside", order });
+    },
+  },
+  {
+    form: /^(a|b) has (\d+) connections$/,
+    run: ({ hosts }, [node, count]) => {
+      hosts[sideOf(node)].handovers.connections = Number(count);
+    },
+  },
+  {
+    form: /^ask (a|b): restart (\w+) on (a|b)$/,
+    run: (sim, [asked, resource = "", node = ""]) => {
+      const command = { kind: "restartResource", resource, node } as const;
+      ask(sim, sideOf(asked), { kind: "command", command, by: "admin", atWallMs: 0 });
     },
   },
   {

@@ -14,6 +14,9 @@ export const ASIDE_MAX_MS = 600_000;
 /** Longest time for which connections may finish; more is cut. */
 export const DRAIN_MAX_MS = 3_600_000;
 
+/** Tells the steps of a handover for how many milliseconds connections may finish. */
+export const DRAIN_META = "CRM_meta_drain_ms";
+
 /** The shape of orders. */
 export const ASIDE_ORDER = object({
   // An order with a known id renews or ends that one, so it may be repeated at any time.
@@ -43,6 +46,7 @@ export const ASIDE_PROGRESS = object({
     "peer-not-ready",
     "peer-aside",
     "address-stays",
+    "cannot-drain",
     "too-many",
   ]),
   // The same for people.
@@ -68,7 +72,7 @@ export function tellAside(cause: string): string {
 /** An order as the cluster has it. In messages its times count from the moment of sending. */
 export interface Aside extends AsideProgress {
   readonly order: AsideOrder;
-  /** The beginning of its phase. */
+  /** The beginning of its phase; in a drain, of the move. */
   readonly sinceAt: number;
   /** The last time that it was ordered. */
   readonly askedAt: number;

@@ -126,6 +126,7 @@ export type AgentEvent =
   | { readonly kind: "serviceAnswered"; readonly answers: readonly ServiceAnswer[] }
   /** A monitor was run for a requested change; "": it works, or that cannot be found out. */
   | { readonly kind: "monitorTried"; readonly askId: number; readonly problem: string }
+  | { readonly kind: "connectionsCounted"; readonly count: number }
   /** A fence device has finished its action on a node. */
   | {
       readonly kind: "fenceEnded";
@@ -223,6 +224,8 @@ export type AgentEffect =
   | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationRequest }
   /** Run a fence device against a node. */
   | { readonly kind: "fence"; readonly callId: number; readonly order: FenceOrder }
+  /** Count the open connections to these addresses of this host. */
+  | { readonly kind: "countConnections"; readonly ips: readonly string[] }
   /** Check what resources need, as soon as this node is idle. */
   | { readonly kind: "inspectNow"; readonly askId: number }
   | { readonly kind: "reply"; readonly requestId: number; readonly reply: ApiReply }

@@ -8,6 +8,7 @@ export {
   type AsideOrder,
   type AsideProgress,
   DRAIN_MAX_MS,
+  DRAIN_META,
   isAsideSettled,
   tellAside,
 } from "./aside.ts";

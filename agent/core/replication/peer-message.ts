@@ -121,6 +121,8 @@ export type PeerMessage =
   | ({ readonly kind: "serviceNews" } & ServiceNews)
   /** To the DC, which answers with `asides`. */
   | { readonly kind: "asideOrder"; readonly order: AsideOrder }
+  /** To the DC, each second of a drain: the connections that the sender still has. */
+  | { readonly kind: "connectionsLeft"; readonly count: number }
   /** From the DC: all orders to step aside, whenever one has changed. */
   | { readonly kind: "asides"; readonly asides: readonly Aside[] }
   /** Changes that the sender accepted and then lost in a split; an older release says nothing. */

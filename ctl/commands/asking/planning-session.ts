@@ -18,10 +18,11 @@ import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
 import { type Audience, forecastingAgent } from "../../forecast/index.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
-import type { Effect } from "../../what-if/index.ts";
+import type { PlannedEffects } from "../../what-if/index.ts";
 import { Call, type Options } from "../call.ts";
 import { confirmingAgent } from "../configuration/confirming-agent.ts";
 import { fileAgent } from "../configuration/file-agent.ts";
+import { rollPlan } from "../resources/rolling-restart.ts";
 import { readLiveInput } from "./read-facts.ts";
 
 /** The call of one command with these options: with `--plan` the first change ends it. */
@@ -61,7 +62,10 @@ function planningAgent(call: Call, agent: AgentClient): AgentClient {
       ]);
       checkCommand(present, command, status);
       const changed = supposeCommand(present, command, status.localNode);
-      const tell: PlanInQuestion["tell"] = (effects) => tellCommand(effects, command, present);
+      const tell: PlanInQuestion["tell"] = (plan) => {
+        const told = { ...plan, effects: tellCommand(plan.effects, command, present) };
+        return command.kind === "restartResource" ? rollPlan(told, status, command) : told;
+      };
       return showPlan(call, { present, changed, notes: [], tell });
     },
   };
@@ -96,7 +100,7 @@ interface PlanInQuestion {
   readonly changed: SchedulerInput;
   readonly notes: readonly string[];
   /** Adjusts the effects with facts that only the command has. */
-  readonly tell?: (effects: readonly Effect[]) => readonly Effect[];
+  readonly tell?: (plan: PlannedEffects) => PlannedEffects;
 }
 
 async function showPlan(
@@ -104,8 +108,7 @@ async function showPlan(
   { present, changed, notes, tell = (effects) => effects }: PlanInQuestion,
 ): Promise<never> {
   const { planEffects } = await import("../../what-if/index.ts");
-  const planned = planEffects(present, changed);
-  const effects = { ...planned, effects: tell(planned.effects) };
+  const effects = tell(planEffects(present, changed));
   if (call.isJson()) {
     call.terminal.data(renderJson(hideSecrets({ notes, ...effects })));
   } else {

@@ -6,6 +6,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import type { AgentClient } from "../../agent-client/connect.ts";
 import { badUsage, failed, refused } from "../../ctl-error.ts";
 import { expectResources, resourcesOf } from "../../named-resources.ts";
 import { expectWords, oneWord, parseFilledValues } from "../../parse/parse-values.ts";
@@ -13,7 +14,9 @@ import { renderCount } from "../../render/status/status-sections.ts";
 import { expectNodes, unknownResource } from "../../unknown-name.ts";
 import type { Call } from "../call.ts";
 import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
+import { DRAIN, parseDrain } from "../step-aside.ts";
 import { waitUntilStable } from "../wait-until-stable.ts";
+import { listTurns, roll } from "./rolling-restart.ts";
 
 const RESTART_LIMIT_MS = 600_000;
 const SERVER = /^ocf:(?:heartbeat|lb):(?:apache|nginx|haproxy)$/;
@@ -36,8 +39,8 @@ export const FAILURE_COMMANDS: readonly CommandSpec[] = [
   ...CLEANUP_COMMANDS,
   {
     name: "restart ID [NODE]",
-    summary: "stop and start a resource, or only the copy of a clone on one node",
-    options: [WAIT],
+    summary: "stop and start a resource, or its copy on one node; servers on both nodes take turns",
+    options: [WAIT, DRAIN],
     run: restart,
   },
   {
@@ -109,16 +112,17 @@ function restart(call: Call, words: readonly string[]): Promise<void> {
     }
     // A restart that is requested now would come as a surprise later, once the cluster may do it.
     if (before.length > 0 && before.every(isLeftAlone)) throw failed(...describeLeftAlone(before));
-    const where = node === undefined ? {} : { node };
-    call.printNotes(await agent.runCommand({ kind: "restartResource", resource, ...where }));
-    const status = await waitUntilStable(agent, call.waitMs() ?? RESTART_LIMIT_MS);
-    const own = resourcesOf(status, resource);
-    const stopped = own.filter(({ nodes }) => nodes.length === 0).map(({ id }) => id);
-    if (stopped.length > 0) throw failed(`${stopped.join(", ")}: not running after the restart`);
-    const lost = own.flatMap((each) => describeLost(each, before, node));
-    if (lost.length > 0) throw failed(...lost);
-    const left = findRunning(status, resource, node).filter(isLeftAlone);
-    if (left.length > 0) throw failed(...describeLeftAlone(left));
+    const wanted = { resource, ...(node === undefined ? {} : { node }) };
+    const turns = listTurns(now, wanted);
+    if (parseDrain(call.text("drain")) > 0 && turns.length === 0) {
+      throw refused(`--drain: ${resource} is not a server that runs on both nodes`);
+    }
+    if (turns.length === 0 || call.isPlanned()) await restartNow(call, agent, wanted, before);
+    else {
+      await roll(call, agent, turns, (turn) =>
+        restartNow(call, agent, { resource, node: turn }, before),
+      );
+    }
     call.terminal.out(`${resource} successfully restarted`);
   });
 }
@@ -133,6 +137,25 @@ async function useUnits(call: Call, words: readonly string[]): Promise<void> {
     await call.change([{ kind: "setProperties", values: { "server-units": "true" } }]);
   }
   for (const id of ids) await restart(call, [id]);
+}
+
+/** Waits for the end of the restart; throws unless what ran `before` runs again. */
+async function restartNow(
+  call: Call,
+  agent: AgentClient,
+  wanted: { readonly resource: string; readonly node?: string },
+  before: readonly ResourceStatus[],
+): Promise<void> {
+  const { resource, node } = wanted;
+  call.printNotes(await agent.runCommand({ kind: "restartResource", ...wanted }));
+  const status = await waitUntilStable(agent, call.waitMs() ?? RESTART_LIMIT_MS);
+  const own = resourcesOf(status, resource);
+  const stopped = own.filter(({ nodes }) => nodes.length === 0).map(({ id }) => id);
+  if (stopped.length > 0) throw failed(`${stopped.join(", ")}: not running after the restart`);
+  const lost = own.flatMap((each) => describeLost(each, before, node));
+  if (lost.length > 0) throw failed(...lost);
+  const left = findRunning(status, resource, node).filter(isLeftAlone);
+  if (left.length > 0) throw failed(...describeLeftAlone(left));
 }
 
 function findRunning(

@@ -6,7 +6,7 @@ import { type FaultContext, type FaultKind, type Lasting, pickFault } from "./fa
 import { PROCESS_FAULTS } from "./process-faults.ts";
 import { ask, randomRequest } from "./workload.ts";
 
-/** The host of the address goes to standby, or the address is moved; later that is taken back. */
+/** The host of the address goes to standby or steps aside, or the address is moved; later that is taken back. */
 export const HANDOVER: FaultKind = { name: "handover", weight: 0, begin: beginHandover };
 
 function beginHandover(context: FaultContext): Lasting | null {
@@ -38,7 +38,9 @@ function beginHandover(context: FaultContext): Lasting | null {
   const node = source.name;
   const target = sim.hosts[otherSide(source.side)].name;
   const move: Change = { kind: "moveResource", id: "ip", node: target, activeOn: [node] };
-  if (!apply(...free, dice.happens(500) ? standby(node, "on") : move)) return null;
+  const way = dice.pick([standby(node, "on"), move, null]);
+  if (!apply(...free, ...(way === null ? [] : [way]))) return null;
+  if (way === null) rollRestart(context, [target, node]);
   let struck: Lasting | null = null;
   // The first two steps take some 50 ms, the last one up to 2 s.
   const strikeMs = dice.below(dice.pick([30, 100, 100, 2000]));
@@ -56,6 +58,22 @@ function beginHandover(context: FaultContext): Lasting | null {
     cleanUp();
   };
   return { forMs: strikeMs + dice.between(3000, 20_000), end };
+}
+
+/** A rolling restart whose asker keeps no order: it never renews, and may find anything. */
+function rollRestart({ sim, dice }: FaultContext, nodes: readonly string[]): void {
+  const { side } = dice.pick(sim.hosts);
+  const by = "mover";
+  for (const node of nodes) {
+    const times = { forMs: dice.between(1, 1500), waitMs: 5000, drainMs: dice.pick([0, 0, 3000]) };
+    const id = `${node}-${sim.timeline.nowMs}`;
+    ask(sim, side, {
+      kind: "stepAside",
+      order: { id, node, cause: "rolling-restart", by, ...times },
+    });
+  }
+  const command = { kind: "restartResource", resource: "copy", node: nodes[0] ?? "" } as const;
+  ask(sim, side, { kind: "command", command, by, atWallMs: 0 });
 }
 
 /** A fault, a change of mind, any other request, or nothing. */

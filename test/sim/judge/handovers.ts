@@ -6,6 +6,7 @@ import type {
   OperationRequest,
   ResourceId,
 } from "../../../agent/core/model/index.ts";
+import { DRAIN_META } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import { DRAIN_MOST_MS } from "../world/address-agent.ts";
 import type { Host } from "../world/host.ts";
@@ -24,6 +25,8 @@ interface Handover {
   isDisturbed: boolean;
   /** Since when the hosts have been able to end it. */
   ableSinceMs: number;
+  /** Time for which the cluster may hold the stop back. */
+  drainMs: number;
 }
 
 /** Follows the handovers of a run; each method throws a `Violation`. */
@@ -45,11 +48,12 @@ export class Handovers {
   }
 
   /** A host begins an operation. */
-  noteRun(host: Host, { resource, operation, timeoutMs }: OperationRequest): void {
+  noteRun(host: Host, { resource, operation, timeoutMs, meta }: OperationRequest): void {
     const hangs = host.troubles.get(`${resource} ${operation}`) === "hangs";
     if (hangs) this.#hangsUntilMs = this.#now + timeoutMs;
     if (operation === "migrate_to" && host.active.has(resource)) this.#begin(host, resource);
     const handover = this.#open.get(resource);
+    if (handover && meta?.[DRAIN_META]) handover.drainMs = Number(meta[DRAIN_META]);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
     // A node drops in the very event in which it loses its peer (docs/decisions/0012).
@@ -123,7 +127,8 @@ export class Handovers {
       const { isDisturbed, phase, source } = handover;
       const isKept = isDisturbed && (phase !== "shared" || checks.isLeftAlone(resource));
       if (!isAble || isKept) handover.ableSinceMs = this.#now;
-      const limitMs = DRAIN_MOST_MS + SLACK_MS + (isDisturbed ? 2 * tokenTimeoutMs : 0);
+      const limitMs =
+        DRAIN_MOST_MS + SLACK_MS + handover.drainMs + (isDisturbed ? 2 * tokenTimeoutMs : 0);
       if (this.#now - handover.ableSinceMs <= limitMs) continue;
       this.#fail(`handover of ${resource} does not end: ${source.name} still has it`);
     }
@@ -131,7 +136,7 @@ export class Handovers {
 
   #begin(source: Host, resource: ResourceId): Handover {
     const target = this.#sim.hosts[otherSide(source.side)];
-    const calm = { isDisturbed: false, ableSinceMs: this.#now };
+    const calm = { isDisturbed: false, ableSinceMs: this.#now, drainMs: 0 };
     const handover: Handover = { source, target, phase: "begun", ...calm };
     this.#open.set(resource, handover);
     return handover;

@@ -22,6 +22,8 @@ export type Done = (end: ActionEnd) => void;
 
 /** What handovers leave in the run folder and in nft: it outlives an agent, and not a boot. */
 export class HandoverTraces {
+  /** Open connections of clients to this host; only a drain counts them. */
+  connections = 1;
   readonly #clockMs: () => number;
   readonly #marks = new Map<ResourceId, { readonly at: number; readonly isBegun: boolean }>();
   readonly #silences = new Map<ResourceId, { readonly loadedAt: number; untilAt: number }>();

@@ -356,6 +356,12 @@ export class AgentProcess {
         },
       },
       drillFaults: { strike: () => {} },
+      connections: {
+        count: () => {
+          const count = host.handovers.connections;
+          this.life.after(1, () => this.#post({ kind: "connectionsCounted", count }));
+        },
+      },
       strays: { removeStray: () => {} },
       witness: { ask: (order) => this.#askWitness(order) },
       prober: {

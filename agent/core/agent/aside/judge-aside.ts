@@ -1,9 +1,14 @@
 /** The next phase of an order: see `state/aside-part.ts`. */
+
 import type { Instant } from "../../../../base/index.ts";
 import type { Aside, AsideProgress, NodeName } from "../../model/index.ts";
+import { scheduleTransition } from "../../scheduler/index.ts";
+import { readyActions } from "../../transition/index.ts";
 import { historyOf, listActiveIds } from "../queries/active.ts";
 import { asideOf, hasEnded } from "../queries/asides.ts";
+import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { isForEveryNode } from "../queries/clone-instances.ts";
+import { listHeldBack, mayDrain } from "../queries/drain.ts";
 import { isWell } from "../queries/hanging-copies.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { awaitsAddress, holdsAddress } from "../queries/watched-service.ts";
@@ -52,12 +57,22 @@ function begin(state: AgentState, aside: Aside, now: Instant): Aside {
   const isHere = aside.order.node === local.name;
   const { name: other } = isHere ? peer : local;
   const why = findObstacle(state, { isHere, other }, now);
-  if (why === null) return enter(aside, "leaving", now);
+  if (why === null) return leave(state, aside, now);
   const isComingBack = state.asides.some((one) => one.order.node === other && one.phase === "over");
   const mayPass = why.reason === "peer-aside" || isComingBack;
   const waits = mayPass && now < aside.sinceAt + aside.order.waitMs;
   if (!waits) return enter(aside, "refused", now, why);
   return why.text === aside.text ? aside : { ...aside, ...why };
+}
+
+function leave(state: AgentState, aside: Aside, now: Instant): Aside {
+  const leaving = enter(aside, "leaving", now);
+  const { node, drainMs } = aside.order;
+  if (drainMs === 0 || !holdsAddress(state, node === state.identity.local.name)) return leaving;
+  const { actions } = scheduleTransition(schedulerInput({ ...state, asides: [leaving] }, now));
+  if (mayDrain(actions)) return leaving;
+  const text = "a drain needs addresses with allow-migrate=true, and nothing else to move or start";
+  return enter(aside, "refused", now, { reason: "cannot-drain", text });
 }
 
 function findObstacle(
@@ -92,6 +107,14 @@ function follow(state: AgentState, aside: Aside, now: Instant): Aside {
   if (!holdsAddress(state, isHere)) {
     const isThere = holdsAddress(state, !isHere) && !awaitsAddress(state, !isHere);
     return aside.phase !== "aside" && (isThere || isPlanDone) ? enter(aside, "aside", now) : aside;
+  }
+  const { walk } = state;
+  const isHeld = walk !== null && listHeldBack(state, walk, readyActions(walk)).length > 0;
+  if (isHeld && now < aside.sinceAt + drainMs) {
+    return aside.phase === "draining" ? aside : { ...aside, phase: "draining" };
+  }
+  if (isHeld || aside.phase === "draining") {
+    return enter({ ...aside, order: { ...aside.order, drainMs: 0 } }, "leaving", now);
   }
   const isLate = now >= aside.sinceAt + drainMs + MOVE_MAX_MS;
   if (aside.phase !== "aside" && !isPlanDone && !isLate) return aside;

@@ -1,4 +1,5 @@
 /** Carries orders to step aside through their phases, and tells the plan, the peer and clients. */
+
 import { earliest, type Instant } from "../../../../base/index.ts";
 import {
   type AgentEffect,
@@ -17,6 +18,7 @@ import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { asideEndsAt, judgeAside } from "./judge-aside.ts";
+import { watchDrain } from "./watch-drain.ts";
 
 /** A client gets the progress after this time, and repeats its order. */
 const ANSWER_MS = 1000;
@@ -60,6 +62,7 @@ export function settleAsides(state: AgentState, now: Instant): AgentStep {
   return inTurn(state, [
     // One after the other: each sees what became of those before it.
     ...state.asides.map((aside) => (next: AgentState) => advance(next, aside, now)),
+    (next) => watchDrain(next, now),
     (next) => share(next, now),
     (next) => answerAskers(next, now),
   ]);

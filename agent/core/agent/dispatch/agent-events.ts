@@ -2,6 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import type { AgentEvent } from "../../model/index.ts";
+import { noteConnections } from "../aside/watch-drain.ts";
 import { finishAdopting, writeAgain } from "../changes/adopt-cib.ts";
 import { noteWrittenHere } from "../changes/commit.ts";
 import { listSetAside } from "../changes/unshared-changes.ts";
@@ -64,6 +65,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
         (next) => answerChecks(next, event.askId, now),
         (next) => retryFailed(next, now),
       ]);
+    case "connectionsCounted":
+      return noteConnections(state, event.count, now);
     case "deepLooked":
       return acceptDeepLook(state, event, now);
     case "connectionsWait":

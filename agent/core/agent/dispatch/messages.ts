@@ -4,6 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import type { Action } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
 import { acceptAsides } from "../aside/settle-asides.ts";
+import { noteConnections } from "../aside/watch-drain.ts";
 import { acceptCib } from "../changes/adopt-cib.ts";
 import { noteWrittenThere } from "../changes/commit.ts";
 import { acceptForwardReply } from "../changes/forwarded-requests.ts";
@@ -65,6 +66,8 @@ export function acceptMessage(state: AgentState, message: PeerMessage, now: Inst
       return withoutEffects(noteAsideOrder(state, message.order, now));
     case "asides":
       return acceptAsides(state, message.asides, now);
+    case "connectionsLeft":
+      return noteConnections(state, message.count, now);
     case "dropped":
       return notePeerDropped(state);
     case "forward":

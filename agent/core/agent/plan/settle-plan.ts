@@ -13,6 +13,7 @@ import {
 } from "../../transition/index.ts";
 import { isServing } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { listHeldBack, withDrain } from "../queries/drain.ts";
 import { isAutoRecovering } from "../queries/effective-values.ts";
 import { isStartDoubtful } from "../queries/fencing-due.ts";
 import { isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
@@ -82,7 +83,8 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
     );
   }
   const scheduled = isAutoRecovering(state, now) ? addressesStay(state, whole) : whole;
-  const plan = { ...scheduled, actions: addressesAtOnce(promoteAfterProbes(scheduled.actions)) };
+  const actions = withDrain(state, addressesAtOnce(promoteAfterProbes(scheduled.actions)));
+  const plan = { ...scheduled, actions };
   const { id: transitionId, taken } = takeId(endProspect(state));
   const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };
   // A node that leaves decides by itself when it has nothing left: a walk would only lead to the
@@ -110,7 +112,9 @@ function advanceWalk(state: AgentState, now: Instant, begin: BeginAction): Agent
   if (current === null) return withoutEffects(state);
   const walk = state.isPlanDue ? abortWalk(current) : current;
   if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now, begin);
-  const ready = readyActions(walk);
+  const due = readyActions(walk);
+  const held = listHeldBack(state, walk, due);
+  const ready = due.filter((action) => !held.includes(action));
   if (ready.length === 0) return withoutEffects({ ...state, walk });
   const there = startsForPeer(state, walk, ready);
   const others = [

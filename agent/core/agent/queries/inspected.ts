@@ -19,11 +19,12 @@ import { viewAt } from "./effective-values.ts";
 /** Most differing files that are watched. Whoever fixes more than these will touch one of them. */
 const FILES_WATCHED = 16;
 
-/** True while operations, a transition or the survey are under way. */
+/** True while operations, a transition, a drain or the survey are under way. */
 export function isWorkUnderWay(state: AgentState): boolean {
   const isRunning = [...state.orders.values()].some(({ order }) => order.intervalMs === 0);
   const isWalking = state.walk !== null && isWalkBusy(state.walk);
-  return isRunning || isWalking || state.survey !== "done";
+  const isDraining = state.asides.some(({ phase }) => phase === "draining");
+  return isRunning || isWalking || isDraining || state.survey !== "done";
 }
 
 /** The resources to inspect now; null: this node is too busy. */

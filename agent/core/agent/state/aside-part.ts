@@ -3,7 +3,7 @@
  * the list.
  *
  *   waiting ──the peer is ready, and not aside──▶ leaving ──the peer has the addresses──▶ aside
- *   leaving ──connections may finish──▶ draining ──none is left, or the time is over──▶ aside
+ *   leaving ──connections may finish──▶ draining ──none is left, or the time is over──▶ leaving
  *   any of these ──the peer cannot serve, or the addresses stay or come back──▶ refused
  *   any of these ──ended, or no longer ordered──▶ over
  */
@@ -27,6 +27,13 @@ export interface AsidePart {
     readonly asides: readonly Aside[];
   } | null;
   readonly asideAskers: readonly AsideAsker[];
+  /** The last time that this node did its part in a drain. */
+  readonly drainWatchedAt: Instant;
 }
 
-export const NOBODY_ASIDE: AsidePart = { asides: [], asidesTold: null, asideAskers: [] };
+export const NOBODY_ASIDE: AsidePart = {
+  asides: [],
+  asidesTold: null,
+  asideAskers: [],
+  drainWatchedAt: 0,
+};
