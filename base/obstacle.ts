@@ -20,7 +20,9 @@ export interface Obstacle {
   readonly code?:
     | "certificate-expired"
     | "device-says-off"
+    | "files-unread"
     | "port-taken"
+    | "program-replaced"
     | "second-server"
     | "server-starts-itself"
     | "tool-missing"

@@ -3,6 +3,7 @@
  * module imports nothing of the daemon but `base`. Everything that it may use of the
  * outside world comes as `ResourceAgentContext`.
  */
+
 import {
   isObject,
   type Obstacle,
@@ -12,6 +13,7 @@ import {
   parseJson,
   parseMs,
 } from "../base/index.ts";
+import type { LoadedServer } from "./loaded-server.ts";
 import type { ServerFiles } from "./server-process/server-files.ts";
 
 /**
@@ -363,7 +365,7 @@ export type Watch =
    */
   | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs: number };
 
-export type { Obstacle };
+export type { LoadedServer, Obstacle };
 
 /** Marks a remedy that shows more about a problem, and fixes nothing. */
 export const ONLY_SHOWS = { onlyShows: true } as const;
@@ -489,6 +491,8 @@ export interface ResourceAgent {
   readonly findUnit?: (context: ResourceAgentContext) => Promise<string | null>;
   /** Present for servers whose files can be deployed. Null: its parameters are refused. */
   readonly describeFiles?: (context: ResourceAgentContext) => Promise<ServerFiles | null>;
+  /** When the server last read the files of `listCompared`. Null: it does not run here. */
+  readonly describeLoaded?: (context: ResourceAgentContext) => Promise<LoadedServer | null>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */
   readonly listCompared?: (context: ResourceAgentContext) => Promise<readonly ComparedItem[]>;
 }

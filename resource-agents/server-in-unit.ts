@@ -48,6 +48,7 @@ export function withServerChecks(
     ],
     describeServed: async (context) =>
       (context.usesUnit === true && (await ask(context, server.describeServed))) || null,
+    describeLoaded: async (context) => (await ask(context, server.describeLoaded)) ?? null,
     checkReadiness: async (context) => [
       ...((await own.checkReadiness?.(context)) ?? []),
       ...((await ask(context, server.checkReadiness)) ?? []).filter(

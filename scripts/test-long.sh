@@ -6,12 +6,13 @@
 #                         released packages where ../shared/released has them
 #   debian-testing        the package on two hosts of Debian testing
 #   ansible               the package on Debian 13, and six runs of the playbook
+#   rolling               rolling restart and change of the timing, for all three servers
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm debian-11 debian-12 debian-testing ansible vagrant)
+all=(sim sim-calm rolling debian-11 debian-12 debian-testing ansible vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -31,6 +32,7 @@ for name in "$@"; do
     debian-testing) words=(test:systemd -- --release testing) ;;
     ansible) words=(test:systemd -- --playbook) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
+    rolling) words=(test:rolling) ;;
     vagrant) words=(test:vagrant) ;;
   esac
   printf '\n== %s\n' "$name"

@@ -165,6 +165,9 @@ function performEffect(effect: AgentEffect, context: EffectContext): void {
     case "log":
       ports.log.write(effect);
       break;
+    case "useClusterFile":
+      ports.lifecycle.useClusterFile(effect);
+      break;
     case "exit":
       ports.lifecycle.exit();
       break;

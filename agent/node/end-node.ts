@@ -1,7 +1,9 @@
 /** The ways in which a node ends: it leaves, is restarted, or fails. */
+import { spawn } from "node:child_process";
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, visibleLine } from "../../base/index.ts";
+import { runCommand } from "../../resource-agents/index.ts";
 import { describeNode, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
 import { leaveFencedMark } from "../shell/fenced-mark.ts";
 import { endsInRestart, endTools } from "../shell/supervisor/index.ts";
@@ -29,6 +31,18 @@ export function endNode(parts: NodeParts): void {
   })
     .then((isRestart) => (isRestart ? restart(parts) : leave(parts)))
     .catch((error: unknown) => failNode(parts, messageOf(error)));
+}
+
+/** Has systemd restart this agent. Without systemd it starts its successor as its last act. */
+export async function restartItself(parts: NodeParts): Promise<void> {
+  const unit = parts.settings.environment["LB_AGENT_UNIT"] ?? "";
+  if (unit !== "") {
+    await runCommand("systemctl", ["restart", "--no-block", unit], { timeoutMs: EXIT_MAX_MS });
+    return;
+  }
+  const words = [...process.execArgv, ...process.argv.slice(1)];
+  process.once("exit", () => spawn(process.execPath, words, { detached: true, stdio: "inherit" }));
+  await restart(parts);
 }
 
 /** Everything stays as it is for the next agent, which finds it by its probes. */

@@ -44,6 +44,7 @@ import { openInspection } from "./open-inspection.ts";
 import { openQuestions } from "./open-questions.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
+import { useClusterFile } from "./use-cluster-file.ts";
 
 /** Interval at which the supervisor's status line is computed. */
 const STATUS_EVERY_MS = 500;
@@ -137,7 +138,10 @@ export function openCore(
     heartbeat: { send: (command) => tellHeartbeat(parts, command) },
     transport: { send: (packet) => parts.transport?.send(packet) },
     log: { write: log },
-    lifecycle: { exit: () => void closeNode(parts, 0) },
+    lifecycle: {
+      exit: () => void closeNode(parts, 0),
+      useClusterFile: (order) => void useClusterFile(parts, order),
+    },
     recorder,
   });
   parts.driver = driver;

@@ -89,6 +89,8 @@ export interface LogSink {
 /** Ends the process cleanly, once everything that was sent has left. */
 export interface Lifecycle {
   exit(): void;
+  /** Ends in one `clusterFileUsed` event. Then the agent restarts, if the file is a new one. */
+  useClusterFile(order: AgentEffect & { readonly kind: "useClusterFile" }): void;
 }
 
 /**

@@ -58,7 +58,7 @@ export function readClusterFiles(
     problems.push({ code: "bad-authkey", path: keyPath, found: "damaged or too short", expected });
   }
   if (typeof text !== "string") return { kind: "refused", problems };
-  const parsed = parseText(configPath, text);
+  const parsed = parseClusterText(configPath, text);
   if (parsed.kind === "refused") {
     return { kind: "refused", problems: [...problems, ...parsed.problems] };
   }
@@ -114,7 +114,8 @@ function checkKeyFile(path: string): readonly Problem[] {
   return [...open, ...foreign].map((each) => ({ code: "exposed-authkey", path, ...each }));
 }
 
-function parseText(path: string, text: string): ReturnType<typeof parseClusterFile> {
+/** Checks the text of a cluster.yaml; `path` names it in the problems. */
+export function parseClusterText(path: string, text: string): ReturnType<typeof parseClusterFile> {
   const read = readYaml(parseDocument(text));
   if (read.kind === "bad") {
     const { found } = read;

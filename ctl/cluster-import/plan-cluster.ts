@@ -1,10 +1,6 @@
 /** Turns the contents of the old files into those of cluster.yaml. */
 
-import {
-  type ClusterConfig,
-  PROFILE_TOKEN_MS,
-  type Problem,
-} from "../../agent/core/model/index.ts";
+import { PROFILE_TOKEN_MS, type Problem } from "../../agent/core/model/index.ts";
 import {
   CLUSTER_LIMITS,
   type ClusterFile,
@@ -86,7 +82,6 @@ export function planCluster(
     transport: old.transport,
     ...(old.multicastGroup === null ? {} : { multicast_group: old.multicastGroup }),
     port: old.port ?? CLUSTER_LIMITS.port,
-    profile: profileOf(tokenTimeoutMs),
     token_timeout_ms: tokenTimeoutMs,
     quorum: planQuorum(old.quorum, aloneAfterMs, tokenTimeoutMs, lines),
   });
@@ -163,12 +158,6 @@ function planToken(given: number | null, lines: ImportLines): number {
     lines.change("token timeout", text, null);
   }
   return within;
-}
-
-/** The slowest profile whose token timeout is at most this one; `fast` if there is none. */
-function profileOf(tokenTimeoutMs: number): ClusterConfig["profile"] {
-  if (tokenTimeoutMs >= PROFILE_TOKEN_MS.vm) return "vm";
-  return tokenTimeoutMs >= PROFILE_TOKEN_MS.lan ? "lan" : "fast";
 }
 
 function planQuorum(

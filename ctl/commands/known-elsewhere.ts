@@ -20,7 +20,6 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
     "cluster certkey",
     "the nodes use a shared secret instead of certificates: 'lbctl cluster authkey'",
   ],
-  ["cluster config update", REWRITE],
   ["cluster config uuid", "a cluster has a name, and no UUID"],
   ["cluster corosync", "use 'lbctl cluster config'"],
   ["cluster kill", "stop the agent with 'lbctl cluster stop'"],
@@ -74,7 +73,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ],
   ["quorum device heuristics", "use 'lbctl quorum device add model gateway host=ADDRESS'"],
   ["quorum device update", "use 'lbctl quorum device remove' and 'add'"],
-  ["quorum update", REWRITE],
+  ["quorum update", "use 'lbctl cluster config update'"],
   ["qdevice", "the witness is a store that you already run: 'lbctl quorum device add'"],
 ]);
 

@@ -215,7 +215,7 @@ function explainSilence(met: Met, { here, there }: Names): Finding {
 function checkStall(node: string, { stallMs }: SelfLook): readonly Finding[] {
   if (stallMs <= STALL_MAX_MS) return [];
   const text = `the host, or this program, stalled for ${stallMs} ms`;
-  const fix = "give it dedicated processors, or set the cluster up with --profile vm";
+  const fix = "give it dedicated processors, or run lbctl cluster config update --profile vm";
   return [doctorFinding("host-stalls", { node, text, fix })];
 }
 
@@ -224,7 +224,7 @@ function checkTrips(met: Met): readonly Finding[] {
     .filter(({ usualMs }) => usualMs > TRIP_MAX_MS)
     .map(({ peer, usualMs }) => {
       const text = `a packet to ${peer} and back takes ${Math.round(usualMs)} ms`;
-      const fix = "set the cluster up with --profile vm, or use a lower-latency link";
+      const fix = "run lbctl cluster config update --profile vm, or use a lower-latency link";
       return doctorFinding("slow-link", { text, fix });
     });
 }

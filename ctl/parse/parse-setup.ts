@@ -64,7 +64,7 @@ export function parseSetup(words: readonly string[]) {
 }
 
 /** Reads `transport NAME`, `totem token=MS` and `quorum wait_for_all=1`. */
-function readSections(words: readonly string[]): Partial<SetupOptions> {
+export function readSections(words: readonly string[]): Partial<SetupOptions> {
   let section = "";
   let options: Partial<SetupOptions> = {};
   for (const word of words) {
@@ -114,7 +114,6 @@ export function makeClusterConfig(
       options.port === undefined
         ? CLUSTER_LIMITS.port
         : parseWhole("port", options.port, [1, CLUSTER_LIMITS.portMax]),
-    profile,
     token_timeout_ms: tokenMs,
     quorum: {
       two_node: 1,

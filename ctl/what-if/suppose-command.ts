@@ -34,7 +34,8 @@ export function supposeCommand(
       return changeHistories(input, { node: null, ...command }, "restart");
     case "setTransientAttributes":
       return setAttributes(input, command.node, command.values);
-    case "reloadResource": // Nothing starts or stops by it.
+    case "useClusterFile":
+    case "reloadResource": // Nothing starts or stops by these.
       return input;
     case "unblockQuorum":
       return { ...input, isQuorate: true };

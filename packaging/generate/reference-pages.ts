@@ -71,7 +71,8 @@ export function renderSettingsPage(): string {
     "",
     "`lbctl cluster setup` and `join` write `/etc/lb-cluster/cluster.yaml`, with comments;",
     "lb-cluster.yaml(5) has an example. The file must be identical, byte for byte, on both",
-    "hosts. After an edit, copy it to the other host and restart `lb-agent` on both.",
+    "hosts. `lbctl cluster config update` changes the timing on both. After any other edit,",
+    "copy it to the other host and restart `lb-agent` on both.",
     "",
     ...listClusterFileFields().flatMap(({ of, fields }) =>
       meaningsTable(

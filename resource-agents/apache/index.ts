@@ -44,6 +44,9 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   },
   findProcesses: ({ settings }) => findServerProcesses(settings),
   findUnit: ({ settings }) => findFittingUnit(settings),
+  stampOfLoad: ({ config }) => config?.pidFile ?? null,
+  listReadAtOnce: ({ settings: { deepChecks } }) =>
+    deepChecks.file === null ? [] : [deepChecks.file],
   explainServing: explainStatus,
   statusUrlOf: (server) => findStatusPlace(server).url,
   checkDeep: (server, { endsAt }) => checkDeep(server, endsAt),

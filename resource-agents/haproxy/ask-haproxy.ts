@@ -1,5 +1,5 @@
 import { type Answer, askSocket } from "../web-checks/index.ts";
-import { type HaproxyServer, masterSocket } from "./server.ts";
+import { explainOutput, type HaproxyServer, masterSocket } from "./server.ts";
 
 const ANSWER_TIMEOUT_MAX_MS = 5000;
 /**
@@ -42,6 +42,14 @@ export async function listProcesses(server: HaproxyServer): Promise<ProcessList 
   if (socket === null) return null;
   const answer = await ask(server, socket, "show proc");
   return answer.kind === "answered" ? parseProcesses(answer.text) : null;
+}
+
+/** What the master said when it last read its files; "": nothing, as before HAProxy 2.7. */
+export async function readAlerts(server: HaproxyServer): Promise<string> {
+  const socket = masterSocket(server);
+  const answer = socket === null ? null : await ask(server, socket, "show startup-logs");
+  if (answer?.kind !== "answered" || !answer.text.includes("[ALERT]")) return "";
+  return explainOutput({ kind: "exited", status: 1, stdout: answer.text, stderr: "" });
 }
 
 export function parseProcesses(text: string): ProcessList {

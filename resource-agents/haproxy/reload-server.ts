@@ -4,10 +4,10 @@ import { failed, SUCCEEDED } from "../contract.ts";
 import { reloadedBut } from "../server-process/config-complaint.ts";
 import type { ReloadLook } from "../server-process/master-agent.ts";
 import { findProcessAge, type ServerProcess } from "../server-process/processes/find-processes.ts";
-import { askWorker, listProcesses, parsePeers } from "./ask-haproxy.ts";
+import { askWorker, listProcesses, parsePeers, readAlerts } from "./ask-haproxy.ts";
 import { explainServing } from "./check-server.ts";
 import { findHaproxyProcesses } from "./processes.ts";
-import { explainListening, type HaproxyServer } from "./server.ts";
+import { explainListening, type HaproxyServer, prepareStart } from "./server.ts";
 
 const NOT_RELOADED = "haproxy did not reload";
 const PEERS_POLL_MS = 100;
@@ -25,6 +25,7 @@ export async function prepareReload(
   _master: ServerProcess,
   endsAt: number,
 ): Promise<ReloadLook> {
+  await prepareStart(server); // A new stats socket may need a folder.
   await waitForPeers(server, endsAt - RELOAD_MS);
   await keepState(server);
   const old = new Set(await workersOf(server));
@@ -35,7 +36,8 @@ export async function prepareReload(
     const list = await listProcesses(server);
     if (list !== null && list.failedReloads > 0 && list.workers.every((pid) => old.has(pid))) {
       const why = "its master could not use the configuration, and keeps the old worker";
-      return fail(`${NOT_RELOADED}: ${why}`);
+      const alerts = await readAlerts(server);
+      return fail(`${NOT_RELOADED}: ${why}${alerts === "" ? "" : `: ${alerts}`}`);
     }
     const workers = list?.workers ?? (await workersOf(server));
     if (workers.some((pid) => !old.has(pid))) {

@@ -23,6 +23,8 @@ export interface CertificatePair {
 export interface CertificateFacts {
   readonly validFromMs: number;
   readonly validToMs: number;
+  /** A name that the first one is for; "": it has none. */
+  readonly site: string;
   /** SHA-256 of the public key of the first one. */
   readonly publicKeyDigest: string;
   /** SHA-256 over all certificates of the file, in their order; text between them is left out. */
@@ -79,9 +81,10 @@ export function checkCertificatePair(pair: CertificatePair, nowMs: number): Obst
   return [...findings, ...checkDates(certificateFile, certificate.facts, nowMs)];
 }
 
-function checkDates(
+/** Warns of a certificate that has expired, will soon, or is not valid yet. */
+export function checkDates(
   path: string,
-  { validFromMs, validToMs }: CertificateFacts,
+  { validFromMs, validToMs }: Pick<CertificateFacts, "validFromMs" | "validToMs">,
   nowMs: number,
 ): Obstacle[] {
   const remedy = `openssl x509 -noout -dates -in ${shellWord(path)}`;
@@ -138,6 +141,7 @@ function parseCertificates(text: string): Read<CertificateFacts> {
     const facts = {
       validFromMs: Date.parse(first.validFrom),
       validToMs: Date.parse(first.validTo),
+      site: siteOf(first),
       publicKeyDigest: sha256(first.publicKey.export({ type: "spki", format: "der" })),
       digest: hash.digest("hex"),
     };
@@ -145,6 +149,11 @@ function parseCertificates(text: string): Read<CertificateFacts> {
   } catch {
     return { kind: "unreadable", reason: "not a certificate in PEM form" };
   }
+}
+
+function siteOf({ subjectAltName = "", subject = "" }: X509Certificate): string {
+  const [, name = ""] = /(?:DNS:|CN=)([\w*.-]+)/.exec(`${subjectAltName} ${subject}`) ?? [];
+  return name.replace("*", "www");
 }
 
 function parseKey(text: string): Read<KeyFacts> {

@@ -6,6 +6,7 @@
 export {
   type CertificatePair,
   checkCertificatePair,
+  checkDates,
   readCertificates,
   readKey,
 } from "./certificates.ts";

@@ -29,7 +29,7 @@ const KEPT_AT_LEAST_MS = 250;
 const DRAIN_POLL_MS = 20;
 /** Connections that may begin at the target while it passes others on; more go to the source. */
 const CONNECTIONS_MAX = 1_048_575;
-/** A connection that began at the target is remembered for this long after its client has closed. */
+/** A connection that began at the target is remembered this long after its client has closed. */
 const CLOSED_MS = 120_000;
 
 /** The source notes that its next stop is the end of a planned move. */

@@ -63,6 +63,8 @@ export interface NginxConfig {
   readonly certificates: readonly CertificatePair[];
   /** Other files that the configuration names. */
   readonly namedFiles: readonly string[];
+  /** Those of them with users and passwords, which it reads for each request. */
+  readonly userFiles: readonly string[];
   readonly modules: readonly string[];
   /** The servers of each upstream, and places that requests are passed on to without one. */
   readonly memberGroups: readonly MemberGroup[];
@@ -172,6 +174,9 @@ function summarize(
     statusPage: findStatusPage(directives),
     certificates: findCertificates(directives, ofFolder),
     namedFiles: [...new Set(named.filter((path) => !path.includes("$")).map(ofFolder))],
+    userFiles: all.flatMap(({ name, args }) =>
+      name === "auth_basic_user_file" ? args.map(ofFolder) : [],
+    ),
     modules: all.filter(({ name }) => name === "load_module").flatMap(({ args }) => args[0] ?? []),
     memberGroups: findMemberGroups(all),
   };

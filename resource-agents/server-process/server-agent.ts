@@ -6,12 +6,14 @@
  * and stop end them).
  */
 
+import { statSync } from "node:fs";
 import { OCF_STATUS } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
   type DeepFinding,
   failed,
+  type LoadedServer,
   type Obstacle,
   type ResourceAgent,
   type ResourceAgentAction,
@@ -27,6 +29,7 @@ import { answerOrStill, type MemberGroup, withGroups } from "../web-checks/index
 import { RESERVE_MS } from "./processes/end-processes.ts";
 import {
   allOf,
+  findProcessAge,
   listFamily,
   type ServerProcess,
   type ServerProcesses,
@@ -63,6 +66,10 @@ export interface ServerKind<Settings extends StopSettings, Server> {
   readonly describeToMonitor: WithSettings<Settings, Server>;
   /** All processes of the server, and those that a dead parent left behind. */
   readonly findProcesses: (server: Server) => ServerProcesses;
+  /** A file that it writes whenever it reads its files. Absent: it starts its workers only then. */
+  readonly stampOfLoad?: (server: Server) => string | null;
+  /** Compared files whose changes need no reload. */
+  readonly listReadAtOnce?: (server: Server) => readonly string[];
   /** The distribution's unit that starts the same program on the same files; null: none does. */
   readonly findUnit: (server: Server) => string | null;
   /** Asks the server. Null when it serves, else what came instead. */
@@ -135,6 +142,10 @@ export function serverAgent<Settings extends StopSettings, Server>(
       async (_context, settings) => kind.describeFiles(settings),
       () => null,
     ),
+    describeLoaded: checked(
+      (context, settings) => describeLoaded(kind, context, settings),
+      () => null,
+    ),
     listCompared: checked(kind.listCompared, () => []),
   };
 }
@@ -149,6 +160,26 @@ function listWatches(
   const name = usesUnit ? findRunningUnit(parent) : null;
   const lingerMaxMs = gracefulMs + UNIT_STOP_MS;
   return name === null ? [process] : [process, { kind: "unit", name, lingerMaxMs }];
+}
+
+async function describeLoaded<Settings extends StopSettings, Server>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+): Promise<LoadedServer | null> {
+  const { pid } = kind.findParent(settings) ?? {};
+  if (pid === undefined) return null;
+  const server = await kind.describeToMonitor(context, settings);
+  const about = { pid, readAtOnce: kind.listReadAtOnce?.(server) ?? [] };
+  if (kind.stampOfLoad !== undefined) {
+    const atWallMs = statSync(kind.stampOfLoad(server) ?? "", { throwIfNoEntry: false })?.mtimeMs;
+    return atWallMs === undefined ? null : { ...about, generation: `${pid} ${atWallMs}`, atWallMs };
+  }
+  const workers = kind.findProcesses(server).others.filter(({ parentPid }) => parentPid === pid);
+  const [newest] = workers.toSorted((a, b) => Number(b.startTicks) - Number(a.startTicks));
+  const ageMs = newest === undefined ? null : findProcessAge(newest.pid);
+  if (ageMs === null) return null;
+  return { ...about, generation: `${pid} ${newest?.startTicks}`, atWallMs: Date.now() - ageMs };
 }
 
 /** A second copy has the same command line, so the server's own processes are found by descent. */

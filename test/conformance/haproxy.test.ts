@@ -267,6 +267,12 @@ suite("haproxy with a real server", function () {
     assert.deepEqual(await client.stop(), []);
   });
 
+  test("a reload makes the folder of a new stats socket", async () => {
+    await succeeds("start");
+    appendFileSync(web.siteFile, `global\n  stats socket ${join(host.folder, "new/admin.sock")}\n`);
+    await succeeds("reload");
+  });
+
   test("a reload that cannot be done is told at once, and the old worker stays", async () => {
     await succeeds("start");
     const script = `require("node:net").createServer()

@@ -90,6 +90,7 @@ export const EXAMPLE_STATUS: ClusterStatus = {
   disabledCount: 0,
   blockedCount: 0,
   certificates: [],
+  oldCertificates: [],
   readiness: [],
   drift: { comparedAtWallMs: 0, differences: [], differenceCount: 0, ignored: [], ignoredCount: 0 },
 };

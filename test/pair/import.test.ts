@@ -37,7 +37,7 @@ const PAIRS = [
     folder: "rgmanager-web",
     files: ["cluster.conf"],
     resources: ["web"],
-    settings: [/^transport: udpu$/m, /^token_timeout_ms: 2000$/m, /^ {2}quorum_timeout_ms: 8000$/m],
+    settings: [/^transport: udpu$/m, /^token_timeout_ms: 2000$/m],
   },
 ] as const;
 

@@ -30,7 +30,7 @@ const STEPS = [
   "ask a: move ip to T; run until operation=migrate_to",
   "ask a: move ip to T; run until T + ip",
   "ask a: move ip to T; run until T + ip; run 100 ms",
-  "ask a: clear ip; run 100 ms; ask a: S steps aside for 5 s, drains 5 s; run until reply: draining",
+  "ask a: clear ip; run 100 ms; ask a: S steps aside for 5 s, drains 5 s; run until draining",
 ] as const;
 
 suite("a handover with a fault in its middle leaves one owner", () => {

@@ -289,6 +289,12 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     }),
   ],
   "cluster.yaml differs": [set({ peerFacts: { ...WELL, configHash: "other" } })],
+  "a profile is overruled": [
+    (state) => {
+      const config = { ...state.identity.config, profile: "vm", isProfileOverruled: true } as const;
+      return { ...state, identity: { ...state.identity, config } };
+    },
+  ],
   "cluster.yaml was changed": [
     inspected("here", {
       clusterFiles: "changed",

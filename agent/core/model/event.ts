@@ -126,6 +126,13 @@ export type AgentEvent =
   | { readonly kind: "serviceAnswered"; readonly answers: readonly ServiceAnswer[] }
   /** A monitor was run for a requested change; "": it works, or that cannot be found out. */
   | { readonly kind: "monitorTried"; readonly askId: number; readonly problem: string }
+  /** `restarts`: the agent does not use that file yet. */
+  | {
+      readonly kind: "clusterFileUsed";
+      readonly askId: number;
+      readonly problem: string;
+      readonly restarts: boolean;
+    }
   | { readonly kind: "connectionsCounted"; readonly count: number }
   /** A fence device has finished its action on a node. */
   | {
@@ -224,6 +231,12 @@ export type AgentEffect =
   | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationRequest }
   /** Run a fence device against a node. */
   | { readonly kind: "fence"; readonly callId: number; readonly order: FenceOrder }
+  | {
+      readonly kind: "useClusterFile";
+      readonly askId: number;
+      readonly text: string;
+      readonly isTrial: boolean;
+    }
   /** Count the open connections to these addresses of this host. */
   | { readonly kind: "countConnections"; readonly ips: readonly string[] }
   /** Check what resources need, as soon as this node is idle. */

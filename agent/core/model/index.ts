@@ -20,6 +20,7 @@ export {
   type AlertSubject,
 } from "./configuration/alert.ts";
 export {
+  AGENT_RESTARTS,
   type Assignments,
   CHANGE,
   type Change,
@@ -63,6 +64,7 @@ export {
   type ClusterNode,
   isQuick,
   PROFILE_TOKEN_MS,
+  profileOf,
   type QuorumConfig,
   TOKEN_TIMEOUT_MIN_MS,
   TOKENS_PER_TIMEOUT,

@@ -9,6 +9,7 @@ import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agen
 import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { FileDigests } from "./file-digests.ts";
+import type { UnreadFiles } from "./unread-files.ts";
 
 /**
  * An agent without a readiness check is asked only once in this many inspections: each call costs a
@@ -33,6 +34,7 @@ export interface Look {
   /** The result of the last inspection with the same parameters. */
   readonly before: ResourceInspection | undefined;
   readonly digests: FileDigests;
+  readonly unread: UnreadFiles;
   /** Number of inspections before this one. */
   readonly pass: number;
   /**
@@ -47,8 +49,10 @@ export async function inspectResource(
   agent: ResourceAgent,
   look: Look,
 ): Promise<ResourceInspection> {
-  const findings = await findProblems(agent, look);
+  const problems = await findProblems(agent, look);
   const facts = await listFacts(agent, look);
+  const { findings: old, ...served } = await findOld(agent, look, facts);
+  const findings = [...problems, ...old];
   const isStray = await runsUnasked(agent, look);
   const secrets = secretValues(look.context.parameters, agent.metadata.parameters);
   return {
@@ -60,8 +64,20 @@ export async function inspectResource(
       remedy: reasonLine(withoutSecrets(remedy, secrets)).slice(0, REMEDY_MAX_CHARACTERS),
     })),
     facts,
+    ...served,
     ...(isStray ? { isStray } : {}),
   };
+}
+
+async function findOld(
+  agent: ResourceAgent,
+  { context, unread }: Look,
+  facts: readonly ComparedFact[],
+) {
+  const loaded = (await agent.describeLoaded?.(context)) ?? null;
+  if (loaded === null) return { findings: [] };
+  const listListeners = async () => (await agent.describeServed?.(context))?.listeners ?? [];
+  return unread.find({ resource: context.resource, loaded, facts, listListeners });
 }
 
 /** Somebody may have started it by hand, or added its address: a failover would collide with it. */

@@ -21,6 +21,7 @@ import { questionContext } from "../executor/index.ts";
 import { FileDigests } from "./file-digests.ts";
 import { type Inspector, openInspector } from "./index.ts";
 import { inspectResource } from "./inspect-resource.ts";
+import { UnreadFiles } from "./unread-files.ts";
 
 const AGENT: ResourceAgent = {
   metadata: EXAMPLE_METADATA,
@@ -140,7 +141,13 @@ suite("inspection of what resources need", function () {
       const agent = { ...AGENT, monitor, checkReadiness: async () => [] };
       const ports = portsWith(async () => agent);
       const context = questionContext(EXAMPLE_ORDER, ports, new AbortController().signal);
-      const look = { context, before: undefined, digests: new FileDigests(), pass: 0 };
+      const look = {
+        context,
+        before: undefined,
+        digests: new FileDigests(),
+        unread: new UnreadFiles(),
+        pass: 0,
+      };
       const found = await inspectResource(agent, { ...look, isStoppedHere });
       assert.equal(found.isStray, isStray);
     });
@@ -243,6 +250,7 @@ suite("inspection of what resources need", function () {
       context,
       before: undefined,
       digests,
+      unread: new UnreadFiles(),
       pass: 0,
       isStoppedHere: () => false,
     });
@@ -250,6 +258,7 @@ suite("inspection of what resources need", function () {
       context,
       before: first,
       digests,
+      unread: new UnreadFiles(),
       pass: 1,
       isStoppedHere: () => false,
     });
@@ -261,6 +270,7 @@ suite("inspection of what resources need", function () {
       context,
       before: second,
       digests,
+      unread: new UnreadFiles(),
       pass: 10,
       isStoppedHere: () => false,
     });

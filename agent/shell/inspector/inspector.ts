@@ -26,6 +26,7 @@ import { FileDigests } from "./file-digests.ts";
 import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
 import { inspectResource, type Look } from "./inspect-resource.ts";
 import { readHostFacts } from "./read-host-facts.ts";
+import { UnreadFiles } from "./unread-files.ts";
 
 /** Time between two inspections. The core calls a result that is four times as old unknown. */
 const INTERVAL_MS = 30_000;
@@ -108,6 +109,7 @@ interface WholeLook {
 export class Inspector {
   readonly #ports: InspectorPorts;
   readonly #digests = new FileDigests();
+  readonly #unread = new UnreadFiles();
   readonly #abort = new AbortController();
   #agents = new Map<string, ResourceAgent>();
   /** The last result of each agent, by order: it does not count for other parameters. */
@@ -303,7 +305,13 @@ export class Inspector {
     this.#hanging.add(resource);
     try {
       const isStoppedHere = (): boolean => this.#ports.isStoppedHere(resource);
-      const parts = { ...look, digests: this.#digests, pass: this.#pass, isStoppedHere };
+      const parts = {
+        ...look,
+        digests: this.#digests,
+        unread: this.#unread,
+        pass: this.#pass,
+        isStoppedHere,
+      };
       const found = await inspectResource(agent, parts);
       this.#last.set(key, found);
       return found;

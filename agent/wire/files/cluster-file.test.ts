@@ -53,16 +53,21 @@ suite("cluster.yaml", () => {
       `multicast_group: ${JSON.stringify(multicastGroupOf("webcluster", 4))}`,
       "port: 6000",
       "profile: fast",
-      "token_timeout_ms: 200",
       "quorum:",
       "  two_node: 1",
       "  expected_votes: 1",
       "  wait_for_all: 0",
-      "  quorum_timeout_ms: 2600",
       "",
     ]);
     assert.equal(encodeClusterFile(config), text);
     assert.ok(text.split("\n").every((line) => line.length <= 100));
+  });
+
+  test("a profile that another line overrules is noted, and never written", () => {
+    const overruled = parsed({ ...DOCUMENT, profile: "vm", token_timeout_ms: 1000 });
+    assert.equal(overruled.isProfileOverruled, true);
+    assert.doesNotMatch(encodeClusterFile(overruled), /^profile/m);
+    assert.equal(parsed({ ...DOCUMENT, token_timeout_ms: 3000 }).isProfileOverruled, undefined);
   });
 
   const node = (difference: object) => [{ ...DOCUMENT.nodes[0], ...difference }, DOCUMENT.nodes[1]];

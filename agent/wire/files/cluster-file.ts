@@ -17,6 +17,7 @@ import {
   type ClusterNode,
   PROFILE_TOKEN_MS,
   type Problem,
+  profileOf,
   type QuorumConfig,
   TOKEN_TIMEOUT_MIN_MS,
 } from "../../core/model/index.ts";
@@ -90,6 +91,7 @@ export function parseClusterFile(document: unknown): ClusterFile {
   const nodes = parseNodes(check, root["nodes"]);
   const transport = check.choice("transport", root["transport"] ?? "udpu", TRANSPORTS);
   const profile = check.choice("profile", root["profile"] ?? "lan", PROFILES);
+  const isNamed = root["profile"] !== undefined;
   const tokenTimeoutMs = check.integer(
     "token_timeout_ms",
     root["token_timeout_ms"] ?? PROFILE_TOKEN_MS[profile],
@@ -112,7 +114,8 @@ export function parseClusterFile(document: unknown): ClusterFile {
       transport,
       multicastGroup,
       port,
-      profile,
+      profile: isNamed ? profile : profileOf(tokenTimeoutMs),
+      ...(isNamed && tokenTimeoutMs !== PROFILE_TOKEN_MS[profile] && { isProfileOverruled: true }),
       tokenTimeoutMs,
       quorum,
       ...(witness === null ? {} : { witness }),
@@ -175,24 +178,46 @@ export function encodeClusterFile(config: ClusterConfig): string {
     ...group,
     "# UDP port of the tokens; messages use the next one. Both have to be open between the nodes.",
     `port: ${config.port}`,
-    "# fast (token 200 ms), lan (1000 ms) or vm (5000 ms: survives snapshots and live migration).",
-    `profile: ${config.profile}`,
-    "# A node that was not heard for this long is lost.",
-    `token_timeout_ms: ${config.tokenTimeoutMs}`,
+    ...renderToken(config),
     "quorum:",
     "  # With two_node one vote is enough, so that the node that is left goes on.",
     `  two_node: ${quorum.isTwoNode ? 1 : 0}`,
     `  expected_votes: ${quorum.votesExpected}`,
     "  # 1: a node that starts waits for its peer, for ever or until `lbctl quorum unblock`.",
     `  wait_for_all: ${quorum.waitsForAll ? 1 : 0}`,
-    "  # With wait_for_all 0: how long a node that starts alone waits for its peer before it",
-    "  # starts resources alone. 0: not at all (CMAN_QUORUM_TIMEOUT=0), which risks two active",
-    "  # nodes when both start while the network between them is down.",
-    ...(quorum.aloneAfterMs === null ? [] : [`  quorum_timeout_ms: ${quorum.aloneAfterMs}`]),
+    ...renderAlone(config),
     ...(config.witness === undefined ? [] : renderDevice(config.witness)),
     ...(config.watchdog === undefined ? [] : renderWatchdog(config.watchdog)),
     "",
   ].join("\n");
+}
+
+/** One line or the other: with both, an edit of the profile would have no effect. */
+function renderToken({ profile, tokenTimeoutMs }: ClusterConfig): readonly string[] {
+  if (tokenTimeoutMs !== PROFILE_TOKEN_MS[profile]) {
+    return [
+      "# A node that was not heard for this long is lost.",
+      `token_timeout_ms: ${tokenTimeoutMs}`,
+    ];
+  }
+  return [
+    "# fast (token 200 ms), lan (1000 ms) or vm (5000 ms: survives snapshots and live migration).",
+    `profile: ${profile}`,
+  ];
+}
+
+/** The default is left out, so that it follows the token timeout. */
+function renderAlone({
+  quorum: { aloneAfterMs },
+  tokenTimeoutMs,
+}: ClusterConfig): readonly string[] {
+  if (aloneAfterMs === null || aloneAfterMs === quorumTimeoutDefaultMs(tokenTimeoutMs)) return [];
+  return [
+    "  # With wait_for_all 0: how long a node that starts alone waits for its peer before it",
+    "  # starts resources alone. 0: not at all (CMAN_QUORUM_TIMEOUT=0), which risks two active",
+    "  # nodes when both start while the network between them is down.",
+    `  quorum_timeout_ms: ${aloneAfterMs}`,
+  ];
 }
 
 const NAME_RULE = "must be letters, digits, '.', '_' and '-', at most 64, letter or digit first";

@@ -41,6 +41,7 @@ import { importCluster } from "./import-cluster.ts";
 import { join, printToken } from "./join-cluster.ts";
 import { onNodes, onPeer, readConfigText } from "./on-nodes.ts";
 import { CLUSTER_REPORT_COMMAND } from "./report-commands.ts";
+import { updateConfig } from "./update-config.ts";
 
 const STOP_LIMIT_MS = 600_000;
 const PEER_WAIT_MS = 1500;
@@ -48,6 +49,12 @@ const PEER_WAIT_MS = 1500;
 const GONE = ["ENOENT", "ECONNREFUSED"];
 const REPLACE = ["--force", "replace the files of another cluster"] as const;
 const ALL = ["--all", "on both nodes"] as const;
+const TIMING = [
+  ["--profile <name>", "fast, lan (the default) or vm: sets the token timeout"],
+  ["--token <ms>", "token timeout in milliseconds"],
+  ["--wait-for-all [flag]", "make a starting node wait for its peer indefinitely"],
+  ["--quorum-timeout <ms>", "how long a node that starts alone waits; 0 for no wait"],
+] as const;
 const BEGIN = [
   ["--start", "then start lb-agent on this host"],
   ["--enable", "also start lb-agent at boot"],
@@ -62,11 +69,8 @@ export const CLUSTER_COMMAND: CommandSpec = {
       summary: "write the files of a new cluster on this host",
       options: [
         ["--transport <name>", "udpu (unicast, the default) or udp (multicast)"],
-        ["--profile <name>", "fast, lan (the default) or vm: sets the token timeout"],
-        ["--token <ms>", "token timeout in milliseconds"],
         ["--port <n>", "UDP port for tokens; messages use the next port"],
-        ["--wait-for-all [flag]", "make a starting node wait for its peer indefinitely"],
-        ["--quorum-timeout <ms>", "how long a node that starts alone waits; 0 for no wait"],
+        ...TIMING,
         REPLACE,
         ...BEGIN,
       ],
@@ -138,7 +142,16 @@ export const CLUSTER_COMMAND: CommandSpec = {
       name: "config",
       summary: "show this host's cluster.yaml",
       aliases: ["show"],
-      run: (call) => call.terminal.out(readConfigText(call).trimEnd()),
+      run: showConfig,
+      commands: [
+        { name: "show", summary: "show this host's cluster.yaml", run: showConfig },
+        {
+          name: "update [totem token=MS] [quorum wait_for_all=FLAG]",
+          summary: "change the timing on both hosts; without options, to that of this host's file",
+          options: TIMING,
+          run: updateConfig,
+        },
+      ],
     },
     {
       name: "destroy",
@@ -152,6 +165,10 @@ export const CLUSTER_COMMAND: CommandSpec = {
     },
   ],
 };
+
+function showConfig(call: Call): void {
+  call.terminal.out(readConfigText(call).trimEnd());
+}
 
 async function setAtBoot(call: Call, verb: "enable" | "disable"): Promise<void> {
   requireSystemd(verb);

@@ -60,7 +60,7 @@ function describeKept(cib: Cib | undefined): readonly string[] {
   ];
 }
 
-function readSettings(call: Call): SetupOptions {
+export function readSettings(call: Call): SetupOptions {
   const wait = call.options["waitForAll"];
   const waitsForAll =
     wait === true || (typeof wait === "string" && parseYesNo("wait-for-all", wait));

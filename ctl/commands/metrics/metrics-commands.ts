@@ -46,11 +46,12 @@ async function runMetrics(session: Session, file: string | undefined): Promise<v
 /** The expiry times of certificates. Unreadable ones are left out, because findings report them. */
 async function readCertificates({
   certificates = [],
+  oldCertificates = [],
 }: ClusterStatus): Promise<ClusterFacts["certificates"]> {
   if (certificates.length === 0) return [];
   const { readExpiry } = await import("../../local-agents/read-expiry.ts");
   return certificates.flatMap((file) => {
-    const endsAtMs = readExpiry(file);
+    const endsAtMs = oldCertificates.find((one) => one.file === file)?.untilMs ?? readExpiry(file);
     return endsAtMs === null ? [] : [{ file, endsAtMs }];
   });
 }

@@ -6,8 +6,9 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
+import { visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { badUsage, failed, refused } from "../../ctl-error.ts";
+import { badUsage, failed, orError, refused } from "../../ctl-error.ts";
 import { expectResources, resourcesOf } from "../../named-resources.ts";
 import { expectWords, oneWord, parseFilledValues } from "../../parse/parse-values.ts";
 import { renderCount } from "../../render/status/status-sections.ts";
@@ -20,6 +21,7 @@ import { listTurns, roll } from "./rolling-restart.ts";
 
 const RESTART_LIMIT_MS = 600_000;
 const SERVER = /^ocf:(?:heartbeat|lb):(?:apache|nginx|haproxy)$/;
+const READ_KINDS = ["file", "link", "certificate", "key"];
 const ACCEPTED = "accepted for pcs compatibility";
 
 /** `cleanup` and `refresh`, which fence devices have too. */
@@ -196,6 +198,19 @@ function reload(call: Call, words: readonly string[]): Promise<void> {
   const resource = oneWord(words, "resource reload ID");
   return call.withAgent(async (agent) => {
     call.printNotes(await agent.runCommand({ kind: "reloadResource", resource }));
+    const { nodes } = await agent.getStatus();
+    // What is known of the files may be half a minute old.
+    await Promise.all(nodes.map(({ name }) => orError(agent.inspectNow(name))));
+    const status = await agent.getStatus();
+    const ids = resourcesOf(status, resource).map(({ id }) => withoutNumber(id));
+    const [first] = status.drift.differences.filter(
+      ({ kind, resources }) =>
+        READ_KINDS.includes(kind) && resources.some((id) => ids.includes(id)),
+    );
+    if (first === undefined) return;
+    call.terminal.err(
+      `Warning: ${visibleLine(first.name)} differs between the hosts; see "lbctl drift"`,
+    );
   });
 }
 

@@ -1,4 +1,4 @@
-/** The restart of a server that runs on both nodes: the passive copy, a handover, the other copy. */
+/** The restart of a server on both nodes: the passive copy, a handover, the other copy. */
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
@@ -23,12 +23,16 @@ export function listTurns(status: ClusterStatus, { resource, node }: Restart): r
   const own = resourcesOf(status, resource);
   const isOnBoth = ({ nodes, isManaged, isPromotable }: ResourceStatus): boolean =>
     nodes.length === 2 && isManaged && !isPromotable;
-  const serving = listAddresses(status).flatMap(({ nodes }) => nodes);
   const isServer = own.some(({ agent }) => SERVER.test(agent));
-  if (!isServer || !own.every(isOnBoth) || serving.length === 0) return [];
+  if (!isServer || !own.every(isOnBoth) || listAddresses(status).length === 0) return [];
+  return listPassiveFirst(status).filter((name) => name === (node ?? name));
+}
+
+/** Both nodes; one without an address comes first. */
+export function listPassiveFirst(status: ClusterStatus): readonly string[] {
+  const serving = listAddresses(status).flatMap(({ nodes }) => nodes);
   return status.nodes
     .map(({ name }) => name)
-    .filter((name) => name === (node ?? name))
     .toSorted((a, b) => Number(serving.includes(a)) - Number(serving.includes(b)));
 }
 
@@ -87,5 +91,7 @@ export function rollPlan(
 }
 
 function listAddresses({ resources }: ClusterStatus): readonly ResourceStatus[] {
-  return resources.filter(({ agent, clone }) => clone === "" && agent.endsWith(":IPaddr2"));
+  return resources.filter(
+    ({ agent, clone, nodes }) => clone === "" && nodes.length > 0 && agent.endsWith(":IPaddr2"),
+  );
 }

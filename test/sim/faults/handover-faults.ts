@@ -6,7 +6,7 @@ import { type FaultContext, type FaultKind, type Lasting, pickFault } from "./fa
 import { PROCESS_FAULTS } from "./process-faults.ts";
 import { ask, randomRequest } from "./workload.ts";
 
-/** The host of the address goes to standby or steps aside, or the address is moved; later that is taken back. */
+/** The host of the address steps aside or goes to standby, or it is moved; later that ends. */
 export const HANDOVER: FaultKind = { name: "handover", weight: 0, begin: beginHandover };
 
 function beginHandover(context: FaultContext): Lasting | null {

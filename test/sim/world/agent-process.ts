@@ -374,7 +374,7 @@ export class AgentProcess {
         },
       },
       log: { write: (line) => events.onLog(host, line) },
-      lifecycle: { exit: () => this.#exit() },
+      lifecycle: { useClusterFile: () => {}, exit: () => this.#exit() },
       recorder: this.#recordings ?? NO_RECORDER,
     });
   }

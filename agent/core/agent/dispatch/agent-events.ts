@@ -8,6 +8,7 @@ import { noteWrittenHere } from "../changes/commit.ts";
 import { listSetAside } from "../changes/unshared-changes.ts";
 import { answerChecks } from "../checks/check-now.ts";
 import { acceptDeepLook, acceptOperation } from "../checks/deep-checks.ts";
+import { endFileChange } from "../checks/file-change.ts";
 import { acceptInspection, closeQuestion, noteClockSet } from "../checks/inspect.ts";
 import { acceptWaiting } from "../checks/slow-servers.ts";
 import { endTrial } from "../checks/try-monitor.ts";
@@ -67,6 +68,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       ]);
     case "connectionsCounted":
       return noteConnections(state, event.count, now);
+    case "clusterFileUsed":
+      return endFileChange(state, event, now);
     case "deepLooked":
       return acceptDeepLook(state, event, now);
     case "connectionsWait":

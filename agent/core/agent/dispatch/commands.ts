@@ -3,6 +3,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { AgentEffect, ApiRequest, Command, NameValues } from "../../model/index.ts";
 import { beginReload } from "../changes/reload.ts";
+import { beginFileChange } from "../checks/file-change.ts";
 import { forgetOn } from "../operations/forget-history.ts";
 import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { beginStopping } from "../operations/stopping.ts";
@@ -37,6 +38,8 @@ export function runCommand(
       return beginReload(state, asker, wanted, now);
     case "setTransientAttributes":
       return setTransient(state, { asker, ...wanted }, now);
+    case "useClusterFile":
+      return beginFileChange(state, asker, wanted);
     case "unblockQuorum":
       return inTurn(unblockQuorum(state), [planAgain, done([])]);
     case "stopNode":
@@ -59,6 +62,8 @@ export function logCommand(
   const what = request.kind === "fencing" ? `fence ${request.what}` : request.command.kind;
   const { command = "", terminal = "" } = asked ?? {};
   if (what === "setTransientAttributes" && terminal === "") return withoutEffects(state);
+  if ("command" in request && "isTrial" in request.command && request.command.isTrial)
+    return withoutEffects(state);
   return perform(state, log("info", "commandGiven", { what, by, command, terminal }));
 }
 

@@ -8,6 +8,7 @@ import { refuseUnconfirmed } from "../changes/confirmation.ts";
 import { forward, isOfNode } from "../changes/forwarded-requests.ts";
 import { planChanges } from "../changes/plan-changes.ts";
 import { beginCheck } from "../checks/check-now.ts";
+import { refuseClusterFile } from "../checks/file-change.ts";
 import { askForFiles } from "../checks/inspect.ts";
 import { beginTrial } from "../checks/try-monitor.ts";
 import { acceptDrillOrder } from "../drill/drill-orders.ts";
@@ -26,6 +27,7 @@ const LOCAL_COMMANDS: readonly Command["kind"][] = [
   "stopNode",
   "unblockQuorum",
   "setTransientAttributes",
+  "useClusterFile",
 ];
 
 export function acceptRequest(
@@ -43,7 +45,7 @@ export function acceptRequest(
   const unknown =
     request.kind === "apply"
       ? (refuseForPeer(state, request.changes) ?? refuseUnconfirmed(state, request.changes))
-      : null;
+      : refuseClusterFile(state, request);
   if (unknown !== null) return answer(state, asker, unknown, now);
   if (request.kind === "apply" && request.isDryRun) {
     return answer(state, asker, planChanges(state, request, now), now);
@@ -114,5 +116,6 @@ function isForPeer(state: AgentState, request: ApiRequest): boolean {
   }
   if (request.kind !== "command" || !hasPeer(state)) return false;
   const { command } = request;
-  return command.kind === "setTransientAttributes" && command.node === state.identity.peer.name;
+  const isOwn = command.kind === "setTransientAttributes" || command.kind === "useClusterFile";
+  return isOwn && command.node === state.identity.peer.name;
 }

@@ -128,7 +128,7 @@ suite("what is the matter with the hosts", () => {
         ({ fix }) => fix,
       );
     assert.deepEqual(fixes("new"), ["on ip1: systemctl restart lb-agent"]);
-    assert.deepEqual(fixes(), [""]);
+    assert.deepEqual(fixes(), ["on ip1: lbctl cluster config update"]);
   });
 
   test("a damaged file is copied from the node that has a good one", () => {

@@ -116,7 +116,9 @@ function fixFiles(
     // If the agents run with different files, the other one has been restarted already.
     const isOnBoth = hosts.every((one) => one.known?.inspection.host?.filesAmiss?.how === how);
     const isDue = names.includes("authkey") || hasOtherFiles(state) || isOnBoth;
-    return isDue ? `on ${node}: systemctl restart lb-agent` : "";
+    return isDue
+      ? `on ${node}: systemctl restart lb-agent`
+      : `on ${node}: lbctl cluster config update`;
   }
   const paths = names.map((name) => `/etc/lb-cluster/${name}`);
   const good = hosts.find((one) => one.known?.inspection.host?.clusterFiles === "");

@@ -114,6 +114,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     }),
     watchdogs: describeWatchdogs(state),
     certificates: listCertificates(state),
+    oldCertificates: listOldCertificates(state),
   };
   const troubles = [
     ...findTroubles(state, now),
@@ -133,6 +134,10 @@ function listCertificates({ inspections }: AgentState): readonly string[] {
   const facts = (inspections.here?.inspection.resources ?? []).flatMap((one) => one.facts);
   const files = facts.filter(({ kind }) => kind === "certificate").map(({ name }) => name);
   return sortedText(new Set(files));
+}
+
+function listOldCertificates({ inspections: { here } }: AgentState) {
+  return (here?.inspection.resources ?? []).flatMap(({ servedUntil = [] }) => servedUntil);
 }
 
 function withSlow(state: AgentState, resource: ResourceStatus, now: Instant): ResourceStatus {

@@ -10,6 +10,8 @@ import {
   inSentences,
   KEPT_BY,
   type OperationRecord,
+  PROFILE_TOKEN_MS,
+  profileOf,
 } from "../../model/index.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
@@ -286,7 +288,13 @@ function explainFiles(state: AgentState): readonly Finding[] {
         }),
       ]
     : [];
-  return [...disk, ...files, ...explainUnconfirmed(state), ...explainSetAside(state)];
+  return [
+    ...disk,
+    ...files,
+    ...explainProfile(state),
+    ...explainUnconfirmed(state),
+    ...explainSetAside(state),
+  ];
 }
 
 function explainProtection(state: AgentState, now: Instant): readonly Finding[] {
@@ -347,4 +355,19 @@ function explainLeftovers({ cib }: AgentState): readonly Finding[] {
     const text = `Constraints left by move or ban still apply to '${id}'`;
     return findingOf("left-by-command", { resource: id, text, fix: `lbctl resource clear ${id}` });
   });
+}
+
+function explainProfile({ identity: { config } }: AgentState): readonly Finding[] {
+  const { profile, tokenTimeoutMs, isProfileOverruled } = config;
+  if (isProfileOverruled !== true) return [];
+  const summary = `profile ${profile} has no effect`;
+  const cause = `cluster.yaml sets token_timeout_ms to ${tokenTimeoutMs}`;
+  const text = `The ${summary}, because ${cause}`;
+  // Earlier releases wrote both lines. If the timeout is that of a profile, the name was edited.
+  const isEdited =
+    tokenTimeoutMs === PROFILE_TOKEN_MS[profileOf(tokenTimeoutMs)] && profile !== "lan";
+  const option = isEdited ? `--profile ${profile}` : `--token ${tokenTimeoutMs}`;
+  return [
+    findingOf("profile-overruled", { summary, text, fix: `lbctl cluster config update ${option}` }),
+  ];
 }

@@ -255,9 +255,14 @@ export const COMMAND = oneOf(
   kind("failcountReset", SCOPE),
   // `quorum unblock`: stop waiting for a node that has not been seen since the start.
   kind("unblockQuorum", {}),
+  // The node writes this cluster.yaml, and restarts its agent with it. A trial changes nothing.
+  kind("useClusterFile", { node: TEXT, text: TEXT, isTrial: FLAG }),
   // Stop this node's resources (moved to the peer when it can), say goodbye, end the agent.
   kind("stopNode", { isWholeCluster: FLAG }),
 );
+
+/** The note in the answer to `useClusterFile` if the agent does not use that file yet. */
+export const AGENT_RESTARTS = "agent-restarts";
 
 /** A request that changes state but not the configuration. */
 export type Command = ValueOf<typeof COMMAND>;

@@ -23,6 +23,8 @@ export interface ClusterConfig {
   /** UDP port of tokens; messages use the next one. */
   readonly port: number;
   readonly profile: "fast" | "lan" | "vm";
+  /** True when the file names a profile, and another token timeout as well; else left out. */
+  readonly isProfileOverruled?: true;
   readonly tokenTimeoutMs: number;
   readonly quorum: QuorumConfig;
   /** The witness that decides between two nodes that do not hear each other; absent: none. */
@@ -45,6 +47,12 @@ export interface QuorumConfig {
 
 /** Token timeouts of the profiles, in milliseconds. */
 export const PROFILE_TOKEN_MS = { fast: 200, lan: 1000, vm: 5000 } as const;
+
+/** The slowest profile whose token timeout is at most this one; `fast` if there is none. */
+export function profileOf(tokenTimeoutMs: number): ClusterConfig["profile"] {
+  if (tokenTimeoutMs >= PROFILE_TOKEN_MS.vm) return "vm";
+  return tokenTimeoutMs >= PROFILE_TOKEN_MS.lan ? "lan" : "fast";
+}
 
 /** The shortest token timeout that a file may name. */
 export const TOKEN_TIMEOUT_MIN_MS = 100;

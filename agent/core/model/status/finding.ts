@@ -57,6 +57,7 @@ const STAKES = {
   "link-down": "failover",
   "service-moved": "nothing",
   "stepped-aside": "nothing",
+  "profile-overruled": "nothing",
   "cannot-ask": "nothing",
   "clocks-apart": "nothing",
   "hosts-entry": "nothing",

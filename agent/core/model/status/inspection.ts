@@ -24,11 +24,19 @@ export interface ComparedFact {
   readonly value: string;
 }
 
+/** The expiry of what is served for a certificate file, in wall-clock milliseconds. */
+export interface ServedCertificate {
+  readonly file: string;
+  readonly untilMs: number;
+}
+
 /** A node's findings about everything that one resource needs there. */
 export interface ResourceInspection {
   readonly resource: ResourceId;
   readonly findings: readonly Obstacle[];
   readonly facts: readonly ComparedFact[];
+  /** Certificate files in whose place the server still serves one that expires sooner. */
+  readonly servedUntil?: readonly ServedCertificate[];
   /** True when it runs there although the cluster has not started it there; else left out. */
   readonly isStray?: boolean;
 }

@@ -3,7 +3,7 @@ import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
 import type { Finding } from "./finding.ts";
-import type { ComparedFact, HostFacts } from "./inspection.ts";
+import type { ComparedFact, HostFacts, ServedCertificate } from "./inspection.ts";
 
 /**
  * The cluster as one node sees it; the API's `GetStatus` reply has the same fields. Times are
@@ -62,6 +62,8 @@ export interface ClusterStatus {
   readonly lastInterruption?: Interruption | null;
   /** Files with the certificates that resources use on this node. Absent: from an older release. */
   readonly certificates?: readonly string[];
+  /** Those of them in whose place an older one is still served. Absent: from an older release. */
+  readonly oldCertificates?: readonly ServedCertificate[];
 }
 
 /** A period in which a resource that should run was down. */

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setup, suite, teardown, test } from "mocha";
+import { UnreadFiles } from "./unread-files.ts";
+
+suite("a server that is older than", () => {
+  let [folder, name] = ["", ""];
+  let unread: UnreadFiles;
+  setup(() => {
+    folder = mkdtempSync(join(tmpdir(), "lb-unread-"));
+    name = join(folder, "site.conf");
+    writeFileSync(name, "");
+    unread = new UnreadFiles();
+  });
+  teardown(() => rmSync(folder, { recursive: true }));
+
+  /** `value`: the digest of the file; null: the server's files no longer name it. */
+  async function codes(value: string | null, server: object = {}) {
+    const loaded = { pid: 0, generation: "1", atWallMs: 1, readAtOnce: [], ...server };
+    const facts = value === null ? [] : [{ kind: "file", name, value } as const];
+    const running = { resource: "web", loaded, facts, listListeners: async () => [] };
+    return (await unread.find(running)).findings.map(({ code }) => code);
+  }
+
+  test("a file is named, unless the server reads it for each request", async () => {
+    assert.deepEqual(await codes("a"), ["files-unread"]);
+    assert.deepEqual(await codes("a", { readAtOnce: [name] }), []);
+  });
+
+  test("a file is judged by its content, once that is known", async () => {
+    assert.deepEqual(await codes("a", { atWallMs: Date.now() }), []);
+    assert.deepEqual(await codes("a"), []);
+    assert.deepEqual(await codes("b"), ["files-unread"]);
+    assert.deepEqual(await codes(null), ["files-unread"]);
+    assert.deepEqual(await codes("b", { generation: "2", atWallMs: Date.now() }), []);
+  });
+
+  test("its program is named", async () => {
+    const program = join(folder, "cat");
+    copyFileSync("/bin/cat", program);
+    const child = spawn(program);
+    try {
+      child.stdin.write("runs");
+      await once(child.stdout, "data");
+      assert.deepEqual(await codes(null, { pid: child.pid }), []);
+      rmSync(program);
+      assert.deepEqual(await codes(null, { pid: child.pid }), ["program-replaced"]);
+    } finally {
+      child.kill();
+    }
+  });
+});

@@ -1,0 +1,127 @@
+/** Finds a running server that is older than its files, its certificates or its program. */
+
+import { lstat, readFile, stat } from "node:fs/promises";
+import { isIP } from "node:net";
+import type { Obstacle } from "../../../base/index.ts";
+import type { LoadedServer, ServedListener } from "../../../resource-agents/contract.ts";
+import { checkDates, readCertificates } from "../../../resource-agents/host-checks/index.ts";
+import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
+import { renderLocalTime } from "../clock/index.ts";
+
+/** The kernel counts the age of a process in coarse steps. */
+const AGE_ERROR_MS = 50;
+const HANDSHAKE_MS = 2000;
+/** Most certificates and listeners that are asked in one inspection. */
+const ASKED_MAX = 4;
+const READ_KINDS: readonly ComparedFact["kind"][] = ["file", "certificate", "key"];
+/** A program or library in memory whose file has been replaced. */
+const REPLACED = /^\S+ r-xp .* (\/(?!memfd:|dev\/|SYSV)\S+) \(deleted\)$/m;
+
+/** A running server, and what it would read now. */
+export interface Running {
+  readonly resource: string;
+  readonly loaded: LoadedServer;
+  readonly facts: readonly ComparedFact[];
+  readonly listListeners: () => Promise<readonly ServedListener[]>;
+}
+
+type Found = Pick<ResourceInspection, "findings" | "servedUntil">;
+
+/** Remembers what each server has read, so that a file that was only touched does not count. */
+export class UnreadFiles {
+  readonly #read = new Map<string, { generation: string; values: Map<string, string> }>();
+
+  async find(running: Running): Promise<Found> {
+    const { resource, loaded } = running;
+    const unread = await this.#listUnread(running);
+    const [, program] = REPLACED.exec(await readMaps(loaded.pid)) ?? [];
+    const served = await askServed(running, unread);
+    const findings: Obstacle[] = served.flatMap(({ file, untilMs }) =>
+      checkDates(file, { validFromMs: 0, validToMs: untilMs }, Date.now()).map((one) => ({
+        severity: one.severity,
+        problem: `still serves the old ${one.problem}`,
+        remedy: `lbctl resource reload ${resource}`,
+      })),
+    );
+    if (unread[0] !== undefined)
+      findings.push(await tellUnread(resource, unread[0], unread.length));
+    if (program !== undefined) {
+      const problem = `runs the old ${program}, which was replaced since its start`;
+      const remedy = `lbctl resource restart ${resource}`;
+      findings.push({ severity: "warns", code: "program-replaced", problem, remedy });
+    }
+    return served.length === 0 ? { findings } : { findings, servedUntil: served };
+  }
+
+  async #listUnread({ resource, loaded, facts }: Running): Promise<readonly string[]> {
+    const known = this.#read.get(resource);
+    const values = known?.generation === loaded.generation ? known.values : new Map();
+    this.#read.set(resource, { generation: loaded.generation, values });
+    const unread = new Set<string>();
+    const gone = new Set<string>(values.keys());
+    for (const { kind, name, value } of facts) {
+      if (!READ_KINDS.includes(kind) || loaded.readAtOnce.includes(name)) continue;
+      const key = `${kind} ${name}`;
+      gone.delete(key);
+      if (!values.has(key) && (await changedAt(name)) <= loaded.atWallMs + AGE_ERROR_MS) {
+        values.set(key, value);
+      }
+      if (values.get(key) !== value) unread.add(name);
+    }
+    return [...unread, ...[...gone].map((key) => key.slice(key.indexOf(" ") + 1))];
+  }
+}
+
+async function tellUnread(resource: string, first: string, count: number): Promise<Obstacle> {
+  const atMs = await changedAt(first);
+  const when = atMs === 0 ? "removed" : `changed ${renderLocalTime(atMs).slice(0, -":ss".length)}`;
+  const problem = `has not read ${first}, ${when}${count > 1 ? `, and ${count - 1} more` : ""}`;
+  const remedy = `lbctl resource reload ${resource}`;
+  return { severity: "warns", code: "files-unread", problem, remedy };
+}
+
+/** The last change of a file or of the link to it, which a copy cannot date back; 0: it is gone. */
+async function changedAt(path: string): Promise<number> {
+  const both = await Promise.all([stat(path), lstat(path)]).catch(() => []);
+  return Math.max(0, ...both.map(({ ctimeMs }) => ctimeMs));
+}
+
+function readMaps(pid: number): Promise<string> {
+  return readFile(`/proc/${pid}/maps`, "utf8").catch(() => ""); // It has ended meanwhile.
+}
+
+/** The expiry of what clients get in the place of each certificate that has not been read. */
+async function askServed({ facts, listListeners }: Running, unread: readonly string[]) {
+  const files = facts.filter(({ kind, name }) => kind === "certificate" && unread.includes(name));
+  if (files.length === 0) return [];
+  const listeners = (await listListeners()).filter(({ speaks }) => speaks === "https");
+  const asked = files.slice(0, ASKED_MAX).map(async ({ name: file }) => {
+    const read = readCertificates(file);
+    if (read.kind !== "read") return [];
+    const { site, validToMs } = read.facts;
+    const ends = listeners.slice(0, ASKED_MAX).map((listener) => shakeHands(listener, site));
+    const untilMs = Math.min(...(await Promise.all(ends)));
+    return untilMs < validToMs ? [{ file, untilMs }] : [];
+  });
+  return (await Promise.all(asked)).flat();
+}
+
+/** The expiry of the certificate that this host's listener has for a site; infinite: none. */
+async function shakeHands({ host, port }: ServedListener, site: string): Promise<number> {
+  const { connect } = await import("node:tls");
+  const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
+  const isNamed = site !== "" && isIP(site) === 0;
+  const options = { host: ip, port, ca: [], rejectUnauthorized: false, timeout: HANDSHAKE_MS };
+  // From the listener's own address: on the standby a virtual one would lead to the other host.
+  const local = { ...options, localAddress: ip };
+  const socket = connect(isNamed ? { ...local, servername: site } : local);
+  return new Promise<number>((resolve) => {
+    const none = (): void => resolve(Number.POSITIVE_INFINITY);
+    socket.on("error", none).once("timeout", none);
+    socket.once("secureConnect", () => {
+      const served = socket.getPeerX509Certificate();
+      const isOther = served === undefined || (isNamed && served.checkHost(site) === undefined);
+      resolve(isOther ? Number.POSITIVE_INFINITY : Date.parse(served.validTo));
+    });
+  }).finally(() => socket.destroy());
+}

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { parseConfigText } from "../../host/cluster-texts.ts";
+import { editTiming } from "./update-config.ts";
+
+/** As earlier releases wrote it, with a comment of its owner. */
+const FILE = `name: "web" # ours
+nodes:
+  - { id: 1, name: a, addresses: ["192.0.2.1"] }
+  - { id: 2, name: b, addresses: ["192.0.2.2"] }
+profile: lan
+token_timeout_ms: 1000
+quorum:
+  quorum_timeout_ms: 5000
+`;
+
+suite("the timing of cluster.yaml", () => {
+  const rows = [
+    [FILE, { profile: "vm" }, [5000, 17_000]],
+    [FILE, { token: "3000" }, [3000, 11_000]],
+    [FILE, { waitsForAll: true }, [1000, null]],
+    [FILE.replace("5000", "0"), { profile: "fast" }, [200, 0]],
+  ] as const;
+  for (const [file, wanted, expected] of rows) {
+    test(`${JSON.stringify(wanted)} gives ${expected.join(" and ")} ms`, async () => {
+      const text = await editTiming(file, wanted);
+      const { tokenTimeoutMs, quorum, isProfileOverruled } = await parseConfigText(text);
+      assert.deepEqual([tokenTimeoutMs, quorum.aloneAfterMs], expected);
+      assert.equal(isProfileOverruled, undefined);
+      assert.ok(text.includes("# ours"));
+    });
+  }
+});
