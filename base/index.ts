@@ -1,5 +1,6 @@
 export { assert, assertNever, InvariantError } from "./assert.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
+export { type CommandError, ERRORS_AS_JSON, parseCommandError } from "./command-error.ts";
 export { editDistance } from "./edit-distance.ts";
 export { earlier, earliest, type Instant } from "./instant.ts";
 export {

@@ -23,6 +23,9 @@ export class AgentEndedError extends CtlError {
   }
 }
 
+/** The user may not even ask the agent. */
+export class NoAccessError extends CtlError {}
+
 /** The cluster or this host could not carry out the command. */
 export function failed(...lines: readonly string[]): CtlError {
   return new CtlError(EXIT.failed, ...lines);

@@ -2,7 +2,13 @@
 
 import { Command, CommanderError } from "commander";
 import { RELEASE } from "../agent/core/model/index.ts";
-import { secretValues, visibleLine, withoutSecrets } from "../base/index.ts";
+import {
+  type CommandError,
+  ERRORS_AS_JSON,
+  secretValues,
+  visibleLine,
+  withoutSecrets,
+} from "../base/index.ts";
 import { ALERT_COMMAND } from "./commands/alerts/alert-commands.ts";
 import { CIB_COMMAND } from "./commands/asking/cib-commands.ts";
 import { DOCTOR_COMMAND } from "./commands/asking/doctor-commands.ts";
@@ -35,7 +41,7 @@ import { CONSTRAINT_COMMAND } from "./commands/resources/constraint-commands.ts"
 import { RESOURCE_COMMAND } from "./commands/resources/resource-commands.ts";
 import { TAG_COMMAND } from "./commands/resources/tag-commands.ts";
 import { CONFIG_COMMAND, QUORUM_COMMAND, STATUS_COMMAND } from "./commands/status-commands.ts";
-import { CtlError, EXIT, systemCode, systemFailure } from "./ctl-error.ts";
+import { CtlError, EXIT, NoAccessError, systemCode, systemFailure } from "./ctl-error.ts";
 import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
 import { arrangeWords } from "./parse/arrange-words.ts";
 import { modernWords } from "./parse/old-words.ts";
@@ -168,7 +174,10 @@ export function buildProgram(given: Session, first?: string): Command {
 /** Prints the error that ended a command and returns its exit code. Rethrows unexpected errors. */
 export function report(error: unknown, { terminal }: Session): number {
   if (error instanceof CtlError) {
-    for (const line of error.lines) printError(terminal, visibleLine(line));
+    const lines = error.lines.map((line) => visibleLine(line));
+    const told: CommandError = { code: error instanceof NoAccessError ? "no-access" : "", lines };
+    if (process.env[ERRORS_AS_JSON] !== undefined) terminal.err(JSON.stringify(told));
+    else for (const line of lines) printError(terminal, line);
     return error.exitCode;
   }
   if (error instanceof CommanderError) {

@@ -52,8 +52,14 @@ async function stampStatus(
   const isStarting = parts.unopened.size > 0;
   const findings = alerts.findings();
   const lastInterruption = await parts.settings.events.lastInterruption(status.resources);
+  const { standbySince } = parts.settings.events;
   return {
     ...status,
+    nodes: status.nodes.map((node) =>
+      node.isOnline && node.isStandby
+        ? { ...node, sinceWallMs: standbySince.get(node.name) ?? 0 }
+        : node,
+    ),
     nowWallMs: Date.now(),
     isStarting,
     warnings: [...status.warnings, ...findings.map(renderFinding)],

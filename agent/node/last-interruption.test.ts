@@ -50,6 +50,17 @@ suite("the last interruption, for a status", () => {
     `${START + 100} ip1 ${ended("start", "web")}`,
   );
 
+  test("the same search finds since when a node is in standby", async () => {
+    const commits = ["ip1", '"ip1 ip2"', "ip2"].map(
+      (nodes, index) => `${START + 1000 * (index + 1)} ip1 cibCommitted standby=${nodes}`,
+    );
+    await journal.keep("ip1", [...crash, ...exampleEvents(...commits)]);
+    const since = new Map<string, number>();
+    tell = openInterruptions(journal, ["ip1", "ip2"], () => false, since);
+    await told();
+    assert.deepEqual([...since], [["ip2", START + 2000]]);
+  });
+
   test("it is found days later, with its cause", async () => {
     await journal.keep("ip1", crash);
     const found = await told();

@@ -41,6 +41,8 @@ export interface OpenEvents {
   readonly lastInterruption: (
     resources: ClusterStatus["resources"],
   ) => Promise<Interruption | null>;
+  /** Time at which each node was put into standby, as of the last search for an interruption. */
+  readonly standbySince: ReadonlyMap<NodeName, number>;
   /** Answers the other node's queries; see `openEventTeller`. */
   readonly tell: (name: string, after: number) => Promise<ShownFile>;
   /** True while there is work that nothing may delay. */
@@ -71,8 +73,10 @@ export function openEvents(
     const state = core();
     return state !== undefined && isWorkUnderWay(state);
   };
-  const interruptions = openInterruptions(journal, [localNode, peer], isBusy);
+  const standbySince = new Map<NodeName, number>();
+  const interruptions = openInterruptions(journal, [localNode, peer], isBusy, standbySince);
   return {
+    standbySince,
     note: (event) => {
       journal.note(event);
       // Both nodes have just met.
@@ -99,6 +103,13 @@ export function openEvents(
   };
 }
 
+function noteStandby(since: Map<NodeName, number>, { code, fields, atWallMs }: ClusterEvent): void {
+  const nodes = code === "cibCommitted" ? fields["standby"]?.split(" ") : undefined;
+  if (nodes === undefined) return;
+  for (const node of since.keys()) if (!nodes.includes(node)) since.delete(node);
+  for (const node of nodes) if (!since.has(node)) since.set(node, atWallMs);
+}
+
 /**
  * The last interruption, known without reading days of events for each status. Searches new events
  * only on request: an idle node does nothing.
@@ -107,6 +118,7 @@ export function openInterruptions(
   journal: Journal,
   nodes: readonly NodeName[],
   isBusy: () => boolean,
+  standbySince = new Map<NodeName, number>(),
 ): TellInterruption {
   let known: Interruption | null = null;
   let seenCount = 0;
@@ -121,6 +133,7 @@ export function openInterruptions(
     const query = { sinceMs: fromMs - AROUND_MS, countMax: EVENTS_MAX };
     const lists = await Promise.all(nodes.map((node) => journal.readNewest(node, query)));
     const events = orderEvents(lists);
+    for (const event of events) noteStandby(standbySince, event);
     const found = findFailover(events, findOutages(events, facts));
     const isWhole = lists.every((list) => list.length < EVENTS_MAX);
     // The resource seemed to be down only because its state was unknown.

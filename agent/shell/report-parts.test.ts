@@ -41,7 +41,7 @@ suite("the report of a node for the other one", () => {
   });
 
   test("why there is none is the first error of lbctl", async () => {
-    const stderr = "Warning: a\nError: disk full\n";
+    const stderr = 'Warning: a\n{"code":"","lines":["disk full"]}\n';
     const read = open(async () => ({ kind: "exited", status: 1, stdout: "", stderr }));
     assert.deepEqual(await read(0), { name: "name", text: "", problem: "disk full" });
   });

@@ -1,6 +1,6 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../base/index.ts";
+import { ERRORS_AS_JSON, messageOf, parseCommandError } from "../../base/index.ts";
 import type { CommandResult } from "../../resource-agents/contract.ts";
 import type { runCommand } from "../../resource-agents/index.ts";
 import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../core/model/index.ts";
@@ -60,14 +60,15 @@ async function make(path: string, part: ReportPart, ports: ReportPorts): Promise
   const made = await runLbctl(["report", "--here", "--to", path, ...times], ports);
   if (made.kind === "notSpawned") return made.reason;
   if (made.kind === "timedOut") return `not made within ${MAKE_MAX_MS / 1000} s`;
-  const [line = ""] = made.stderr.split("\n").filter((each) => each.startsWith("Error: "));
   if (made.status === 0) return "";
-  return line.replace("Error: ", "").slice(0, LINE_MAX_CHARACTERS) || `status ${made.status}`;
+  const [line = ""] = parseCommandError(made.stderr)?.lines ?? [];
+  return line.slice(0, LINE_MAX_CHARACTERS) || `status ${made.status}`;
 }
 
 function runLbctl(words: readonly string[], ports: ReportPorts): Promise<CommandResult> {
   const program = [process.execPath, join(ports.programFolder, "lbctl.cjs")];
-  return ports.runCommand("nice", [...program, ...words], { timeoutMs: MAKE_MAX_MS });
+  const options = { timeoutMs: MAKE_MAX_MS, environment: { [ERRORS_AS_JSON]: "1" } };
+  return ports.runCommand("nice", [...program, ...words], options);
 }
 
 async function readPart(path: string, number: number): Promise<string> {

@@ -6,18 +6,19 @@ suite("lbctl behind the page", () => {
   const failure = { problem: null, exit_status: 3 };
 
   test("a user who may not ask the agent reads what to do", () => {
-    const message =
-      "Error: no permission for /run/lb-cluster/agent.sock: run as root or join a group\n";
+    const message = '{"code":"no-access","lines":["no permission"]}\n';
     const error = errorOf({ ...failure, message });
     assert.ok(error instanceof NoAccess);
     assert.match(
       error.message,
-      /^You do not have permission to view this pair: turn on administrative access .* haclient\.$/,
+      /^You do not have permission .* administrative access .* haclient\.$/,
     );
   });
 
   test("anything else that lbctl says stays as it is", () => {
-    const said = "Error: no lb-agent on this host: /run/lb-cluster/agent.sock does not exist";
+    const said = "no lb-agent on this host";
+    const message = JSON.stringify({ code: "", lines: [said] });
+    assert.equal(errorOf({ ...failure, message }).message, said);
     assert.equal(errorOf({ ...failure, message: `${said}\n` }).message, said);
     assert.equal(errorOf({ ...failure, message: "" }).message, "lbctl ended with status 3.");
   });

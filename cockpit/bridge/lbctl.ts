@@ -1,4 +1,5 @@
 /** `lbctl` on the host that Cockpit shows. */
+import { ERRORS_AS_JSON, parseCommandError } from "../../base/index.ts";
 
 /** The user has no permission for the agent's socket, which is unlikely to change soon. */
 export class NoAccess extends Error {}
@@ -22,17 +23,24 @@ export interface Lbctl {
   ): RunningCommand;
 }
 
+/** Errors as data where the page reads them, and as text where it shows all that is printed. */
+const FOR_THE_PAGE: SpawnOptions = {
+  superuser: "try",
+  err: "message",
+  environ: [`${ERRORS_AS_JSON}=1`],
+};
+
 export function lbctlOf(cockpit: Cockpit): Lbctl {
   return {
     read: (words) =>
       new Promise((resolve, reject) => {
         cockpit
-          .spawn(["lbctl", ...words], { superuser: "try", err: "message" })
+          .spawn(["lbctl", ...words], FOR_THE_PAGE)
           .then(resolve, (failure: SpawnFailure) => reject(errorOf(failure)));
       }),
     start: (words, take, { withErrors } = { withErrors: false }) => {
-      const err = withErrors ? "out" : "message";
-      const program = cockpit.spawn(["lbctl", ...words], { superuser: "try", err }).stream(take);
+      const options: SpawnOptions = withErrors ? { superuser: "try", err: "out" } : FOR_THE_PAGE;
+      const program = cockpit.spawn(["lbctl", ...words], options).stream(take);
       const ended = new Promise<void>((resolve, reject) => {
         program.then(
           () => resolve(),
@@ -49,13 +57,14 @@ export function errorOf({ message, problem, exit_status: status }: SpawnFailure)
   if (problem === "not-found") {
     return new Error("lbctl is not installed on this host: install the lb-cluster package.");
   }
-  const said = message.trim();
-  if (/^Error: no permission for \S+agent\.sock: /.test(said)) {
+  const told = parseCommandError(message);
+  if (told?.code === "no-access") {
     return new NoAccess(
-      "You do not have permission to view this pair: turn on administrative access at the top " +
+      "You do not have permission to view this pair. Turn on administrative access at the top " +
         "of Cockpit, or log in as a member of the group haclient.",
     );
   }
+  const said = told?.lines.join("\n") ?? message.trim();
   return new Error(said === "" ? `lbctl ended with status ${status ?? "unknown"}.` : said);
 }
 
@@ -90,6 +99,7 @@ export interface SpawnOptions {
   readonly superuser: "try";
   /** `message`: standard error becomes the message of the failure; `out`: part of the output. */
   readonly err: "message" | "out";
+  readonly environ?: readonly string[];
 }
 
 /** A right that the user may get or lose while the page is open. */

@@ -1,5 +1,5 @@
 /** Follows the pair: `lbctl status --follow` reports each change, and then the rest is reread. */
-import { type Cib, type ClusterEvent, listPrimitives } from "../../agent/core/model/index.ts";
+import type { ClusterEvent } from "../../agent/core/model/index.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 import { type Lbctl, NoAccess, type RunningCommand, splitLines } from "../bridge/lbctl.ts";
 import type { PairFacts, PairStatus } from "./pair-facts.ts";
@@ -17,15 +17,19 @@ export function followPair(lbctl: Lbctl, report: Report): () => void {
   let running: RunningCommand | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const readHistory = oneAtATime(historyReader(lbctl, report));
-  const readAddresses = oneAtATime(() => reportAddresses(lbctl, report));
+  const readCib = oneAtATime(() => reportCib(lbctl, report));
+  const readCertificates = oneAtATime(() => reportCertificates(lbctl, report));
   const begin = (): void => {
-    let [events, version] = [-1, ""];
+    let [events, version, files] = [-1, "", ""];
     const take = splitLines((line) => {
       const status: PairStatus = JSON.parse(line);
       report({ status, lost: "" });
       if (status.eventsKept !== events) readHistory();
-      if (status.cibVersion !== version) readAddresses();
-      [events, version] = [status.eventsKept, status.cibVersion];
+      if (status.cibVersion !== version) readCib();
+      // A renewed certificate comes with an event, such as the reload.
+      const used = status.certificates?.join() ?? "";
+      if (used !== files || (used !== "" && status.eventsKept !== events)) readCertificates();
+      [events, version, files] = [status.eventsKept, status.cibVersion, used];
     });
     const started = lbctl.start(["status", "--follow", ...JSON_FORMAT], take);
     running = started;
@@ -86,10 +90,18 @@ interface PrintedTimeline {
   readonly lines: readonly TimelineLine[];
 }
 
-async function reportAddresses(lbctl: Lbctl, report: Report): Promise<void> {
-  await reportRead(report, async () => {
-    const cib: Cib = JSON.parse(await lbctl.read(["config", ...JSON_FORMAT]));
-    return { addresses: listAddresses(cib) };
+function reportCib(lbctl: Lbctl, report: Report): Promise<void> {
+  return reportRead(report, async () => ({
+    cib: JSON.parse(await lbctl.read(["config", ...JSON_FORMAT])),
+  }));
+}
+
+const EXPIRY = /^lb_cluster_certificate_expiry_timestamp_seconds\{.*file="(.*?)".*\} (\d+)/gm;
+
+function reportCertificates(lbctl: Lbctl, report: Report): Promise<void> {
+  return reportRead(report, async () => {
+    const found = [...(await lbctl.read(["metrics"])).matchAll(EXPIRY)];
+    return { certificates: new Map(found.map(([, file = "", end]) => [file, 1000 * Number(end)])) };
   });
 }
 
@@ -98,14 +110,5 @@ async function reportRead(report: Report, read: () => Promise<Partial<PairFacts>
   await read().then(
     (news) => report({ ...news, problem: "" }),
     (error: Error) => report({ problem: error.message }),
-  );
-}
-
-function listAddresses(cib: Cib): ReadonlyMap<string, string> {
-  return new Map(
-    listPrimitives(cib).flatMap(({ id, agent, parameters }) => {
-      const address = parameters["ip"];
-      return agent.type === "IPaddr2" && address !== undefined ? [[id, address]] : [];
-    }),
   );
 }

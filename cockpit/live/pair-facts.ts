@@ -1,5 +1,5 @@
 /** The page's facts about the pair, as `lbctl` prints them. */
-import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import type { Cib, ClusterStatus } from "../../agent/core/model/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 
@@ -7,6 +7,7 @@ import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 export type PairStatus = ClusterStatus & {
   readonly verdictParts: {
     readonly state: string;
+    readonly ongoing: string;
     readonly past: string;
     readonly tone: "good" | "warning" | "bad";
   };
@@ -23,8 +24,9 @@ export interface PairFacts {
   readonly timeline: readonly TimelineLine[] | null;
   /** Drills and failovers of the last 90 days, newest first. */
   readonly past: readonly PastFailover[] | null;
-  /** Addresses by the resource that holds them. */
-  readonly addresses: ReadonlyMap<string, string>;
+  readonly cib: Cib | null;
+  /** The end of each certificate of this host, by its file. */
+  readonly certificates: ReadonlyMap<string, number>;
   /** The error from `lbctl` when anything but the status could not be read; "": none. */
   readonly problem: string;
 }
@@ -35,6 +37,7 @@ export const NO_FACTS: PairFacts = {
   lost: "",
   timeline: null,
   past: null,
-  addresses: new Map(),
+  cib: null,
+  certificates: new Map(),
   problem: "",
 };

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { ClusterStatus, ResourceStatus } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, emptyCib, type ResourceStatus } from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import {
   listCleanupTasks,
   listDrillTasks,
   listMoveTasks,
   listNodeTasks,
+  listServerTasks,
   type Task,
 } from "./list-tasks.ts";
 
@@ -41,14 +42,42 @@ suite("what the page in Cockpit can do", () => {
   });
 
   test("a group moves as a whole, and a clone does not move", () => {
-    const tasks = listMoveTasks(statusOn("ip1"));
+    const tasks = listMoveTasks(statusOn("ip1"), null);
     assert.deepEqual(wordsOf(tasks), ["resource move ips ip2 --wait"]);
     assert.deepEqual(tasks[0]?.planWords, ["resource", "move", "ips", "ip2", "--plan"]);
   });
 
+  test("the standby of the last node that can serve says that it stops the service", () => {
+    const grave = (status: ClusterStatus) => listNodeTasks(status).map(({ isGrave }) => isGrave);
+    assert.deepEqual(grave(statusOn("ip1")), [true, undefined]);
+    assert.deepEqual(grave(EXAMPLE_STATUS), [undefined, undefined]);
+  });
+
+  test("what has to run beside another resource moves with its button", () => {
+    const ends = { resource: "webserver", withResource: "virtual_ip" };
+    const movesWith = (score: number) => {
+      const constraints = [{ kind: "colocation", id: "beside", ...ends, score } as const];
+      return listMoveTasks(EXAMPLE_STATUS, { ...emptyCib([]), constraints }).map(
+        ({ words }) => words[2],
+      );
+    };
+    assert.deepEqual(
+      [movesWith(1_000_000), movesWith(5)],
+      [["virtual_ip"], ["virtual_ip", "webserver"]],
+    );
+  });
+
+  test("a server has its own tasks, and an address has none", () => {
+    assert.deepEqual(wordsOf(listServerTasks(EXAMPLE_STATUS)), [
+      "resource reload webserver",
+      "resource restart webserver --wait",
+      "resource rollback webserver --yes",
+    ]);
+  });
+
   test("nothing moves to a node that is away", () => {
     const away = nodes.map((node) => ({ ...node, isOnline: node.name === "ip1" }));
-    assert.deepEqual(listMoveTasks({ ...statusOn("ip1"), nodes: away }), []);
+    assert.deepEqual(listMoveTasks({ ...statusOn("ip1"), nodes: away }, null), []);
   });
 
   test("a resource is cleaned up once, however often it has failed", () => {

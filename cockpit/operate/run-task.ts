@@ -63,7 +63,8 @@ export class TaskRunner {
   /** Reads the plan; true: it is the one that was agreed to. */
   async #plan(task: Task, agreed: string | null): Promise<boolean> {
     try {
-      const text = await this.#lbctl.read(task.planWords);
+      const { planWords, effect = "" } = task;
+      const text = planWords === undefined ? effect : await this.#lbctl.read(planWords);
       if (text === agreed) return this.#open?.task === task;
       this.#change(task, () => ({ phase: "asking", text, hasChanged: agreed !== null }));
     } catch (error) {

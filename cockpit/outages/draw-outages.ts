@@ -125,13 +125,16 @@ const TOP = 14;
 const BASELINE = HEIGHT - 28;
 const LEFT = 64;
 const RIGHT_ROOM = 14;
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
-/** Shortest time that the plot covers, so that the first drill does not fill it. */
-const SPAN_MIN_MS = DAY_MS;
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+/** Shortest time that the plot covers. */
+const SPAN_MIN_MS = 5 * MINUTE_MS;
 /** Anything shorter stands on the baseline. */
 const SHORTEST_MS = 10;
-const STEPS_MS = [HOUR_MS, 3 * HOUR_MS, 6 * HOUR_MS, DAY_MS, 2 * DAY_MS, 7 * DAY_MS, 14 * DAY_MS];
+const STEPS_MS = [
+  ...[1, 5, 15, 60, 180, 360].map((minutes) => minutes * MINUTE_MS),
+  ...[1, 2, 7, 14, 30].map((days) => days * DAY_MS),
+];
 /** Room for a date below the plot. */
 const COLUMN_WIDTH = 90;
 
@@ -140,7 +143,9 @@ export function layOutOutages(
   { width, nowMs, clock }: { width: number; nowMs: number; clock: HostClock },
 ): OutagePlot {
   const right = width - RIGHT_ROOM;
-  const fromMs = Math.min(nowMs - SPAN_MIN_MS, ...past.map((one) => one.fromWallMs - HOUR_MS));
+  // The plot begins a little before its oldest outage.
+  const fromMs =
+    nowMs - Math.max(SPAN_MIN_MS, ...past.map((one) => 1.1 * (nowMs - one.fromWallMs)));
   const x = (ms: number): number => LEFT + ((ms - fromMs) / (nowMs - fromMs)) * (right - LEFT);
   const longestMs = Math.max(
     1000,
@@ -173,13 +178,13 @@ export function layOutOutages(
   };
 }
 
-/** Ticks of the time axis: full hours or midnights of the host, as many as fit. */
+/** Ticks of the time axis: full minutes, hours or midnights of the host, as many as fit. */
 function listColumns(
   { fromMs, nowMs, room }: { fromMs: number; nowMs: number; room: number },
   clock: HostClock,
 ): readonly Tick[] {
   const countMax = Math.max(1, Math.floor(room / COLUMN_WIDTH));
-  const stepMs = STEPS_MS.find((step) => (nowMs - fromMs) / step <= countMax) ?? 30 * DAY_MS;
+  const stepMs = STEPS_MS.find((step) => (nowMs - fromMs) / step <= countMax) ?? 60 * DAY_MS;
   const midnightMs = nowMs - msOfDay(clock.time(nowMs));
   const lastMs = midnightMs + Math.floor((nowMs - midnightMs) / stepMs) * stepMs;
   const ticks: Tick[] = [];

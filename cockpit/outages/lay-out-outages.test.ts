@@ -53,9 +53,15 @@ suite("the plot of outages", () => {
     }
   });
 
+  test("outages of the last hour are spread over the plot", () => {
+    const { marks, left, right } = plot([outage(0.03, 500), outage(0.001, 500)]);
+    const [older = 0, newer = 0] = marks.map(({ x }) => x);
+    assert.ok(newer - older > (right - left) / 2, `${older} ${newer}`);
+  });
+
   test("days begin at midnight of the host", () => {
     const { columns } = plot([outage(6, 500)], 900);
     assert.equal(columns.at(-1)?.text, "2026-12-24");
-    assert.equal(plot([]).columns.at(-1)?.text, "06:00");
+    assert.equal(plot([outage(1, 500)]).columns.at(-1)?.text, "06:00");
   });
 });

@@ -90,7 +90,7 @@ function viewDuty(node: NodeStatus, status: ClusterStatus): Pick<HostView, "duty
     case "ready":
       return { duty: "ready to take over", dutyTone: "good" };
     case "notReady":
-      return { duty: "could NOT take over", dutyTone: "bad" };
+      return { duty: "NOT READY to take over", dutyTone: "bad" };
     case "unknown":
       return { duty: "readiness not known yet", dutyTone: "off" };
     case undefined:

@@ -1,6 +1,6 @@
 /** The whole page. */
 import { h, type JSX } from "preact";
-import type { Finding } from "../../agent/core/model/index.ts";
+import { commandOf, type Finding, listAddresses } from "../../agent/core/model/index.ts";
 import { hostClock } from "../live/host-clock.ts";
 import type { PairFacts, PairStatus } from "../live/pair-facts.ts";
 import type { OpenTask } from "../operate/run-task.ts";
@@ -9,6 +9,7 @@ import { drawPair } from "../picture/draw-pair.ts";
 import { viewPair } from "../picture/view-pair.ts";
 import { type Actions, renderDialog, renderTasks } from "./task-buttons.ts";
 import { renderTimeline } from "./timeline.ts";
+import { renderWatch } from "./watch-table.ts";
 
 export interface PageFacts {
   readonly pair: PairFacts;
@@ -43,6 +44,7 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Acti
       renderVerdict(status),
       renderFindings(status),
       renderPair(pair, status, { width, open: actions.open }),
+      renderWatch(status, pair.certificates, clock),
       h("section", { class: "card", "aria-labelledby": "outages" }, [
         h("h2", { id: "outages" }, "How long clients were without service"),
         pair.past === null ? renderReading(pair) : drawOutages(pair.past, { width, nowMs, clock }),
@@ -52,21 +54,25 @@ export function renderPage({ pair, task, room, nowMs }: PageFacts, actions: Acti
       h("h2", { id: "timeline" }, "Last 24 hours"),
       pair.timeline === null ? renderReading(pair) : renderTimeline(pair.timeline, clock),
       h("p", { class: "quiet" }, `Times are local to ${status.localNode} (${status.timeZone}).`),
+      h("p", { class: "quiet" }, [
+        "For earlier days: ",
+        h("code", {}, "lbctl timeline --since 7d"),
+      ]),
     ]),
     task === null ? null : renderDialog(task, actions),
   ]);
 }
 
 function renderPair(
-  { addresses, lost }: PairFacts,
+  pair: PairFacts,
   status: PairStatus,
   { width, open }: { readonly width: number; readonly open: Actions["open"] },
 ): JSX.Element {
   return h("section", { class: "card", "aria-labelledby": "pair" }, [
     h("h2", { id: "pair" }, status.clusterName),
-    drawPair(viewPair(status, addresses), width),
+    drawPair(viewPair(status, pair.cib === null ? new Map() : listAddresses(pair.cib)), width),
     h("p", { class: "pending", "aria-live": "polite" }, status.pending.join("; ")),
-    renderTasks(status, lost === "", open),
+    renderTasks(status, pair, open),
   ]);
 }
 
@@ -86,14 +92,13 @@ const STAKES = { service: "bad", failover: "warning", nothing: "off" } as const;
 
 /** The first line of `lbctl status`: does the service run, and what if its node fails now? */
 function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
-  // The age of the last interruption keeps changing, so screen readers must not announce it.
-  const { state, past, tone } = verdictParts;
+  const { state, ongoing, past, tone } = verdictParts;
   return h("section", { class: `card verdict ${tone}` }, [
     h("h1", {}, [
       h("span", { class: `sign ${tone}`, "aria-hidden": true }, SIGNS[tone]),
       h("span", { "aria-live": "polite" }, state),
-      past,
     ]),
+    h("p", { class: "quiet" }, ongoing || past),
   ]);
 }
 
@@ -105,10 +110,10 @@ function renderFindings({ findings }: PairStatus): JSX.Element | null {
   ]);
 }
 
-function renderFinding({ code, affects, text, fix, lookAt }: Finding): JSX.Element {
-  const [words, command] = fix === "" ? ["to see more: ", lookAt] : ["to fix: ", fix];
+function renderFinding(finding: Finding): JSX.Element {
+  const [{ code, affects, text }, found] = [finding, commandOf(finding)];
   return h("li", { class: STAKES[affects], key: `${code} ${text}` }, [
     text,
-    command === "" ? null : h("div", {}, [words, h("code", {}, command)]),
+    found === null ? null : h("div", {}, [`${found.label}: `, h("code", {}, found.command)]),
   ]);
 }

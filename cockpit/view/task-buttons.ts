@@ -1,11 +1,12 @@
 /** The buttons of the tasks, and the dialog that they open. */
 import { h, type JSX } from "preact";
-import type { PairStatus } from "../live/pair-facts.ts";
+import type { PairFacts, PairStatus } from "../live/pair-facts.ts";
 import {
   listCleanupTasks,
   listDrillTasks,
   listMoveTasks,
   listNodeTasks,
+  listServerTasks,
   type Task,
 } from "../operate/list-tasks.ts";
 import type { OpenTask } from "../operate/run-task.ts";
@@ -16,18 +17,20 @@ const BUTTONS_MAX = 6;
 /** Renders the buttons; all are disabled while the pair does not answer. */
 export function renderTasks(
   status: PairStatus,
-  isAnswering: boolean,
+  { lost, cib }: PairFacts,
   open: (task: Task) => void,
 ): JSX.Element {
   const button = (task: Task): JSX.Element => {
     const onClick = (): void => open(task);
     const key = task.name;
-    return h("button", { type: "button", disabled: !isAnswering, onClick, key }, `${key}…`);
+    const look = { class: task.isGrave === true ? "grave" : "", disabled: lost !== "" };
+    return h("button", { type: "button", ...look, onClick, key }, `${key}…`);
   };
   const drills = listDrillTasks(status);
   const groups: readonly (readonly [string, readonly Task[]])[] = [
     ["Hosts", listNodeTasks(status)],
-    ["Resources", [...listCleanupTasks(status), ...listMoveTasks(status)]],
+    ["Resources", [...listCleanupTasks(status), ...listMoveTasks(status, cib)]],
+    ["Servers", listServerTasks(status)],
     ["Drills", drills],
   ];
   return h("div", { class: "tasks" }, [
@@ -96,7 +99,10 @@ function listButtons({ task, phase }: OpenTask, actions: Actions): readonly JSX.
     case "planning":
       return [button("Cancel", actions.close)];
     case "asking":
-      return [button("Cancel", actions.close), button(task.name, actions.agree, "main")];
+      return [
+        button("Cancel", actions.close),
+        button(task.name, actions.agree, task.isGrave === true ? "main grave" : "main"),
+      ];
     case "running":
       return task.words[0] === "drill" ? [button("End the drill now", actions.stop)] : [];
     case "done":

@@ -1,6 +1,6 @@
 import { probeSocket } from "../../proto/probe-socket.ts";
 import { readingSocket } from "../../proto/socket-owners.ts";
-import { type CtlError, unreachable } from "../ctl-error.ts";
+import { type CtlError, EXIT, NoAccessError, unreachable } from "../ctl-error.ts";
 import { hasCluster, WAY_INTO_CLUSTER } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
 import { mayNotRead } from "./may-not.ts";
@@ -39,7 +39,7 @@ export function noAgent({ etc, socket: socketPath }: Paths, state: string): CtlE
       return unreachable(`no lb-agent on this host: no answer on ${socketPath}; ${start}`);
     case "EACCES":
     case "EPERM":
-      return unreachable(mayNotRead(socketPath));
+      return new NoAccessError(EXIT.unreachable, mayNotRead(socketPath));
     default:
       return unreachable(`no connection to lb-agent: ${socketPath}: ${state}`);
   }

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { CtlError, EXIT, isUnreachable } from "../ctl-error.ts";
+import { CtlError, EXIT, isUnreachable, NoAccessError } from "../ctl-error.ts";
 import {
   hasCluster,
   parseConfigText,
@@ -108,7 +108,7 @@ async function showStatus(call: Call): Promise<void> {
   };
   const render = (all: ClusterStatus) => renderStatus(all, { isFull, daemon, hidesInactive });
   await showEach(call, present, render).catch(async (error: unknown) => {
-    if (!isUnreachable(error)) throw error;
+    if (!isUnreachable(error) || error instanceof NoAccessError) throw error;
     throw new CtlError(EXIT.unreachable, ...error.lines, ...(await findFileProblems(call)));
   });
 }

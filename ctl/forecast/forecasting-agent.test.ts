@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { suite, test } from "mocha";
 import { applyChanges } from "../../agent/core/configuration/index.ts";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
@@ -169,7 +170,29 @@ suite("what a command stops or moves", () => {
     const command = { kind: "stopNode", isWholeCluster: false } as const;
     await announceCommand(busy, command, { terminal, isAgreed: false });
     assert.match(told.join(""), /^Moves /m);
-    assert.doesNotMatch(told.join(""), /could not be worked out/);
+    assert.doesNotMatch(told.join(""), /could not tell in time/);
+  });
+
+  test("when the effects are not known in time, a person is asked", async () => {
+    const { agent, asked, ask } = agentWith(exampleInput(), { answers: [false] });
+    const silent = {
+      ...changingAgent().agent,
+      ...agent,
+      apply: () => new Promise<never>(() => {}),
+    };
+    const outlet = { write: () => true };
+    const terminal = { ...openTerminal(outlet, outlet), ...(ask && { ask }) };
+    mock.timers.enable({ apis: ["setTimeout"] });
+    try {
+      const command = { kind: "stopNode", isWholeCluster: false } as const;
+      const announced = announceCommand(silent, command, { terminal, isAgreed: false });
+      await new Promise(setImmediate);
+      mock.timers.runAll();
+      await assert.rejects(announced, /nothing was changed/);
+      assert.equal(asked.length, 1);
+    } finally {
+      mock.timers.reset();
+    }
   });
 
   for (const id of ["gateway", "gateway-clone"]) {

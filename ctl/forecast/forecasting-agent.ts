@@ -181,7 +181,10 @@ async function announceAndAsk(
       const impact = await forecast();
       return impact === null ? null : { impact, hazards: await listHazards(impact) };
     }, terminal);
-    if (seen === null) return isHazardAgreed;
+    if (seen === "late" && !isAgreed && (await terminal.ask?.("Continue? [y/N] ")) === false) {
+      throw failed("not done: nothing was changed");
+    }
+    if (seen === null || seen === "late") return isHazardAgreed;
     const { impact, hazards } = seen;
     const [asked, others] = [renderAskedFor(impact), renderSideEffects(impact)];
     // Past durations do not change what the user has agreed to.
@@ -206,16 +209,15 @@ async function announceAndAsk(
   }
 }
 
-/** The forecast; null if it is empty, late or fails. The change itself reports a refusal. */
+/** The forecast; null if it is empty or fails. The change itself reports a refusal. */
 async function inTime<Seen>(
   forecast: () => Promise<Seen | null>,
   terminal: Terminal,
-): Promise<Seen | null> {
+): Promise<Seen | "late" | null> {
   try {
     const seen = await within(FORECAST_MAX_MS, forecast());
-    if (seen !== "late") return seen;
-    terminal.err("Warning: the effects of this command could not be worked out in time");
-    return null;
+    if (seen === "late") terminal.err("Warning: could not tell in time what this stops");
+    return seen;
   } catch (error) {
     if (error instanceof CtlError) return null;
     terminal.err(`Warning: the effects of this command are unknown: ${messageOf(error)}`);

@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ImportLine } from "../cib-xml/index.ts";
 import { renderXml, type XmlTree } from "../cib-xml/xml-text.ts";
 import { readCibText } from "../commands/asking/read-text-file.ts";
 import { CtlError, EXIT, refusedBy } from "../ctl-error.ts";
+import { renderImportLine } from "../render/configuration/render-import.ts";
 import type { Session } from "../session.ts";
 import {
   badUsage,
@@ -19,9 +21,6 @@ import {
 
 const PARTS =
   "use 'lbctl resource', 'constraint' and 'property', or --replace with a whole section";
-
-/** Prefix of the lines in which `lbctl cib import` lists things that it leaves out. */
-const LOST = /^(?:dropped|out of scope) +/;
 
 export const CIBADMIN: Tool = {
   name: "cibadmin",
@@ -110,10 +109,13 @@ async function replace(session: Session, given: Given): Promise<undefined> {
 
 /** Replaces the configuration, and reports only what is left out, stopped or moved. */
 async function importQuietly(path: string, session: Session): Promise<void> {
-  const { exitCode, out, errors } = await captureWords(["cib", "import", path], session);
+  const { exitCode, errors } = await captureWords(["cib", "import", path], session);
   if (exitCode !== EXIT.done) throw new CtlError(statusOf(exitCode), ...errors);
-  const lost = out.split("\n").filter((line) => LOST.test(line));
-  const warnings = lost.map((line) => line.replace(LOST, "Warning: left out: "));
+  const plan = ["cib", "import", path, "--dry-run", "--output-format", "json"];
+  const lines: readonly ImportLine[] = JSON.parse((await captureWords(plan, session)).out).lines;
+  const warnings = lines
+    .filter(({ kind }) => kind === "dropped" || kind === "outOfScope")
+    .map((line) => `Warning: left out: ${renderImportLine(line)}`);
   for (const line of [...warnings, ...errors]) session.terminal.err(line);
 }
 

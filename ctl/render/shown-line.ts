@@ -1,4 +1,5 @@
 /** Lines of a page for people: whole in a pipe, wrapped and in colour on a screen. */
+import { splitWarning } from "../../agent/core/model/index.ts";
 
 /** The colour of a line on a screen. The words must say the same without it. */
 export type Tone = "bad" | "warning" | "good";
@@ -12,8 +13,6 @@ export interface ShownLine {
   readonly isWhole?: boolean;
 }
 
-/** An explanation that ends with a command. */
-const WITH_COMMAND = /^(.*?); ((?:to fix|to keep it|look at): .*)$/;
 /** Indent of commands below the line that they belong to. */
 const OF_COMMAND = /^ {4}/;
 
@@ -28,13 +27,9 @@ export function wholeLine({ text, command }: ShownLine): string {
 
 /** The lines of a text, for a screen as well as for a pipe. */
 export function pageOf(text: string): readonly ShownLine[] {
-  return text.split("\n").map((line): ShownLine => {
-    const [, words, command] = WITH_COMMAND.exec(line) ?? [];
-    if (words === undefined || command === undefined) {
-      return { text: line, isWhole: OF_COMMAND.test(line) };
-    }
-    return { text: words, command };
-  });
+  return text
+    .split("\n")
+    .map((line) => splitWarning(line) ?? { text: line, isWhole: OF_COMMAND.test(line) });
 }
 
 /**

@@ -117,6 +117,7 @@ const EXPLANATION: Texts<
   activeOn: "nodes where it is active",
   summary: "one sentence",
   heldBy: "reasons why it is left alone, kept stopped or blocked",
+  alsoHeldBy: "those of them that `summary` lacks",
   waitsFor: "events that have to come before an action that is due",
   places:
     "each node: `node`, `isHere`, `isChosen`, `isPossible`, `sentence`, `speaksFor`, " +

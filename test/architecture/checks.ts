@@ -213,8 +213,6 @@ const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
     "the released API has notes as lines of pcs, without codes",
   "ctl/pacemaker-tools/tool.ts": "the words of commander",
   "ctl/program.ts": "the words of commander",
-  "ctl/render/transition/render-explanation.ts":
-    "ours: leaves out a line that the summary repeats; the released JSON has both as texts",
   "resource-agents/haproxy/ask-haproxy.ts": "the words of Node.js",
   "resource-agents/nginx/server.ts": "the words of nginx",
   "xml/read-xml.ts": "the words of the XML parser",

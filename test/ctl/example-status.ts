@@ -91,6 +91,7 @@ export const EXAMPLE_STATUS: ClusterStatus = {
   blockedCount: 0,
   certificates: [],
   oldCertificates: [],
+  watched: [],
   readiness: [],
   drift: { comparedAtWallMs: 0, differences: [], differenceCount: 0, ignored: [], ignoredCount: 0 },
 };

@@ -102,6 +102,17 @@ suite("pair: the page in Cockpit", function () {
     assert.ok((await statusOf(active)).nodes.every(({ isStandby }) => !isStandby));
   });
 
+  test("shows what the watch sees, and reloads the server", async () => {
+    await page
+      .getByRole("row", { name: /on port 80 .*works/ })
+      .first()
+      .waitFor();
+    await button("Reload webserver…").click();
+    await dialog().getByRole("button", { name: "Reload webserver" }).click();
+    await dialogSays(`Reloaded webserver on ${active.name}`);
+    await button("Close").click();
+  });
+
   test("what lbctl refuses is told in its own words", async () => {
     const taker = await must(
       passive,
@@ -161,7 +172,7 @@ suite("pair: the page in Cockpit", function () {
   test("shows nothing to a user who may not see the pair, and says what to do", async () => {
     await page.goto(await serve(9091, "nobody"));
     await page
-      .getByText(/You do not have permission to view this pair: turn on administrative access/)
+      .getByText(/You do not have permission to view this pair\. Turn on administrative access/)
       .waitFor();
     assert.equal(await picture(/./).count(), 0);
   });

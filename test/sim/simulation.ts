@@ -397,8 +397,9 @@ function configOf(options: SimulationOptions): ClusterConfig {
 }
 
 function renderFields(fields: Readonly<Record<string, string | number | boolean>>): string[] {
+  // `standby` repeats the request, which has a line of its own.
   return Object.entries(fields)
-    .filter(([, value]) => value !== "")
+    .filter(([name, value]) => value !== "" && name !== "standby")
     .map(
       ([name, value]) =>
         `${name}=${typeof value === "string" && / /.test(value) ? JSON.stringify(value) : value}`,

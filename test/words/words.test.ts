@@ -86,6 +86,19 @@ suite("short words", () => {
     });
   }
 
+  test("the status has each path of the watch under the host that it is about", () => {
+    const pathsOf = (name: string) =>
+      statuses.get(name)?.watched?.map(({ node, outcome, isFault }) => [node, outcome, isFault]);
+    assert.deepEqual(pathsOf("a firewall on the standby"), [
+      ["ip1", "ok", false],
+      ["ip2", "refused", true],
+    ]);
+    assert.deepEqual(pathsOf("the standby cannot ask"), [
+      ["ip2", "ok", false],
+      ["ip1", "unsent", false],
+    ]);
+  });
+
   test("a node that could not take over is not ready, wherever that is shown", () => {
     for (const name of ["cluster.yaml differs", "no agreement"]) {
       assert.deepEqual(

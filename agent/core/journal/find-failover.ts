@@ -10,6 +10,7 @@ import { joinSpans, type Outage, type Span, sureFromMs } from "./outage.ts";
  * was noticed later is separate: the resource was just last seen working right after its start.
  */
 const TOGETHER_MS = 100;
+const QUICK_MS = 1000;
 
 /** An interruption of the service. */
 export interface Failover extends Span {
@@ -39,6 +40,16 @@ export function listFailovers(
 ): readonly Failover[] {
   const known = { events, causes: findCauses(events) };
   return groupOutages(events, outages).map((group) => describe(group, known));
+}
+
+/** True for a failure that was repaired on its own node within a second. */
+export function isQuickRepair({ outages, chain, fromWallMs, untilWallMs }: Failover): boolean {
+  const [first] = chain;
+  const isQuick = untilWallMs !== null && untilWallMs - fromWallMs < QUICK_MS;
+  if (!isQuick || first === undefined) return false;
+  const isFailure = first.code === "operationRepaired" || readOperation(first)?.isFailure === true;
+  const starts = chain.filter((event) => readOperation(event)?.isActive === true);
+  return isFailure && [...outages, ...starts].every(({ node }) => node === first.node);
 }
 
 /** The outages that clients saw; while an interruption lasts, only those that are still open. */

@@ -10,7 +10,13 @@ export {
   wordsOf,
 } from "./event-words.ts";
 export { findCauses } from "./find-causes.ts";
-export { type Failover, findFailover, listFailovers, listMissed } from "./find-failover.ts";
+export {
+  type Failover,
+  findFailover,
+  isQuickRepair,
+  listFailovers,
+  listMissed,
+} from "./find-failover.ts";
 export { findOutages, type OutageFacts } from "./find-outages.ts";
 export { findDrill, listDrills, type PastDrill } from "./list-drills.ts";
 export { isFoundStopped, numberOf, readOperation } from "./operation-end.ts";

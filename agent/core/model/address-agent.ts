@@ -1,3 +1,4 @@
+import { type Cib, listPrimitives } from "./configuration/cib.ts";
 import { type ResourceAgentName, renderResourceAgentName } from "./configuration/resource.ts";
 
 const ADDRESS_TYPE = "IPaddr2";
@@ -13,4 +14,13 @@ export function isAddressAgent({ type }: ResourceAgentName): boolean {
  */
 export function isBuiltInAddressAgent(agent: ResourceAgentName): boolean {
   return renderResourceAgentName(agent) === `ocf:heartbeat:${ADDRESS_TYPE}`;
+}
+
+/** The configured addresses, by the resource that holds them. */
+export function listAddresses(cib: Cib): ReadonlyMap<string, string> {
+  return new Map(
+    listPrimitives(cib).flatMap(({ id, agent, parameters: { ip } }) =>
+      isAddressAgent(agent) && ip !== undefined ? [[id, ip]] : [],
+    ),
+  );
 }

@@ -1,4 +1,4 @@
-export { isAddressAgent, isBuiltInAddressAgent } from "./address-agent.ts";
+export { isAddressAgent, isBuiltInAddressAgent, listAddresses } from "./address-agent.ts";
 export type { AlertCall, AlertMessage, News, NewsLetter } from "./alert-call.ts";
 export {
   ASIDE_MAX_MS,
@@ -306,7 +306,7 @@ export type {
   ResourceInspection,
   ShownFile,
 } from "./status/inspection.ts";
-export { isReleasedWord } from "./status/released-words.ts";
+export { isReleasedWord, splitWarning } from "./status/released-words.ts";
 export { renderBytes } from "./status/render-bytes.ts";
 export {
   DOCTOR_FILE,
@@ -315,7 +315,12 @@ export {
   type ReportPart,
   reportPartName,
 } from "./status/report-part.ts";
-export { describeServiceCause, isPortClosed, lookAtServiceCause } from "./status/service-words.ts";
+export {
+  describeServiceCause,
+  describeSubject,
+  isPortClosed,
+  lookAtServiceCause,
+} from "./status/service-words.ts";
 export type {
   ClusterStatus,
   DifferenceStatus,
@@ -330,6 +335,7 @@ export type {
   ResourcePlace,
   ResourceStatus,
   WatchdogsStatus,
+  WatchedPath,
   WitnessStatus,
 } from "./status/status.ts";
 export { type Coverage, HOST_CRASH, WITHOUT_END_MS } from "./status/status.ts";

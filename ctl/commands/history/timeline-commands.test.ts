@@ -125,6 +125,15 @@ suite("lbctl timeline, and explain of the past", () => {
     [
       ["explain", "--last-failover"],
       [
+        "ip2 stopped answering at …: no token came for 1.0 s.",
+        "ip1 took over vip and web, because nothing answered for the addresses of ip2.",
+        "Clients were without vip and web for 1.1 s, until ….",
+        "Later repairs of less than a second: 1. See: lbctl timeline",
+      ],
+    ],
+    [
+      ["explain", "--at", "1970-01-01T00:02:00Z"],
+      [
         "web failed on ip1 at …: not running.",
         "The cluster started web again on ip1, because it had failed.",
         "Clients were without web for 0.1 s, until ….",

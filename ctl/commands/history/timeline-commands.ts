@@ -1,7 +1,13 @@
 /** `lbctl timeline`, and the answers of `lbctl explain` about the past. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { findCauses, findDrill, findFailover } from "../../../agent/core/journal/index.ts";
+import {
+  findCauses,
+  findDrill,
+  findFailover,
+  isQuickRepair,
+  listFailovers,
+} from "../../../agent/core/journal/index.ts";
 import { type History, readHistory } from "../../agent-client/read-history.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { inLines } from "../../shown-facts.ts";
@@ -105,11 +111,17 @@ export function explainPast(call: Call): Promise<void> {
   return call.withAgent(async (agent) => {
     for (const days of SEARCHED_DAYS) {
       const { events, outages } = await readHistory(agent, atMs - days * DAY_MS - AROUND_MS);
-      const failover = findFailover(events, outages, atMs);
-      if (failover === null) continue;
+      const last = findFailover(events, outages, atMs);
+      if (last === null) continue;
+      // Whoever asks for the last failover does not mean a repair that nobody has noticed.
+      const all = given === undefined ? listFailovers(events, outages) : [];
+      const at = all.findLastIndex((one) => !isQuickRepair(one));
+      const failover = all[at] ?? last;
+      const repairs = at === -1 ? 0 : all.length - 1 - at;
+      const later = `\nLater repairs of less than a second: ${repairs}. See: lbctl timeline`;
       const { renderFailover } = await import("../../render/history/render-failover.ts");
       const drill = findDrill(events, failover.fromWallMs);
-      const text = renderFailover(inLines(failover), now, inLines(drill));
+      const text = renderFailover(inLines(failover), now, inLines(drill)) + (repairs ? later : "");
       const facts = { sentences: text.split("\n"), ...failover };
       call.show(facts, () => pageOf(text));
       return;

@@ -1,5 +1,6 @@
 /** `lbctl mon` on a screen: redrawn only when something has changed. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { listAddresses } from "../../../agent/core/model/index.ts";
 import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { readHistory } from "../../agent-client/read-history.ts";
@@ -60,8 +61,11 @@ async function follow(
   chosen: Chosen,
   signal: AbortSignal,
 ): Promise<void> {
-  const readOptions = async () => ({ ...chosen, thresholds: thresholdsOf(await agent.getCib()) });
-  let options = await readOptions();
+  const readConfigured = async () => {
+    const cib = await agent.getCib();
+    return { options: { ...chosen, thresholds: thresholdsOf(cib) }, addresses: listAddresses(cib) };
+  };
+  let configured = await readConfigured();
   let latest: Latest | null = null;
   let known = "";
   let newest = "";
@@ -69,16 +73,16 @@ async function follow(
   let isOver = false;
   const watched = agent.watchStatus((told, eventsKept) => {
     const status = inLines(hideSecrets(told));
-    page.show({ events: [], ...page.facts, status, options, lost: null });
+    page.show({ events: [], ...page.facts, status, ...configured, lost: null });
     // An agent of an older release does not count its events: they are read after each change.
     const wanted = `${status.cibVersion} ${eventsKept || status.nowWallMs}`;
     newest = wanted;
     reading = reading.then(async () => {
       if (wanted !== newest || wanted === known || isOver) return;
       try {
-        options = await readOptions();
+        configured = await readConfigured();
         latest = await readLatest(agent, latest);
-        if (page.facts !== null) page.show({ ...page.facts, options, events: latest.lines });
+        if (page.facts !== null) page.show({ ...page.facts, ...configured, events: latest.lines });
         known = wanted;
       } catch (error) {
         // The end of the agent is noticed by the watch; an old one may have no events.

@@ -13,10 +13,11 @@ const WORD_WIDTH = WORDS.outOfScope.length;
 
 /** One line for each item: its kind, its name, and a remark if it has one. */
 export function renderImportLines(lines: readonly ImportLine[]): readonly string[] {
-  return lines.map(({ kind, subject, text }) => {
-    const rest = visibleLine(text === "" ? subject : `${subject}: ${text}`);
-    return `${WORDS[kind].padEnd(WORD_WIDTH)}  ${rest}`;
-  });
+  return lines.map((line) => `${WORDS[line.kind].padEnd(WORD_WIDTH)}  ${renderImportLine(line)}`);
+}
+
+export function renderImportLine({ subject, text }: ImportLine): string {
+  return visibleLine(text === "" ? subject : `${subject}: ${text}`);
 }
 
 export function renderImportCounts(lines: readonly ImportLine[]): string {

@@ -76,6 +76,19 @@ suite("the screen of lbctl mon", () => {
     ]);
   });
 
+  test("the addresses are shown, and what the watch sees if events leave the room", () => {
+    const subject = { kind: "page", resource: "webserver", name: "/", port: 80 } as const;
+    const watched = [{ node: "p1", subject, outcome: "ok", detail: "", isFault: false } as const];
+    const addresses = new Map([["virtual_ip", "192.0.2.10"]]);
+    const shown = [[], EVENTS].map((events) =>
+      pageOf(factsOf({ watched }, { addresses, events }), [80, 24]).filter((x) =>
+        x.includes("* p1"),
+      ),
+    );
+    const address = "   * p1: 192.0.2.10";
+    assert.deepEqual(shown, [[address, "   * p1: / on port 80"], [address]]);
+  });
+
   test("80 by 10: what is wrong comes first, with its command", () => {
     const status = { findings: [STOPPED, STANDBY], warnings: [] };
     assert.deepEqual(pageOf(factsOf(status), [80, 10]).slice(1), [

@@ -1,11 +1,12 @@
 /** The live view of `lbctl mon`: problems come first, and lines that do not fit are left out. */
 
-import type { ClusterStatus } from "../../../agent/core/model/index.ts";
-import { visibleLine } from "../../../base/index.ts";
+import { type ClusterStatus, describeSubject } from "../../../agent/core/model/index.ts";
+import { groupBy, visibleLine } from "../../../base/index.ts";
 import { placeLines, renderTime, type TimelineLine } from "../history/render-timeline.ts";
+import { bullet, titled } from "../listing.ts";
 import { fitText, type ShownLine, type Tone, wrapLine } from "../shown-line.ts";
 import { chosenParts, type MonOptions } from "../status/render-mon.ts";
-import { listWarnings } from "../status/render-status.ts";
+import { hostsSection, listWarnings } from "../status/render-status.ts";
 import { judgeStatus } from "../status/render-verdict.ts";
 import { failedActions, pendingActions, summaryParts } from "../status/status-sections.ts";
 import type { View } from "./press-key.ts";
@@ -13,6 +14,8 @@ import type { View } from "./press-key.ts";
 export interface MonFacts {
   readonly status: ClusterStatus;
   readonly options: MonOptions;
+  /** By the resource that holds them. */
+  readonly addresses?: ReadonlyMap<string, string>;
   /** The last events, oldest first. */
   readonly events: readonly TimelineLine[];
   /** Why the agent does not answer, and since when; null while it answers. */
@@ -37,8 +40,9 @@ export interface Row {
   readonly isNew: boolean;
 }
 
+type Rows = readonly Row[];
 type Section = readonly ShownLine[];
-type Shown = Pick<MonFacts, "status" | "options" | "lost">;
+type Shown = Pick<MonFacts, "status" | "options" | "lost" | "addresses">;
 
 /** The contents of the screen, and how far it can be scrolled. */
 export interface Page {
@@ -65,9 +69,20 @@ export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size):
       const [first] = place({ text: row.text }, row.atWallMs >= facts.newSinceWallMs);
       return first ?? { text: "", isNew: false };
     });
+  const spare = (view.filter === "" ? [watchSection, hostsSection] : []).map((section) =>
+    section(facts.status).flatMap((text) => place({ text })),
+  );
   const all = view.isFull
-    ? [BLANK, ...join(sections, true), BLANK, ...eventRows(2 * facts.events.length)]
-    : share(sections, eventRows, { columns, rows: room });
+    ? [
+        BLANK,
+        ...join(withSpare(sections, spare, Infinity), true),
+        BLANK,
+        ...eventRows(2 * facts.events.length),
+      ]
+    : share(withSpare(sections, spare, room - eventRows(room).length), eventRows, {
+        columns,
+        rows: room,
+      });
   const offsetMax = Math.max(0, all.length - room);
   const first = Math.min(view.offset, offsetMax);
   const middle = all.slice(first, first + room);
@@ -95,7 +110,7 @@ function headOf({ status, lost }: Shown): Section {
 }
 
 function sectionsOf(
-  { status, options }: Shown,
+  { status, options, addresses }: Shown,
   view: Pick<View, "isFull" | "filter">,
 ): readonly Section[] {
   const all = { withInactive: true, withOperations: true, withAttributes: true };
@@ -103,6 +118,7 @@ function sectionsOf(
   const { updated: _, ...summary } = summaryParts(status, false);
   const parts = [
     pendingActions(status),
+    addressSection(status, addresses),
     ...Object.values(chosenParts(status, view.isFull ? { ...options, ...all } : options)),
     view.isFull ? ["Cluster Summary:", ...Object.values(summary).flat()] : [],
   ];
@@ -116,6 +132,43 @@ function sectionsOf(
   const wrong = warnings.length === 0 ? [] : [{ text: "WARNINGS:" }, ...warnings];
   // The filter never hides problems.
   return [wrong, failures, ...chosen].filter((section) => section.length > 0);
+}
+
+function addressSection({ resources }: ClusterStatus, addresses: Shown["addresses"]) {
+  const held = resources.filter(({ id }) => addresses?.has(id));
+  const places = [...groupBy(held, ({ nodes }) => nodes.join(" and ") || "nowhere")];
+  return titled(
+    "Addresses:",
+    places.map(([place, ones]) =>
+      bullet(`${place}: ${ones.map(({ id }) => addresses?.get(id)).join(" ")}`),
+    ),
+  );
+}
+
+/** The paths that work; the warnings have the others. */
+function watchSection({ watched = [] }: ClusterStatus): readonly string[] {
+  const good = groupBy(
+    watched.filter(({ outcome }) => outcome === "ok"),
+    ({ node }) => node,
+  );
+  const lines = [...good].map(([node, paths]) => {
+    const names = new Set(paths.map(({ subject }) => describeSubject(subject)));
+    return bullet(`${node}: ${[...names].join(", ")}`);
+  });
+  return titled("Working, as the service watch sees it:", lines.sort());
+}
+
+/** Adds the spare sections that fit into `room` beside the others. */
+function withSpare(
+  sections: readonly Rows[],
+  spare: readonly Rows[],
+  room: number,
+): readonly Rows[] {
+  const all = [...sections];
+  for (const one of spare) {
+    if (one.length > 0 && join([...all, one], true).length + 2 <= room) all.push(one);
+  }
+  return all;
 }
 
 function matching({ filter }: Pick<View, "filter">) {
@@ -135,7 +188,7 @@ function placeEvents(events: readonly TimelineLine[], count: number, columns: nu
 
 /** Divides the rows: events get those that the sections leave, and at least a third. */
 function share(
-  sections: readonly (readonly Row[])[],
+  sections: readonly Rows[],
   eventRows: (count: number) => readonly Row[],
   { columns, rows: room }: Size,
 ): readonly Row[] {
@@ -151,7 +204,7 @@ function share(
   return events.length === 0 ? shown : [...shown, BLANK, ...events];
 }
 
-function join(sections: readonly (readonly Row[])[], isSpaced: boolean): readonly Row[] {
+function join(sections: readonly Rows[], isSpaced: boolean): readonly Row[] {
   return sections.flatMap((section, index) =>
     isSpaced && index > 0 ? [BLANK, ...section] : section,
   );

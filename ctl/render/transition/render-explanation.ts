@@ -1,5 +1,6 @@
 /** `lbctl explain` as sentences. */
 
+import { splitWarning } from "../../../agent/core/model/index.ts";
 import type {
   ExplainedCluster,
   ExplainedPlace,
@@ -29,10 +30,10 @@ export function renderExplanation({ explanation, cluster, recheckAt }: Explanati
 }
 
 function renderOne(explanation: Explanation): readonly string[] {
-  const { summary, heldBy, waitsFor, places, promotion, remedies, parts } = explanation;
+  const { summary, alsoHeldBy = [], waitsFor, places, promotion, remedies, parts } = explanation;
   return [
     sentence(summary),
-    ...heldBy.filter((text) => !summary.includes(text)).map((text) => `  * ${sentence(text)}`),
+    ...alsoHeldBy.map((text) => `  * ${sentence(text)}`),
     ...waitsFor.map((text) => `  * It waits: ${text}.`),
     ...renderRemedies(remedies),
     ...places.flatMap((place) => renderWhy(place.isChosen, place.node, place)),
@@ -67,5 +68,5 @@ function renderRemedies(remedies: readonly Remedy[]): readonly string[] {
  * not capitalised, because it often belongs to a name: `virtual_ip runs on ip1.`
  */
 function sentence(clause: string): string {
-  return /\.$|; (?:to fix|look at): /.test(clause) ? clause : `${clause}.`;
+  return clause.endsWith(".") || splitWarning(clause) !== null ? clause : `${clause}.`;
 }

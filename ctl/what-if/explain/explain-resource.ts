@@ -82,12 +82,15 @@ function explainInstance(facts: ExplainedFacts, found: ResourceExplanation): Exp
   const { resource, activeOn } = found;
   const state = findState(facts, resource);
   const decision = findDecision(facts, found);
+  const ofHeld = summarizeHeld(input, found);
+  const heldBy = [...new Set(found.heldBy.map(({ text }) => text))];
   return {
     ...emptyExplanation(resource),
     kind: findResource(input.cib, withoutNumber(resource)) === null ? "orphan" : "primitive",
     activeOn,
-    summary: summarizeHeld(input, found) ?? summarize(found, decision),
-    heldBy: [...new Set(found.heldBy.map(({ text }) => text))],
+    summary: ofHeld ?? summarize(found, decision),
+    heldBy,
+    alsoHeldBy: heldBy.filter((cause) => ofHeld !== null || !decision?.why?.includes(cause)),
     waitsFor: [...found.waitsFor, ...explainOrders(facts, resource)],
     places: found.places.map((place) => explainPlace(facts, found, place)),
     promotion: explainPromotion(input, found),

@@ -54,6 +54,8 @@ export interface Explanation {
   readonly summary: string;
   /** Reasons why it is left alone, kept stopped or blocked. */
   readonly heldBy: readonly string[];
+  /** Those of them that are not among the causes in `summary`. */
+  readonly alsoHeldBy?: readonly string[];
   /** Events that have to come before an action that is due. */
   readonly waitsFor: readonly string[];
   readonly places: readonly ExplainedPlace[];

@@ -7,8 +7,8 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { checkSize } from "../../configuration/index.ts";
-import { renderCibVersion } from "../../model/index.ts";
+import { checkSize, readBoolean } from "../../configuration/index.ts";
+import { type Cib, renderCibVersion } from "../../model/index.ts";
 import { warnOfUnusedEntries } from "../queries/inspected.ts";
 import { cibForPeer } from "../queries/older-peer.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
@@ -147,11 +147,19 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   const command = asked === undefined || asked.command === "" ? {} : { command: asked.command };
   const terminal = asked?.terminal === undefined ? {} : { terminal: asked.terminal };
   const fields = { version: cibVersion, by, savedOn: savedOn.join(" "), ...command, ...terminal };
+  // By this the status tells since when a node is in standby.
+  const standby = listStandby(open.next);
+  const news = standby === listStandby(state.cib) ? {} : { standby };
   return inTurn(changed, [
-    (next) => perform(next, log("info", "cibCommitted", fields)),
+    (next) => perform(next, log("info", "cibCommitted", { ...fields, ...news })),
     (next) => keepOverridden(next, open.commit, state.cib),
     (next) => answer(next, open.commit.asker, reply, end.now),
   ]);
+}
+
+function listStandby({ nodes }: Cib): string {
+  const standby = nodes.filter(({ attributes }) => readBoolean(attributes, "standby", false));
+  return standby.map(({ name }) => name).join(" ");
 }
 
 /** The ring has ended: work in progress goes on, but the peer no longer waits for it. */

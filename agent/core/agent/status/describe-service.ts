@@ -10,8 +10,9 @@ import {
   lookAtServiceCause,
   type NodeName,
   tellAside,
+  type WatchedPath,
 } from "../../model/index.ts";
-import { isWay, listBlindSpots } from "../../service-watch/index.ts";
+import { isWay, listBlindSpots, listFaults } from "../../service-watch/index.ts";
 import { isInForce } from "../queries/asides.ts";
 import { hasClients, listServiceFaults, watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -36,6 +37,20 @@ export function findServiceObstacle(state: AgentState, node: NodeName): readonly
   const told = { text: describeServiceCause(standing, node), lookAt: lookAtServiceCause(standing) };
   const code = isPortClosed(standing) ? "port-closed" : "standby-cannot-serve";
   return [findingOf(code, { ...about, ...told })];
+}
+
+/** Everything that the watch knows. A way to a host is asked by the other one. */
+export function listWatched(state: AgentState): readonly WatchedPath[] {
+  const { here, there } = state.serviceWatch;
+  const all = [...listFaults(here, there), ...listFaults(there, here)];
+  const faults = new Set(all.map(({ standing }) => standing));
+  return [here, there].flatMap((view, side) =>
+    [...view.values()].map((one) => {
+      const { subject, outcome, detail } = one;
+      const node = nameOf(state, (side === 0) !== isWay(one));
+      return { node, subject, outcome, detail, isFault: faults.has(one) };
+    }),
+  );
 }
 
 /** True when the watch could tell on which host the service network is dead, and would move. */

@@ -134,6 +134,15 @@ suite("the guide's configuration", () => {
     assert.deepEqual(changed(cib, whole).notes, [NOTHING_CHANGED]);
   });
 
+  test("a configuration that replaces another one says what it ends and drops", () => {
+    const nodes = base().nodes.map((node) => ({ ...node, attributes: { standby: "on" } }));
+    const before = { ...base(), nodes, resourceDefaults: { priority: "1" } };
+    assert.deepEqual(
+      changed(before, { kind: "replaceConfiguration", cib: base() }).notes.slice(1),
+      ["Removing the standby of ip1, ip2", "Removing the resource defaults priority"],
+    );
+  });
+
   test("what was wrong before does not stop a change, and is told", () => {
     const cib: Cib = { ...base(), properties: { "from-the-future": "1" } };
     const standby: Change = {

@@ -3,6 +3,7 @@ import {
   type ChangeOf,
   type Cib,
   type LastChange,
+  listPrimitives,
   type NodeName,
   type Problem,
   renderProblem,
@@ -18,6 +19,7 @@ import {
 import { checkCib } from "../check/check-cib.ts";
 import { hasSameContent, nextVersion } from "../cib-stamp.ts";
 import { parseCib } from "../parse-cib.ts";
+import { readBoolean } from "../value-types.ts";
 import { cloneResource, uncloneResource } from "./change-clones.ts";
 import { addColocationSets, addOrderSets } from "./change-constraint-sets.ts";
 import {
@@ -180,7 +182,31 @@ function replaceConfiguration(cib: Cib, { cib: given }: ChangeOf<"replaceConfigu
   const parsed = parseCib(given);
   if (parsed.kind === "damaged") return refuse(cib, ...parsed.problems);
   const isSame = hasSameContent(cib, parsed.cib);
-  return edited(parsed.cib, isSame ? [] : ["The configuration is replaced as a whole"]);
+  return edited(
+    parsed.cib,
+    isSame ? [] : ["The configuration is replaced", ...listRemoved(cib, parsed.cib)],
+  );
+}
+
+/** A line for each kind of thing that the new configuration lacks: it is easily overlooked. */
+function listRemoved(before: Cib, after: Cib): readonly string[] {
+  const nodesIn = (mode: string) => (cib: Cib) =>
+    cib.nodes.flatMap(({ name, attributes }) => (readBoolean(attributes, mode, false) ? name : []));
+  const kinds: Readonly<Record<string, (cib: Cib) => readonly string[]>> = {
+    "standby of": nodesIn("standby"),
+    "maintenance of": nodesIn("maintenance"),
+    resources: (cib) => listPrimitives(cib).map(({ id }) => id),
+    constraints: (cib) => cib.constraints.map(({ id }) => id),
+    properties: (cib) => Object.keys(cib.properties),
+    "resource defaults": (cib) => Object.keys(cib.resourceDefaults),
+    "operation defaults": (cib) => Object.keys(cib.operationDefaults),
+    alerts: (cib) => (cib.alerts ?? []).map(({ id }) => id),
+  };
+  return Object.entries(kinds).flatMap(([kind, namesIn]) => {
+    const kept = new Set(namesIn(after));
+    const gone = namesIn(before).filter((name) => !kept.has(name));
+    return gone.length === 0 ? [] : `Removing the ${kind} ${gone.join(", ")}`;
+  });
 }
 
 function withoutRepeats(problems: readonly Problem[]): readonly Problem[] {

@@ -18,3 +18,9 @@ const RELEASED_WORDS = {
 export function isReleasedWord(code: keyof typeof RELEASED_WORDS, text: string): boolean {
   return RELEASED_WORDS[code].test(text);
 }
+
+/** A line of `warnings`, which has its command inside the text; null: it has no command. */
+export function splitWarning(line: string): { text: string; command: string } | null {
+  const [, text, command] = /^(.*?); ((?:to fix|to keep it|look at): .*)$/.exec(line) ?? [];
+  return text === undefined || command === undefined ? null : { text, command };
+}

@@ -1,5 +1,5 @@
 /** Sentences for the faults that the service watch finds. */
-import type { ServiceCause } from "../service-evidence.ts";
+import type { ServiceCause, Subject } from "../service-evidence.ts";
 
 /** Says what is wrong on `host`, which may be a name or "both hosts". No full stop. */
 export function describeServiceCause(cause: ServiceCause, host: string): string {
@@ -28,6 +28,22 @@ export function describeServiceCause(cause: ServiceCause, host: string): string 
     default:
       return describeWay(cause, host);
   }
+}
+
+/** Names what is asked. The ways to a port have one name, whichever host has the address. */
+export function describeSubject({ kind, resource, name, port }: Subject): string {
+  return {
+    link: `link ${name}`,
+    gateway: `${name} gateway`,
+    largePackets: "large packets",
+    members: `members of ${name}`,
+    workers: `workers of ${resource}`,
+    page: `${name} on port ${port}`,
+    deepCheck: `deep checks of ${resource}`,
+    clients: `clients on port ${port}`,
+    wayIn: `way in to port ${port}`,
+    wayBack: `way in to port ${port}`,
+  }[kind];
 }
 
 /** A command that shows more on the host with the fault. */

@@ -1,6 +1,7 @@
 import type { NameValues } from "../configuration/shape.ts";
 import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
+import type { ServiceCause } from "../service-evidence.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
 import type { Finding } from "./finding.ts";
 import type { ComparedFact, HostFacts, ServedCertificate } from "./inspection.ts";
@@ -64,6 +65,16 @@ export interface ClusterStatus {
   readonly certificates?: readonly string[];
   /** Those of them in whose place an older one is still served. Absent: from an older release. */
   readonly oldCertificates?: readonly ServedCertificate[];
+  /** What the service watch sees of each host. Absent: from an older release. */
+  readonly watched?: readonly WatchedPath[];
+}
+
+/** The last confirmed answer to one question of the service watch. */
+export interface WatchedPath extends ServiceCause {
+  /** The host that it is about, whichever has asked. */
+  readonly node: string;
+  /** False also for a bad answer that the watch takes as intended, as when both hosts give it. */
+  readonly isFault: boolean;
 }
 
 /** A period in which a resource that should run was down. */

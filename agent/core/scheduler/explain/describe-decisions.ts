@@ -14,7 +14,7 @@ import type { Action } from "../operations.ts";
 import type { Plan } from "../order/order-actions.ts";
 import { ROLE } from "../role.ts";
 import { shownId } from "./activity.ts";
-import { causesAgainst, causesFor, isPossible, siblingOn } from "./place-causes.ts";
+import { causesAgainst, causesFor, isPossible, namesNode, siblingOn } from "./place-causes.ts";
 
 /** What happens, in words, and why. Empty causes are left out. */
 interface Words extends Pick<Decision, "what">, Partial<Pick<Decision, "isBlocked" | "isHeld">> {
@@ -281,8 +281,8 @@ function whyNot(state: Assigned, copy: Copy): string {
 /** The reason of `whyNot`; it names the node where the words alone do not. */
 function whyNotNamed(state: Assigned, copy: Copy): string {
   const why = whyNot(state, copy);
-  // The name of a node inside of an id does not say that the words are about it.
-  const words = why.split(/[\s(),;:]+/);
-  const isClear = why === "" || state.facts.nodes.some(({ name }) => words.includes(name));
+  const causes = causesAgainst(state, copy);
+  const isClear =
+    why === "" || causes.length === 0 || causes.some((x) => namesNode(state, copy, x));
   return isClear ? why : `not on ${copy.node.name}, because ${why}`;
 }

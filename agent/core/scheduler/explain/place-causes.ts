@@ -1,5 +1,10 @@
 import { sortedText } from "../../../../base/index.ts";
-import { INFINITY_SCORE, type PlaceCause, renderScore } from "../../model/index.ts";
+import {
+  INFINITY_SCORE,
+  isOwnConstraint,
+  type PlaceCause,
+  renderScore,
+} from "../../model/index.ts";
 import { companyOf, listLacking } from "../assign/utilization.ts";
 import { type Assigned, isUsable, placesOf, scoreOn } from "../assignment.ts";
 import { failureOn, instanceOf, namesOf, primitivesIn, withParents } from "../fact-questions.ts";
@@ -67,6 +72,14 @@ export function causesAgainst(state: Assigned, copy: Copy): readonly PlaceCause[
     );
   }
   return causes.length === 0 ? capacityAgainst(state, copy) : distinct(causes);
+}
+
+/** True for a cause against a node whose words name a node. */
+export function namesNode({ assignment }: Assigned, copy: Copy, { kind, id }: PlaceCause): boolean {
+  if (kind === "constraint") return isOwnConstraint(id);
+  const bond = copy.resource.asDependent.find((each) => kind === "company" && each.id === id);
+  if (bond === undefined) return true;
+  return bond.score > 0 && placesOf(assignment, bond.primary, bond.primaryRole).length > 0;
 }
 
 /** Another instance of the same clone, which takes the place on a node. */
