@@ -14,6 +14,8 @@ const NO_FACTS: ConfigFacts = {
   served: [],
   statusPages: [],
   certificatePairs: [],
+  loadedPairs: [],
+  asksForPassPhrase: true,
   otherCertificates: [],
   withoutCertificate: [],
   members: [],

@@ -40,6 +40,10 @@ export interface ConfigFacts {
   readonly served: readonly ServedListener[];
   readonly statusPages: readonly StatusPage[];
   readonly certificatePairs: readonly CertificatePair[];
+  /** Those that a start loads: TLS is on where they apply. */
+  readonly loadedPairs: readonly CertificatePair[];
+  /** True: a person is asked for the pass phrase of a key, on a terminal or through systemd. */
+  readonly asksForPassPhrase: boolean;
   /** Other certificate files: chains, authorities, and a proxy's client certificates. */
   readonly otherCertificates: readonly string[];
   /** `file:line` of each virtual host that has TLS but no certificate. */
@@ -62,6 +66,8 @@ const OTHER_CERTIFICATES: ReadonlySet<string> = new Set([
   "sslproxymachinecertificatefile",
   "sslproxymachinecertificatechainfile",
 ]);
+/** The default, and the programs that Debian and RHEL configure. */
+const ASKING_DIALOG = /^builtin$|\/ask-for-passphrase$|\/httpd-ssl-pass-dialog$/i;
 const MEMBER_DIRECTIVES: ReadonlySet<string> = new Set([
   "balancermember",
   "proxypass",
@@ -94,7 +100,17 @@ export function findConfigFacts(
   const byVhost = groupBy(directives, (each) => vhostOf(each)?.id ?? "");
   const scopes = [...byVhost.values()];
   const certificates = modules.has("ssl_module") ? scopes.map(tlsOf(directives)) : [];
-  const pairs = certificates.flatMap(({ pairs: each }) => each);
+  const pairsOf = (hosts: typeof certificates): CertificatePair[] =>
+    uniquePairs(
+      hosts
+        .flatMap(({ pairs }) => pairs)
+        .filter(({ certificateFile, keyFile }) => isFile(certificateFile) && isFile(keyFile ?? "/"))
+        .map(({ certificateFile, keyFile }) => ({
+          certificateFile: absolute(certificateFile),
+          keyFile: keyFile === null ? null : absolute(keyFile),
+        })),
+    );
+  const dialog = directives.findLast(({ name }) => name === "sslpassphrasedialog")?.args[0];
   const listens = directives.flatMap(({ name, args }) =>
     name === "listen" ? (parseListen(args.join(" ")) ?? []) : [],
   );
@@ -102,15 +118,9 @@ export function findConfigFacts(
     listens,
     served: findServedListeners(listens, byVhost),
     statusPages: findStatusPages(directives),
-    certificatePairs: uniquePairs(
-      pairs
-        .filter(({ certificateFile }) => isFile(certificateFile))
-        .filter(({ keyFile }) => keyFile === null || isFile(keyFile))
-        .map(({ certificateFile, keyFile }) => ({
-          certificateFile: absolute(certificateFile),
-          keyFile: keyFile === null ? null : absolute(keyFile),
-        })),
-    ),
+    certificatePairs: pairsOf(certificates),
+    loadedPairs: pairsOf(certificates.filter(({ isLoaded }) => isLoaded)),
+    asksForPassPhrase: ASKING_DIALOG.test(dialog ?? "builtin"),
     otherCertificates: unique(
       directives
         .filter(({ name, args }) => OTHER_CERTIFICATES.has(name) && isFile(args[0] ?? ""))
@@ -174,7 +184,11 @@ function tlsOf(all: readonly Directive[]) {
     }));
     const engine = scope.filter(({ name }) => name === "sslengine").at(-1);
     const isOn = /^(?:on|optional)$/i.test(engine?.args[0] ?? "");
-    return { pairs, place: isOn && pairs.length === 0 ? (engine?.place ?? "") : null };
+    // Without SSLEngine a host has TLS if the main server has, or by its port.
+    const isHttps = scope.some((each) => vhostOf(each)?.args.some((arg) => arg.endsWith(":443")));
+    const isLoaded =
+      (inherited("sslengine").at(-1) ?? (isHttps ? "on" : "off")).toLowerCase() !== "off";
+    return { pairs, isLoaded, place: isOn && pairs.length === 0 ? (engine?.place ?? "") : null };
   };
 }
 

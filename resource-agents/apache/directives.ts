@@ -1,7 +1,7 @@
 /**
  * The directives of a configuration, as far as readiness and drift need them. The server itself
- * reports which files it includes where, which modules it has and what is defined; here only the
- * lines are read. The effect of macros and of conditions on requests is not known.
+ * reports which files it includes where, which modules it has and which other conditions hold; here
+ * only the lines are read. The effect of conditions on requests is not known.
  */
 import { readText } from "../host-checks/index.ts";
 
@@ -34,14 +34,21 @@ export interface Directive {
 export interface ConfigSurroundings {
   /** Names such as `ssl_module`. */
   readonly modules: ReadonlySet<string>;
-  /** Definitions on the command line or in the files, with their values. */
+  /** Definitions on the command line, with their values. */
   readonly defines: ReadonlyMap<string, string>;
   readonly environment: Readonly<Record<string, string>>;
+  /** Judges a line such as `<IfVersion >= 2.4>`. Absent: all of them hold. */
+  readonly holds?: (line: string) => boolean;
 }
 
 interface OpenSection extends Section {
   readonly isCondition: boolean;
   readonly isActive: boolean;
+}
+
+interface Where {
+  readonly place: string;
+  readonly open: OpenSection[];
 }
 
 interface LogicalLine {
@@ -50,7 +57,9 @@ interface LogicalLine {
   readonly last: number;
 }
 
-const CONDITIONS: ReadonlySet<string> = new Set(["ifmodule", "ifdefine", "ifversion", "iffile"]);
+const CONDITION = /^if(?:module|define|version|file|directive|section)$/;
+/** Macros that use each other would never end. */
+const DEPTH_MAX = 20;
 /** Modules whose source file is not named after them. */
 const SOURCES: ReadonlyMap<string, string> = new Map([
   ["event.c", "mpm_event_module"],
@@ -96,10 +105,15 @@ class DirectiveReader {
   readonly #files: readonly IncludedFile[];
   readonly #surroundings: ConfigSurroundings;
   readonly #found: Directive[] = [];
+  readonly #defines: Map<string, string>;
+  readonly #macros = new Map<string, { names: readonly string[]; lines: string[] }>();
+  /** The lines of the macro whose definition is being read. */
+  #body: string[] | null = null;
 
   constructor(files: readonly IncludedFile[], surroundings: ConfigSurroundings) {
     this.#files = files;
     this.#surroundings = surroundings;
+    this.#defines = new Map(surroundings.defines);
   }
 
   read(): Directive[] {
@@ -113,10 +127,7 @@ class DirectiveReader {
     const open = [...above];
     const children = this.#childrenOf(index);
     for (const line of joinLines(readText(file.path))) {
-      const place = `${file.path}:${line.first}`;
-      if (line.text.startsWith("</")) open.pop();
-      else if (line.text.startsWith("<")) open.push(this.#openSection(line.text, place));
-      else if (open.every(({ isActive }) => isActive)) this.#take(line.text, { place, open });
+      this.#readLine(line.text, { place: `${file.path}:${line.first}`, open }, 0);
       for (const child of children) {
         const at = this.#files[child]?.line ?? 0;
         if (at >= line.first && at <= line.last) this.#readFile(child, open);
@@ -133,38 +144,74 @@ class DirectiveReader {
     return below.flatMap((file, at) => (file.depth === depth + 1 ? [index + 1 + at] : []));
   }
 
-  #take(text: string, where: { place: string; open: readonly OpenSection[] }): void {
-    const [name = "", ...args] = splitDirective(this.#expand(text));
+  #readLine(text: string, where: Where, depth: number): void {
+    const { open, place } = where;
+    const isActive = open.every((section) => section.isActive);
+    if (/^<\/macro/i.test(text) && this.#body !== null) this.#body = null;
+    else if (this.#body !== null) this.#body.push(text);
+    else if (/^<macro\s/i.test(text) && isActive) {
+      const [, name = "", ...names] = splitDirective(text.replace(/>$/, ""));
+      this.#body = [];
+      this.#macros.set(name.toLowerCase(), { names, lines: this.#body });
+    } else if (text.startsWith("</")) open.pop();
+    else if (text.startsWith("<")) open.push(this.#openSection(text, place, isActive));
+    else if (isActive) this.#take(text, where, depth);
+  }
+
+  #take(text: string, where: Where, depth: number): void {
+    const [word = "", ...args] = splitDirective(this.#expand(text));
+    const [name, [first = "", ...values]] = [word.toLowerCase(), args];
+    if (name === "define") this.#defines.set(first, values[0] ?? "");
+    if (name === "undefine") this.#defines.delete(first);
+    const macro =
+      name === "use" && depth < DEPTH_MAX ? this.#macros.get(first.toLowerCase()) : null;
+    for (const line of macro?.lines ?? []) {
+      this.#readLine(fillMacro(line, macro?.names ?? [], values), where, depth + 1);
+    }
     const sections = where.open
       .filter(({ isCondition }) => !isCondition)
       .map(({ id, name: sectionName, args: words }) => ({ id, name: sectionName, args: words }));
-    this.#found.push({ name: name.toLowerCase(), args, sections, place: where.place });
+    this.#found.push({ name, args, sections, place: where.place });
   }
 
-  #openSection(text: string, id: string): OpenSection {
-    const inside = this.#expand(text).replace(/^<\s*/, "").replace(/>\s*$/, "");
-    const [word = "", ...args] = splitDirective(inside);
+  #openSection(text: string, place: string, isReached: boolean): OpenSection {
+    const line = this.#expand(text);
+    const [word = "", ...args] = splitDirective(line.replace(/^<\s*/, "").replace(/>\s*$/, ""));
     const name = word.toLowerCase();
-    const isCondition = CONDITIONS.has(name);
-    return { id, name, args, isCondition, isActive: this.#holds(name, args[0] ?? "") };
+    const isCondition = CONDITION.test(name);
+    const isActive = isReached && (!isCondition || this.#holds(name, args[0] ?? "", line));
+    // One use of a macro may open several sections.
+    return { id: `${place} ${this.#found.length}`, name, args, isCondition, isActive };
   }
 
-  /** Conditions on versions and files are taken to hold. */
-  #holds(name: string, condition: string): boolean {
+  #holds(name: string, condition: string, line: string): boolean {
     const isNegated = condition.startsWith("!");
     const word = isNegated ? condition.slice(1) : condition;
-    const { modules, defines } = this.#surroundings;
-    if (name === "ifdefine") return defines.has(word) !== isNegated;
-    return name !== "ifmodule" || modules.has(moduleOf(word)) !== isNegated;
+    const { modules, holds } = this.#surroundings;
+    if (name === "ifdefine") return this.#defines.has(word) !== isNegated;
+    return name === "ifmodule"
+      ? modules.has(moduleOf(word)) !== isNegated
+      : (holds?.(line) ?? true);
   }
 
   #expand(text: string): string {
-    const { defines, environment } = this.#surroundings;
+    const { environment } = this.#surroundings;
     return text.replace(
       /\$\{([^}:]+)\}/g,
-      (whole, name: string) => defines.get(name) ?? environment[name] ?? whole,
+      (whole, name: string) => this.#defines.get(name) ?? environment[name] ?? whole,
     );
   }
+}
+
+/** Puts the values in place of a macro's parameters, the longest name first; `@` quotes one. */
+function fillMacro(line: string, names: readonly string[], values: readonly string[]): string {
+  const pairs = names.map((name, at) => ({ name, value: values[at] ?? "" }));
+  return pairs
+    .sort((a, b) => b.name.length - a.name.length)
+    .reduce(
+      (text, { name, value }) => text.split(name).join(name[0] === "@" ? `"${value}"` : value),
+      line,
+    );
 }
 
 /** `mod_ssl.c` and `ssl_module` are the same. */

@@ -10,7 +10,7 @@ import {
 } from "../host-checks/index.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";
 import { type ConfigFacts, findConfigFacts } from "./config-facts.ts";
-import { type IncludedFile, readDirectives } from "./directives.ts";
+import { type Directive, type IncludedFile, readDirectives } from "./directives.ts";
 import type { ServerVariables } from "./server-environment.ts";
 import type { ApacheSettings } from "./settings.ts";
 
@@ -88,12 +88,13 @@ export async function readRunConfig(
   if (known !== undefined && isCurrent(known, isRefusalKept)) return known.result;
   // A file that changes meanwhile may differ from what the server has read.
   const before = { stamps: stampFiles(known?.stamps.keys() ?? []), atMs: Date.now() };
-  const args = ["-f", settings.configFile, ...options, "-t", ...DUMPS];
-  const ran = await context.run(settings.binary, args, {
-    environment: variables,
-    timeoutMs: DUMP_TIMEOUT_MS,
-    outputBytesMax: DUMP_BYTES_MAX,
-  });
+  const ask = (more: readonly string[]) =>
+    context.run(settings.binary, ["-f", settings.configFile, ...options, ...more, "-t", ...DUMPS], {
+      environment: variables,
+      timeoutMs: DUMP_TIMEOUT_MS,
+      outputBytesMax: DUMP_BYTES_MAX,
+    });
+  const ran = await ask([]);
   if (!isDone(ran)) {
     const reason = explainRefusal(ran);
     const paths = [settings.configFile, ...(lastRunConfig(settings)?.files ?? [])];
@@ -107,7 +108,14 @@ export async function readRunConfig(
   }
   const dump = parseDump(ran.stdout);
   const included = parseIncludes(ran.stdout, settings.configFile);
-  const directives = readDirectives(included, { ...dump, environment: variables });
+  // The dump has the definitions as they are after the last line.
+  const words = options.flatMap((word) => word.replace(/^-D/, "").split(/\s+/));
+  const defines = new Map([...dump.defines].filter(([name]) => words.includes(name)));
+  const surroundings = { modules: dump.modules, defines, environment: variables };
+  const directives = await readJudged(
+    (holds) => readDirectives(included, { ...surroundings, holds }),
+    ask,
+  );
   const serverRoot = dump.serverRoot ?? dirname(settings.configFile);
   const facts = findConfigFacts(directives, serverRoot, dump.modules);
   const files = included.map(({ path }) => path);
@@ -120,6 +128,25 @@ export async function readRunConfig(
   keep(key, { kind: "config", config }, watched, before);
   lastKnown.set(serverKey(settings), config);
   return { kind: "config", config };
+}
+
+/** Reads the directives. If they have conditions, the server says which hold by defining a name. */
+async function readJudged(
+  read: (holds: (line: string) => boolean) => Directive[],
+  ask: (words: readonly string[]) => Promise<CommandResult>,
+): Promise<Directive[]> {
+  const lines: string[] = [];
+  const all = read((line) => lines.push(line) > 0);
+  if (lines.length === 0) return all;
+  const tests = lines.flatMap((line, at) => [
+    line,
+    `Define LB_HOLDS_${at}`,
+    line.replace(/^<(\w+).*/, "</$1>"),
+  ]);
+  const ran = await ask(tests.flatMap((line) => ["-c", line]));
+  if (!isDone(ran)) return all;
+  const { defines } = parseDump(ran.stdout);
+  return read((line) => defines.has(`LB_HOLDS_${lines.indexOf(line)}`));
 }
 
 /** Caches an answer of the server until one of its files changes. */

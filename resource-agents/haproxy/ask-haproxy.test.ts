@@ -62,7 +62,7 @@ suite("a question to haproxy", () => {
     const context: ResourceAgentContext = { ...CONTEXT, parameters: { stats_socket: path }, wait };
     const read = readHaproxySettings(context);
     assert.ok(read.kind === "settings");
-    const asked = describeHaproxy(context, read.settings);
+    const asked = await describeHaproxy(context, read.settings);
     assert.deepEqual(await askWorker(asked, "show info"), {
       kind: "answered",
       text: "Name: HAProxy\n",

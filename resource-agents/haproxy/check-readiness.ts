@@ -10,9 +10,10 @@ import {
   warns,
 } from "../contract.ts";
 import {
-  checkCertificatePair,
   checkFolders,
+  checkLoadedPairs,
   checkUnitDisabled,
+  readSysctl,
   readText,
   shellWord,
 } from "../host-checks/index.ts";
@@ -20,11 +21,18 @@ import { checkPlaces } from "../server-process/check-places.ts";
 import { compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { verifyWith, withFile } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
-import { askBinary, parseServerVersion } from "../server-process/server-version.ts";
+import {
+  askBinary,
+  isAtLeast,
+  parseServerVersion,
+  readServerVersion,
+} from "../server-process/server-version.ts";
 import { findHaproxyProcesses } from "./processes.ts";
+import type { HaproxyConfig } from "./read-config.ts";
 import { describeHaproxy, type HaproxyServer, testHaproxyConfig } from "./server.ts";
 import { HAPROXY_UNIT, type HaproxySettings, neededFiles } from "./settings.ts";
 
+const CAP_SYS_RESOURCE = 1 << 24;
 /** The name of this node among its peers: the one thing that must differ between the nodes. */
 const LOCAL_PEER = /(^\s*localpeer\s+|(?:^|[\s"'=])-L\s*)([^\s"']+)/gm;
 
@@ -35,17 +43,19 @@ export async function checkHaproxyReadiness(
 ): Promise<readonly Obstacle[]> {
   const absence = explainAbsence(neededFiles(settings));
   if (absence !== null) return [blocks(absence)];
-  const server = describeHaproxy(context, settings);
+  const server = await describeHaproxy(context, settings);
   const { config } = server;
-  const nowMs = Date.now();
   const unit = checkUnitDisabled(HAPROXY_UNIT);
-  const written = [settings.pidFile, ...config.statsSockets];
+  const written = [settings.pidFile, ...config.statsSockets].map((path) => dirname(path));
+  const refusals = await checkConfig(server);
   return [
-    ...(await checkConfig(server)),
-    ...config.certificates.flatMap((pair) => checkCertificatePair(pair, nowMs)),
+    ...refusals,
+    ...checkLoadedPairs(config.certificates, refusals),
+    ...checkJail(config, written),
+    ...(await checkFileLimit(server)),
     // The server passes its own test with a port taken or an address missing, and would not start.
     ...checkPlaces(context, config.binds, findHaproxyProcesses(settings)),
-    ...(await checkFolders(written.map((path) => dirname(path)))),
+    ...(await checkFolders(written)),
     ...(unit === null ? [] : [unit]),
   ];
 }
@@ -58,12 +68,40 @@ async function checkConfig(server: HaproxyServer): Promise<Obstacle[]> {
   return [finding(withFile("haproxy", refusal.reason), verifyWith(["haproxy", "-c", ...files]))];
 }
 
+/** A missing `chroot` passes the test, and ends the server at its start. That creates `written`. */
+function checkJail({ global }: HaproxyConfig, written: readonly string[]): Obstacle[] {
+  const jail = global("chroot") ?? "";
+  const isMade = written.some((folder) => `${folder}/`.startsWith(jail));
+  if (!jail.startsWith("/") || existsSync(jail) || isMade) return [];
+  return [blocks(`chroot "${jail}": not found`, `mkdir -p ${shellWord(jail)}`)];
+}
+
+/** So does, from 2.3 on, a `maxconn` that needs more open files than the server can get. */
+async function checkFileLimit({ context, settings, config }: HaproxyServer): Promise<Obstacle[]> {
+  const [wanted, maxconn] = [config.global("ulimit-n"), Number(config.global("maxconn"))];
+  const limit = readFileLimit(wanted === null ? null : Number(wanted), context.usesUnit === true);
+  // `no strict-limits` makes it a warning.
+  if (!(2 * maxconn >= limit) || config.global("no") !== null) return [];
+  const version = await readServerVersion(context, settings.binary, "-vv");
+  if (version === null || !isAtLeast(version, 2, 3)) return [];
+  return [blocks(`maxconn ${maxconn}: needs two open files each, and the limit is ${limit}`)];
+}
+
+/** The most that the server can get. It keeps an inherited limit that is above its `ulimit-n`. */
+function readFileLimit(wanted: number | null, isInUnit: boolean): number {
+  const [, soft, hard] = /open files +(\d+) +(\d+)/.exec(readText("/proc/self/limits")) ?? [];
+  const capabilities = /^CapEff:\s*\w*(\w{8})$/m.exec(readText("/proc/self/status"))?.[1] ?? "";
+  const mayRaise = isInUnit || (Number.parseInt(capabilities, 16) & CAP_SYS_RESOURCE) !== 0;
+  if (wanted !== null) return Math.max(wanted, Number(soft));
+  return Number(mayRaise ? (readSysctl("fs.nr_open") ?? Number.NaN) : hard);
+}
+
 /** Lists what should be the same on both nodes for this server. */
 export async function listHaproxyCompared(
   context: ResourceAgentContext,
   settings: HaproxySettings,
 ): Promise<readonly ComparedItem[]> {
-  const { config } = describeHaproxy(context, settings);
+  const { config } = await describeHaproxy(context, settings);
   const paths = [...config.files, ...config.namedFiles, ...settings.environmentFiles];
   const files = [...new Set(paths)].filter((path) => existsSync(path));
   const answer = (await askBinary(context, settings.binary, "-vv")) ?? "";

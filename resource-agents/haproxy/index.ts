@@ -1,6 +1,6 @@
 /** ocf:lb:haproxy, see README.md of this folder. */
 
-import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
+import type { ResourceAgent } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
 import { checkHaproxyReadiness, listHaproxyCompared } from "./check-readiness.ts";
 import { checkDeep, explainServing, findHaproxyDeep } from "./check-server.ts";
@@ -15,10 +15,7 @@ import {
   prepareStart,
   testHaproxyConfig,
 } from "./server.ts";
-import { type HaproxySettings, neededFiles, readHaproxySettings } from "./settings.ts";
-
-const describe = async (context: ResourceAgentContext, settings: HaproxySettings) =>
-  describeHaproxy(context, settings);
+import { neededFiles, readHaproxySettings } from "./settings.ts";
 
 /** The resource agent for an HAProxy server. */
 export const HAPROXY_AGENT: ResourceAgent = masterAgent({
@@ -27,8 +24,8 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   readSettings: readHaproxySettings,
   showConfig: ({ configPaths }) => configPaths.join(" "),
   neededFiles,
-  describe,
-  describeToMonitor: describe,
+  describe: describeHaproxy,
+  describeToMonitor: describeHaproxy,
   findParent: findMaster,
   findMasterOrLeft: ({ settings }) => findMasterOrLeft(settings),
   findProcesses: ({ settings }) => findHaproxyProcesses(settings),
@@ -47,9 +44,9 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   reloadPollMs: 10,
   prepareReload,
   checkReadiness: checkHaproxyReadiness,
-  findDeep: (context, settings) => findHaproxyDeep(describeHaproxy(context, settings)),
+  findDeep: async (context, settings) => findHaproxyDeep(await describeHaproxy(context, settings)),
   describeServed: async (context, settings) => {
-    const { served, memberGroups } = describeHaproxy(context, settings).config;
+    const { served, memberGroups } = (await describeHaproxy(context, settings)).config;
     return { listeners: served, groups: memberGroups };
   },
   describeFiles: ({ configPaths }) => ({ configs: configPaths, hostOnly: /^\s*localpeer\s/m }),

@@ -6,8 +6,9 @@ import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { parsePeers, parseProcesses } from "./ask-haproxy.ts";
 import { HAPROXY_AGENT } from "./index.ts";
+import { splitLine } from "./parse-config.ts";
 import { isOfConfig, masterSocketOf } from "./processes.ts";
-import { parseBind, parseHaproxyConfig, readHaproxyConfig } from "./read-config.ts";
+import { parseBind, readHaproxyConfig } from "./read-config.ts";
 import { type HaproxySettings, readHaproxySettings } from "./settings.ts";
 
 suite("configuration of haproxy", () => {
@@ -17,7 +18,7 @@ suite("configuration of haproxy", () => {
   });
   teardown(() => rmSync(folder, { recursive: true }));
 
-  test("a frontend is asked for pages only if it takes plain HTTP", () => {
+  test("a frontend is asked for pages only if it takes plain HTTP", async () => {
     const path = join(folder, "served.cfg");
     const lines = [
       ...["defaults", "mode http", "peers p", "bind :1024"],
@@ -25,7 +26,7 @@ suite("configuration of haproxy", () => {
       ...["listen b", "bind :82", "mode tcp"],
     ];
     writeFileSync(path, lines.join("\n"));
-    const { served } = readHaproxyConfig(settingsOf({ conffile: path }));
+    const { served } = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
     assert.deepEqual(
       served.map(({ host, port, speaks }) => `${host} ${port} ${speaks}`),
       ["* 443 https", "0.0.0.0 81 tcp", "0.0.0.0 82 tcp"],
@@ -37,10 +38,9 @@ suite("configuration of haproxy", () => {
   });
 
   test("words are split as haproxy does", () => {
-    const text = `global\n  log "a b" 'c "\${X}' d\\ e "\${X}/f" \${X} # g\n\n`;
-    const [, line] = parseHaproxyConfig(text, { X: "value" });
-    assert.deepEqual(line?.words, ["log", "a b", 'c "${X}', "d e", "value/f", "${X}"]);
-    assert.equal(line?.section, "global");
+    const text = `  log "a b" 'c "\${X}' d\\ e "\${X}/f" \${X} "it's" # g`;
+    const words = ["log", "a b", 'c "${X}', "d e", "value/f", "${X}", "it's"];
+    assert.deepEqual(splitLine(text, { X: "value" }), words);
   });
 
   for (const [words, expected] of [
@@ -77,7 +77,7 @@ suite("configuration of haproxy", () => {
     });
   }
 
-  test("members are the servers of each backend and listen", () => {
+  test("members are the servers of each backend and listen", async () => {
     const path = join(folder, "haproxy.cfg");
     const lines = [
       "defaults",
@@ -95,7 +95,7 @@ suite("configuration of haproxy", () => {
       "  server-template t 3 app.example:90 resolvers dns",
     ];
     writeFileSync(path, lines.join("\n"));
-    const { memberGroups } = readHaproxyConfig(settingsOf({ conffile: path }));
+    const { memberGroups } = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
     assert.deepEqual(memberGroups, [
       {
         name: "app",
@@ -129,7 +129,7 @@ suite("configuration of haproxy", () => {
     assert.equal(masterSocketOf(["-W"]), null);
   });
 
-  test("a folder means its *.cfg files, sorted; named files are found", () => {
+  test("a folder means its *.cfg files, sorted; named files are found", async () => {
     mkdirSync(join(folder, "d"));
     const file = (name: string, text: string): string => {
       writeFileSync(join(folder, name), text);
@@ -149,7 +149,10 @@ defaults\n errorfile 503 /e/503.http\n load-server-state-from-file global`,
     );
     file("d/3.txt", "frontend h\n bind :1");
     file("w.pem", "-----BEGIN PRIVATE KEY-----");
-    const config = readHaproxyConfig(settingsOf({ conffile: `${main} ${folder}/d` }));
+    const config = await readHaproxyConfig(
+      contextOf({}),
+      settingsOf({ conffile: `${main} ${folder}/d` }),
+    );
     assert.deepEqual(config.files, [main, first, last]);
     assert.deepEqual(config.statsSockets, [`${folder}/s`]);
     assert.equal(config.monitorUrl?.href, "http://127.0.0.1/up");

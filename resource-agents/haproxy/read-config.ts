@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { ServedListener } from "../contract.ts";
+import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -17,9 +17,11 @@ import {
   originOf,
   parseMember,
 } from "../web-checks/index.ts";
+import { type ConfigLine, parseHaproxyConfig, splitLine } from "./parse-config.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
+const CONDITION_TIMEOUT_MS = 5000;
 /** Host, port and last port of a TCP socket. Other prefixes, such as `quic4@`, do not match. */
 const TCP_PLACE =
   /^(?:(?:(?:stream\+)?ipv[46]|(?:mp)?tcp[46]?)@)?([^@]*):([0-9]{1,5})(?:-([0-9]{1,5}))?$/;
@@ -50,52 +52,39 @@ export interface HaproxyConfig {
   readonly stateFile: string | null;
   readonly certificates: readonly CertificatePair[];
   readonly namedFiles: readonly string[];
+  /** The first value of each keyword of the global section. */
+  readonly global: (keyword: string) => string | null;
   /** The servers of each backend and listen. */
   readonly memberGroups: readonly MemberGroup[];
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: HaproxyConfig }>();
 
-/** One line of a configuration: its words, and the section that it is in. */
-interface ConfigLine {
-  readonly words: readonly string[];
-  /** The keyword of the section and its name, such as `frontend` and `web`. */
-  readonly section: string;
-  readonly name: string;
-}
-
-const SECTIONS: ReadonlySet<string> = new Set([
-  "global",
-  "defaults",
-  "frontend",
-  "backend",
-  "listen",
-  "peers",
-  "userlist",
-  "resolvers",
-  "mailers",
-  "program",
-  "cache",
-  "ring",
-  "http-errors",
-  "fcgi-app",
-  "log-forward",
-  "crt-store",
-  "traces",
-]);
-
-/** Reads the configuration; again only after a change. */
-export function readHaproxyConfig(settings: HaproxySettings): HaproxyConfig {
-  const key = JSON.stringify([settings.configPaths, settings.environment]);
+/** Reads the configuration; again only after a change. Only an `.if` costs a child process. */
+export async function readHaproxyConfig(
+  context: Pick<ResourceAgentContext, "run">,
+  { binary, configPaths, environment, folder }: HaproxySettings,
+): Promise<HaproxyConfig> {
+  const key = JSON.stringify([binary, configPaths, environment, folder]);
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
-  const files = settings.configPaths.flatMap((path) => listFiles(path, CONFIG_NAME));
+  const files = configPaths.flatMap((path) => listFiles(path, CONFIG_NAME));
   // Stamped before they are read, so that a file that changes meanwhile is read again.
-  const stamps = stampFiles([...settings.configPaths, ...files]);
-  const lines = files.flatMap((path) => parseHaproxyConfig(readText(path), settings.environment));
+  const stamps = stampFiles([binary, ...configPaths, ...files]);
+  let isAnswered = true;
+  const holds = async (condition: string, variables: Readonly<Record<string, string>>) => {
+    const options = { environment: variables, timeoutMs: CONDITION_TIMEOUT_MS };
+    const result = isAnswered ? await context.run(binary, ["-cc", condition], options) : null;
+    isAnswered = result?.kind === "exited";
+    // Release 2.4 has conditions, but answers -cc with its usage.
+    return result?.kind === "exited" && result.stderr === "" ? result.status === 0 : null;
+  };
+  const lines = await parseHaproxyConfig(files, { environment, folder, holds });
   const config = summarize(lines, files);
+  // A list or a folder of certificates changes without the configuration.
+  const sources = stampFiles([...config.namedFiles, ...listCertificatePaths(lines, config.global)]);
   if (cached.size >= CACHED_MAX) cached.clear();
-  cached.set(key, { stamps, config });
+  if (isAnswered) cached.set(key, { stamps: new Map([...sources, ...stamps]), config });
   return config;
 }
 
@@ -128,42 +117,47 @@ export function parseBind(words: readonly string[]): Bind[] {
 }
 
 function summarize(lines: readonly ConfigLine[], files: readonly string[]): HaproxyConfig {
-  const globals = lines.filter(({ section }) => section === "global").map(({ words }) => words);
+  const globals = lines
+    .filter(({ section }) => section.kind === "global")
+    .map(({ words }) => words);
   const global = (name: string): string | null =>
     globals.find(([first]) => first === name)?.[1] ?? null;
   const statsSockets = globals
     .filter(([first, second]) => first === "stats" && second === "socket")
-    .flatMap(([, , place = ""]) => (place.startsWith("/") ? [place] : []));
+    .flatMap(([, , place = ""]) => /^(?:unix@)?(\/.*)/.exec(place)?.[1] ?? []);
   const stateFile = global("server-state-file");
   const loadsState = lines.some(
     ({ words: [first, second] }) => first === "load-server-state-from-file" && second === "global",
   );
+  const enabled = lines.filter(({ section }) => !section.isDisabled || section.kind === "defaults");
   return {
     files,
     statsSockets,
-    binds: lines.filter(({ words }) => words[0] === "bind").flatMap(bindsOf),
-    served: findServed(lines),
-    monitorUrl: findMonitorUrl(lines),
+    global,
+    binds: enabled.flatMap(bindsOf),
+    served: findServed(enabled),
+    monitorUrl: findMonitorUrl(enabled),
     stateFile:
       stateFile === null || !loadsState
         ? null
         : resolve(global("server-state-base") ?? "/", stateFile),
-    certificates: findCertificates(lines, global("crt-base") ?? "/"),
-    namedFiles: findNamedFiles(lines, global("ca-base") ?? "/"),
+    certificates: findCertificates(lines, global),
+    namedFiles: findNamedFiles(lines, global("ca-base") ?? ""),
     memberGroups: gatherGroups(lines.flatMap(memberOf)),
   };
 }
 
 function bindsOf({ words }: ConfigLine): Bind[] {
-  return parseBind(words.slice(1));
+  return words[0] === "bind" && !words.includes("namespace") ? parseBind(words.slice(1)) : [];
 }
 
 /** Paths are known from `path_beg`. A section without a mode has that of the last defaults. */
 function findServed(lines: readonly ConfigLine[]): readonly ServedListener[] {
   const fronts: { mode: string; binds: (readonly string[])[]; paths: string[] }[] = [];
   const defaults = { mode: "tcp" };
-  for (const { section, words } of lines) {
-    const [first, ...rest] = words;
+  for (const line of lines) {
+    const section = line.section.kind;
+    const [first, ...rest] = line.words;
     if (section === "defaults" && (first === section || first === "mode")) {
       defaults.mode = first === section ? "tcp" : (rest[0] ?? "");
     }
@@ -195,9 +189,9 @@ function findServed(lines: readonly ConfigLine[]): readonly ServedListener[] {
 }
 
 /** A server whose port depends on that of the client's connection cannot be asked. */
-function memberOf({ words, section, name }: ConfigLine): FoundMember[] {
+function memberOf({ words, section: { kind, name } }: ConfigLine): FoundMember[] {
   const [first, , second = "", third = ""] = words;
-  if (section !== "backend" && section !== "listen") return [];
+  if (kind !== "backend" && kind !== "listen") return [];
   if (words.includes("disabled")) return [];
   const place = first === "server" ? second : first === "server-template" ? third : "";
   const member = parseMember(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
@@ -205,12 +199,10 @@ function memberOf({ words, section, name }: ConfigLine): FoundMember[] {
 }
 
 function findMonitorUrl(lines: readonly ConfigLine[]): URL | null {
-  for (const { section, name, words } of lines) {
+  for (const { section, words } of lines) {
     const [first, path = ""] = words;
-    if (first !== "monitor-uri" || (section !== "frontend" && section !== "listen")) continue;
-    const [bind] = lines
-      .filter((line) => line.section === section && line.name === name && line.words[0] === "bind")
-      .flatMap(bindsOf);
+    if (first !== "monitor-uri") continue;
+    const [bind] = lines.filter((line) => line.section === section).flatMap(bindsOf);
     if (bind === undefined) continue;
     const text = `${originOf(bind.host ?? "127.0.0.1", bind)}${path}`;
     if (URL.canParse(text)) return new URL(text);
@@ -218,36 +210,47 @@ function findMonitorUrl(lines: readonly ConfigLine[]): URL | null {
   return null;
 }
 
-/** Each file of a `crt` holds a certificate and its key; a folder holds many such files. */
-function findCertificates(lines: readonly ConfigLine[], base: string): CertificatePair[] {
-  const paths = lines
-    .filter(({ words: [first] }) => first !== undefined && CRT_LINES.has(first))
-    .flatMap(({ words }) => valuesOf(words, ["crt"]))
-    .map((path) => resolve(base, path));
-  const files = [...new Set(paths)].flatMap((path) => listFiles(path, CERTIFICATE_NAME));
-  return files.map((certificateFile) => ({
-    certificateFile,
-    keyFile: readText(certificateFile).includes("PRIVATE KEY-----")
-      ? null
-      : `${certificateFile}.key`,
-  }));
+/** The files and folders that `crt` names, and the lines of a `crt-list`. */
+function listCertificatePaths(lines: readonly ConfigLine[], global: HaproxyConfig["global"]) {
+  return lines.flatMap(({ words, folder }) => {
+    if (!CRT_LINES.has(words[0] ?? "")) return [];
+    const listed = valuesOf(words, ["crt-list"])
+      .flatMap((list) => readText(resolve(folder, list)).split("\n"))
+      .flatMap((line) => splitLine(line, {}).slice(0, 1));
+    const paths = [...valuesOf(words, ["crt"]), ...listed];
+    return paths.map((path) => resolve(folder, global("crt-base") ?? "", path));
+  });
 }
 
-const CRT_LINES: ReadonlySet<string> = new Set(["bind", "server", "default-server"]);
+/** A file holds a certificate and its key, or the key is beside it; a folder holds many files. */
+function findCertificates(lines: readonly ConfigLine[], global: HaproxyConfig["global"]) {
+  const paths = new Set(listCertificatePaths(lines, global));
+  const dropsEnding = lines.some(({ words }) => words[0] === "ssl-load-extra-del-ext");
+  const files = [...paths].flatMap((path) => listFiles(path, CERTIFICATE_NAME));
+  return files.map((certificateFile): CertificatePair => {
+    const stem = dropsEnding ? certificateFile.replace(/\.crt$/, "") : certificateFile;
+    const hasKey = readText(certificateFile).includes("PRIVATE KEY-----");
+    return { certificateFile, keyFile: hasKey ? null : `${stem}.key` };
+  });
+}
+
+const CRT_LINES: ReadonlySet<string> = new Set(["bind", "server", "default-server", "ssl-f-use"]);
 
 function findNamedFiles(lines: readonly ConfigLine[], caBase: string): string[] {
-  const found = lines.flatMap(({ words }) => {
+  const found = lines.flatMap(({ words, folder }) => {
     const [first = "", second = "", third = ""] = words;
-    if (first === "errorfile") return [third];
-    if (first === "errorfiles" || first.startsWith("lua-load")) return [second];
+    const own = first === "errorfile" ? [third] : first.startsWith("lua-load") ? [second] : [];
     const rest = words.join(" ");
     const maps = [...rest.matchAll(/\bmap(?:_\w+)?\(([^,)]+)/g)].map(([, path = ""]) => path);
     const isFileFlag = first === "acl" || words.includes("if") || words.includes("unless");
-    const ofAcl = isFileFlag ? valuesOf(words, ["-f"]) : [];
-    const authorities = valuesOf(words, ["ca-file", "crl-file", "crt-list", "ca-verify-file"]);
-    return [...maps, ...ofAcl, ...authorities.map((path) => resolve(caBase, path))];
+    const lists = valuesOf(words, isFileFlag ? ["-f"] : ["crt-list"]);
+    const authorities = valuesOf(words, ["ca-file", "crl-file", "ca-verify-file"]);
+    return [
+      ...[...own, ...maps, ...lists].map((path) => resolve(folder, path)),
+      ...authorities.map((path) => resolve(folder, caBase, path)),
+    ];
   });
-  return [...new Set(found)].filter((path) => path.startsWith("/"));
+  return [...new Set(found)];
 }
 
 function valuesOf(words: readonly string[], names: readonly string[]): string[] {
@@ -255,59 +258,4 @@ function valuesOf(words: readonly string[], names: readonly string[]): string[] 
     const value = names.includes(word) ? words[at + 1] : undefined;
     return value === undefined ? [] : [value];
   });
-}
-
-/** Parses one file. Files are read one after another, and each begins a section of its own. */
-export function parseHaproxyConfig(
-  text: string,
-  environment: Readonly<Record<string, string>>,
-): ConfigLine[] {
-  let section = "";
-  let name = "";
-  return text.split("\n").flatMap((line) => {
-    const words = splitLine(line, environment);
-    const [first = "", second = ""] = words;
-    if (first === "") return [];
-    if (SECTIONS.has(first)) {
-      section = first;
-      name = second;
-    }
-    return [{ words, section, name }];
-  });
-}
-
-/**
- * The words of one line: quotes keep blanks, a backslash keeps the next character, `#` begins a
- * comment, variables are expanded inside double quotes.
- */
-function splitLine(line: string, environment: Readonly<Record<string, string>>): string[] {
-  const words: string[] = [];
-  let word: string | null = null;
-  let quote = "";
-  for (let at = 0; at < line.length; at++) {
-    const char = line.charAt(at);
-    if (quote === "'" ? char === "'" : char === '"' && quote !== "'") {
-      quote = quote === "" ? char : "";
-      word ??= "";
-    } else if (quote === "" && char === "'") {
-      quote = char;
-      word ??= "";
-    } else if (char === "\\" && quote !== "'") {
-      at += 1;
-      word = (word ?? "") + line.charAt(at);
-    } else if (char === "$" && quote === '"') {
-      const [whole, braced, plain] = /^\$(?:\{(\w+)[^}]*\}|(\w+))/.exec(line.slice(at)) ?? ["$"];
-      word = (word ?? "") + (environment[braced ?? plain ?? ""] ?? "");
-      at += whole.length - 1;
-    } else if (quote === "" && char === "#") {
-      break;
-    } else if (quote === "" && /\s/.test(char)) {
-      if (word !== null) words.push(word);
-      word = null;
-    } else {
-      word = (word ?? "") + char;
-    }
-  }
-  if (word !== null) words.push(word);
-  return words;
 }

@@ -33,12 +33,12 @@ export interface HaproxyServer {
   readonly config: HaproxyConfig;
 }
 
-/** Gathers what is known of the server, without a child process. */
-export function describeHaproxy(
+/** Gathers what is known of the server. */
+export async function describeHaproxy(
   context: ResourceAgentContext,
   settings: HaproxySettings,
-): HaproxyServer {
-  return { context, settings, config: readHaproxyConfig(settings) };
+): Promise<HaproxyServer> {
+  return { context, settings, config: await readHaproxyConfig(context, settings) };
 }
 
 /**
@@ -109,7 +109,9 @@ export function explainListening({ settings, config }: HaproxyServer, complaint:
 export function explainOutput(result: CommandResult): string {
   if (result.kind === "notSpawned") return result.reason;
   if (result.kind === "timedOut") return "did not finish in time";
-  const lines = `${result.stderr}\n${result.stdout}`.split("\n").map((line) => line.trim());
+  // The cause of an alert may follow on an indented line.
+  const said = `${result.stderr}\n${result.stdout}`.replace(/:\s*\n[ \t]+/g, ": ");
+  const lines = said.split("\n").map((line) => line.trim());
   const alerts = lines
     .filter((line) => line.startsWith("[ALERT]"))
     .map((line) => line.replace(/^\[ALERT\]\s*(?:\([0-9]+\)\s*:\s*)?/, ""));

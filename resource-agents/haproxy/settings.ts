@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { isAbsolute } from "node:path";
+import { isAbsolute, resolve } from "node:path";
 import { textParameter } from "../contract.ts";
 import { readEnvironmentFile } from "../server-process/environment-file.ts";
 import type { NeededFiles } from "../server-process/installed.ts";
@@ -39,7 +39,12 @@ export interface HaproxySettings {
   readonly binary: string;
   /** Files and folders in the order of reading. */
   readonly configPaths: readonly string[];
+  /** Those of `conffile` and `extraconf`: the others came with `-f` among the options. */
+  readonly ownPaths: readonly string[];
+  /** The folder in which the server begins: that of `-C`. */
+  readonly folder: string;
   readonly pidFile: string;
+  /** Without files. */
   readonly options: readonly string[];
   readonly environmentFiles: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -62,15 +67,21 @@ export function readHaproxySettings(context: ParameterSource): SettingsResult<Ha
   const unitWords = splitWords(environment["EXTRAOPTS"] ?? environment["OPTIONS"] ?? "");
   // The unit's master socket belongs to the unit's configuration: two servers cannot share one.
   const ofUnit = text("conffile") === null ? unitWords : withoutSocket(unitWords);
+  const ownPaths = [
+    ...(text("conffile") === null ? defaultPaths(environment) : words("conffile")),
+    // People who know it as part of the command line write it with -f.
+    ...words("extraconf").filter((word) => word !== "-f"),
+  ];
+  const { files, options } = takeFiles(text("options") === null ? ofUnit : words("options"));
+  const folder = resolve("/", valueAfter(options, "-C"));
+  const further = files.map((path) => (isAbsolute(path) ? path : resolve(folder, path)));
   const settings: HaproxySettings = {
     binary: readPath(reading, "binary", BINARIES_DEFAULT),
-    configPaths: [
-      ...(text("conffile") === null ? defaultPaths(environment) : words("conffile")),
-      // People who know it as part of the command line write it with -f.
-      ...words("extraconf").filter((word) => word !== "-f"),
-    ],
+    configPaths: [...ownPaths, ...further.filter((path) => !ownPaths.includes(path))],
+    ownPaths,
+    folder,
     pidFile: readPath(reading, "pidfile", [PID_FILE_DEFAULT]),
-    options: text("options") === null ? ofUnit : words("options"),
+    options,
     environmentFiles,
     environment,
     statsSocket: text("stats_socket"),
@@ -84,6 +95,24 @@ export function readHaproxySettings(context: ParameterSource): SettingsResult<Ha
     reading.problems.push(`conffile "${path}": expected full paths of files or folders`);
   }
   return settingsUnlessRefused(settings, reading);
+}
+
+/** Separates the configurations on a command line from its other words. */
+export function takeFiles(words: readonly string[]): { files: string[]; options: string[] } {
+  const files: string[] = [];
+  const options: string[] = [];
+  const left = [...words];
+  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+    if (word === "--") files.push(...left.splice(0));
+    else if (word === "-f") files.push(...left.splice(0, 1));
+    else options.push(word);
+  }
+  return { files: files.filter((path) => path !== ""), options };
+}
+
+/** The value of an option; "" without it. */
+export function valueAfter(words: readonly string[], option: string): string {
+  return words.find((_, at) => words[at - 1] === option) ?? "";
 }
 
 /** The files without which the server cannot run. */

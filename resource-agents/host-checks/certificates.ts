@@ -81,6 +81,26 @@ export function checkCertificatePair(pair: CertificatePair, nowMs: number): Obst
   return [...findings, ...checkDates(certificateFile, certificate.facts, nowMs)];
 }
 
+/**
+ * The same for a server whose own test loads them; `refusals` are the result of that test. What the
+ * server has loaded is sound, whatever is found here. Only a key of another type passes nginx.
+ */
+export function checkLoadedPairs(
+  pairs: readonly CertificatePair[],
+  refusals: readonly Obstacle[],
+): Obstacle[] {
+  const isRefused = refusals.some(({ severity }) => severity === "blocks");
+  const digestOf = (read: Read<KeyFacts>) =>
+    read.kind === "read" ? read.facts.publicKeyDigest : null;
+  const ofKeys = pairs.map((pair) => digestOf(readKey(pair.keyFile ?? pair.certificateFile)));
+  return pairs.flatMap((pair, at) => {
+    const digest = digestOf(readCertificates(pair.certificateFile));
+    const isUnmatched = digest !== null && ofKeys[at] !== null && !ofKeys.includes(digest);
+    const found = checkCertificatePair(pair, Date.now());
+    return isRefused || isUnmatched ? found : found.filter(({ severity }) => severity === "warns");
+  });
+}
+
 /** Warns of a certificate that has expired, will soon, or is not valid yet. */
 export function checkDates(
   path: string,

@@ -7,6 +7,7 @@ export {
   type CertificatePair,
   checkCertificatePair,
   checkDates,
+  checkLoadedPairs,
   readCertificates,
   readKey,
 } from "./certificates.ts";

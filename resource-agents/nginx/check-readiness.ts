@@ -9,8 +9,8 @@ import {
   warns,
 } from "../contract.ts";
 import {
-  checkCertificatePair,
   checkFolders,
+  checkLoadedPairs,
   checkUnitDisabled,
   shellWord,
 } from "../host-checks/index.ts";
@@ -21,7 +21,7 @@ import { verifyWith } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
 import { readBuild } from "./build.ts";
 import { isConfigTest } from "./processes.ts";
-import { tcpListens } from "./read-config.ts";
+import { boundListens } from "./read-config.ts";
 import { describeNginx, type NginxServer, processesOf, testNginxConfig } from "./server.ts";
 import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 
@@ -34,15 +34,15 @@ export async function checkNginxReadiness(
   if (absence !== null) return [blocks(absence)];
   const server = await describeNginx(context, settings);
   const { config } = server;
-  const nowMs = Date.now();
   const unit = checkUnitDisabled(NGINX_UNIT);
   const processes = processesOf(server);
   const pidFolder = dirname(config.pidFile);
   const logFolders = config.errorLog === null ? [] : [dirname(config.errorLog)];
+  const refusals = await checkConfig(server);
   return [
-    ...(await checkConfig(server)),
-    ...config.certificates.flatMap((pair) => checkCertificatePair(pair, nowMs)),
-    ...checkPlaces(context, tcpListens(config), {
+    ...refusals,
+    ...checkLoadedPairs(config.certificates, refusals),
+    ...checkPlaces(context, boundListens(config), {
       ...processes,
       isPassing: (pid) => isConfigTest(pid, settings.binary),
     }),

@@ -43,7 +43,9 @@ export async function explainServing(server: NginxServer): Promise<string | null
   if (statusPage !== null && settings.port === null && isReachedHere(statusPage.url.hostname)) {
     const { url, host } = statusPage;
     const page = await fetchPage(url, { ...options, host });
-    return page.kind === "answered" ? null : `page ${url.href}: ${page.reason}`;
+    if (page.kind === "answered") return null;
+    // Nobody asked for this page: if it closes the connection, a worker is asked in another way.
+    if (page.isLate) return `page ${url.href}: ${page.reason}`;
   }
   const listen = chooseListen(server);
   // If it listens only on unix sockets or on absent addresses, its process has to suffice.

@@ -111,18 +111,27 @@ export function tcpListens({ listens }: NginxConfig): readonly Listen[] {
   return listens.filter(({ isUdp }) => !isUdp);
 }
 
+/** Those that get a socket: one on all addresses also serves the single addresses of its port. */
+export function boundListens(config: NginxConfig): readonly Listen[] {
+  const all = tcpListens(config);
+  return all.filter(({ host, port }) => {
+    const wildcard = host?.includes(":") ? "::" : null;
+    return host === wildcard || !all.some((each) => each.host === wildcard && each.port === port);
+  });
+}
+
 /** The address at which this host reaches the socket. */
 export function hostOfListen({ host }: Listen): string {
   return host === null ? "127.0.0.1" : host === "::" ? "::1" : host;
 }
 
-/** Parses the words after `listen`; null for a unix socket. */
+/** Parses the words after `listen`; null for a unix socket. Of a range, the first port counts. */
 export function parseListen(args: readonly string[], isHttp: boolean): Listen | null {
   const [place = "", ...flags] = args;
-  const match = /^(?:(\[[^\]]+\]|[^\s:]+):)?([0-9]{1,5})$/.exec(place);
+  const match = /^(?:(\[[^\]]+\]|[^\s:]+):)?([0-9]{1,5})(?:-[0-9]+)?$/.exec(place);
   const hostOnly = /^(\[[^\]]+\]|[^\s:]*[^\s:0-9][^\s:]*|[0-9]+(?:\.[0-9]+){3})$/.exec(place);
   if (match === null && hostOnly === null) return null;
-  const text = withoutBrackets(match?.[1] ?? hostOnly?.[1] ?? "");
+  const text = withoutBrackets((match ?? hostOnly)?.[1] ?? "");
   const host = text === "" || text === "*" || text === "0.0.0.0" ? null : text;
   const isTls = flags.includes("ssl") || flags.includes("quic");
   const isUdp = flags.includes("udp") || flags.includes("quic");
@@ -251,7 +260,8 @@ function findStatusPage(directives: readonly Directive[]): StatusPage | null {
   for (const server of serversOf(directives, "http")) {
     const path = findStatusPath(server);
     const listen = listensOf(server, true).find(({ isUdp }) => !isUdp);
-    if (path === null || listen === undefined) continue;
+    const isProxied = server.some(({ args }) => args.includes("proxy_protocol"));
+    if (path === null || listen === undefined || isProxied) continue;
     const name = server.find((each) => each.name === "server_name")?.args[0] ?? "";
     const text = `${originOf(hostOfListen(listen), listen)}${path}`;
     if (!URL.canParse(text)) continue;

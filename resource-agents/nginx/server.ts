@@ -15,7 +15,7 @@ import { makeFolder } from "../server-process/processes/run-files.ts";
 import { readUnitCommand } from "../server-process/unit-environment.ts";
 import { knownBuild, readBuild } from "./build.ts";
 import { findNginxProcesses, isMasterOf, MASTER_TITLE } from "./processes.ts";
-import { type NginxConfig, readNginxConfig, tcpListens } from "./read-config.ts";
+import { boundListens, type NginxConfig, readNginxConfig } from "./read-config.ts";
 import { NGINX_UNIT, type NginxSettings } from "./settings.ts";
 
 const TEST_TIMEOUT_MS = 10_000;
@@ -96,7 +96,7 @@ export async function testNginxConfig(server: NginxServer): Promise<Refusal | nu
 
 /** Puts the reasons why the server cannot listen here in front of its own complaint. */
 export function explainListening(server: NginxServer, complaint: string): string {
-  return explainPlaces(tcpListens(server.config), processesOf(server), complaint);
+  return explainPlaces(boundListens(server.config), processesOf(server), complaint);
 }
 
 /** The server's complaints in one line, each once. */

@@ -7,6 +7,7 @@ import { isIP } from "node:net";
 import type { Obstacle } from "../../contract.ts";
 import { blocks } from "../../contract.ts";
 import {
+  type CertificatePair,
   checkCertificatePair,
   checkListenAddress,
   checkPorts,
@@ -15,6 +16,7 @@ import {
   isInTheWay,
   type ListeningSocket,
   plainAddress,
+  readKey,
   readListening,
 } from "../../host-checks/index.ts";
 import { portOf } from "../../web-checks/index.ts";
@@ -29,12 +31,23 @@ const METHOD_DEFAULT = "lbmethod_byrequests_module";
 export function findConfigFaults(config: RunConfig, nowMs: number): Obstacle[] {
   const { facts } = config;
   return [
-    ...facts.certificatePairs.flatMap((pair) => checkCertificatePair(pair, nowMs)),
+    ...facts.loadedPairs.flatMap((pair) => checkCertificatePair(pair, nowMs)),
+    ...(facts.asksForPassPhrase ? facts.loadedPairs.flatMap(findLockedKey) : []),
     ...facts.withoutCertificate.map((place) =>
       blocks(`SSLEngine at ${place}: no certificate, expected SSLCertificateFile`),
     ),
     ...findModuleFaults(config),
     ...findOverlaps(facts.listens),
+  ];
+}
+
+function findLockedKey({ certificateFile, keyFile }: CertificatePair): Obstacle[] {
+  const path = keyFile ?? certificateFile;
+  const key = readKey(path);
+  if (key.kind !== "read" || key.facts.publicKeyDigest !== null) return [];
+  const summary = `key "${path}": has a pass phrase, and httpd would ask a person for it`;
+  return [
+    blocks(`${summary}; remove it, or set SSLPassPhraseDialog exec:PROGRAM`, "", { summary }),
   ];
 }
 
