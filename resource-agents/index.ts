@@ -34,7 +34,7 @@ export { renderMetadataXml } from "./metadata-xml.ts";
 export { nearestName, nearestResourceAgent } from "./nearest-name.ts";
 export { announceAddress } from "./network/announce-address.ts";
 export { openAnnouncer } from "./network/announcer.ts";
-export { ipCommandTable } from "./network/ip-command.ts";
+export { ipCommandTable, keepSecondaries } from "./network/ip-command.ts";
 export {
   type Neighbour,
   type NeighbourTable,

@@ -36,7 +36,7 @@ import {
   listAnswering,
   type Patience,
 } from "./other-owners.ts";
-import { findPlace, type Place, readLinkRoutes } from "./place.ts";
+import { findPlace, type Place, readLinkRoutes, recallOwnIp } from "./place.ts";
 import { checkReadiness, checkRoute, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
 import { untilAnswered } from "./until-answered.ts";
@@ -84,10 +84,10 @@ export const IPADDR2_AGENT: ResourceAgent = {
       return (await heldAddresses(context, result.settings)).length > 0;
     };
     const own = { isHeld: held.length > 0, isHeldAfterMove };
-    // An interface that is down has no routes, and has been named already.
+    // An interface that is down has no routes, and neither has a subnet that only the address brings.
     const isBlocked = findings.some(({ severity }) => severity === "blocks");
     const more = await Promise.all([
-      isBlocked ? [] : checkRoute(context, place.request),
+      isBlocked || place.networkLengths.length === 0 ? [] : checkRoute(context, place.request),
       findOtherOwners(context, place.request, own),
     ]);
     return [...findings, ...more.flat()];
@@ -390,12 +390,13 @@ interface Look {
 async function look(context: ResourceAgentContext, settings: IpSettings): Promise<Look> {
   const [addresses, nics] = await Promise.all([context.addresses.list(), context.addresses.nics()]);
   const held = addresses.filter((address) => address.ip === settings.ip);
-  const place = findPlace(settings, { nics, addresses });
+  const formerIp = context.isSupervised ? recallOwnIp(settings, addresses) : undefined;
+  const place = findPlace(settings, { nics, addresses, formerIp });
   const isMissing = settings.nic !== null && !nics.some(({ name }) => name === settings.nic);
   if (place.kind === "place" || isMissing) return { place, held };
   // Only here, because it costs a fork.
   const routes = await readLinkRoutes(context, settings.ip);
-  return { place: findPlace(settings, { nics, addresses, routes }), held };
+  return { place: findPlace(settings, { nics, addresses, formerIp, routes }), held };
 }
 
 function lookPatiently(context: ResourceAgentContext, settings: IpSettings, first: Look) {

@@ -30,7 +30,7 @@ const EFFECTIVE: readonly ResourceAgentParameter[] = [
   parameter("cidr_netmask", "Prefix length", {
     longDescription:
       "Prefix length, 1 to 32 or 1 to 128, or a mask such as 255.255.255.0; by default that of " +
-      "the subnet with the address.",
+      "the subnet with the address. An address outside all subnets needs this and nic.",
   }),
   parameter("broadcast", "Broadcast address", {
     longDescription: "IPv4 only: an address, + (all host bits set, the default) or - (none).",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { KernelAddress } from "../contract.ts";
-import { explainNetmask, findPlace, type HostLinks } from "./place.ts";
+import { explainNetmask, findPlace, type HostLinks, recallOwnIp } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
 const SETTINGS: IpSettings = {
@@ -37,6 +37,7 @@ suite("where an address belongs", () => {
     [{ ip: "2001:db8::10" }, "eth0", 64, null],
     [{ ip: "198.51.100.20" }, "eth1", 25, "198.51.100.127"],
     [{ nic: "lo" }, "lo", 32, null],
+    [{ ip: "203.0.113.2", nic: "eth1", prefixLength: 29 }, "eth1", 29, "203.0.113.7"],
   ] as const) {
     test(`${JSON.stringify(settings)}: ${nic}/${prefixLength}`, () => {
       const place = findPlace({ ...SETTINGS, ...settings }, HOST);
@@ -58,17 +59,17 @@ suite("where an address belongs", () => {
     [
       { ip: "203.0.113.1" },
       "noNic",
-      "nic missing: no interface of this host has a subnet that contains 203.0.113.1",
+      "nic missing: no interface of this host has a subnet that contains 203.0.113.1; give nic and cidr_netmask",
     ],
     [
       { nic: "eth1" },
       "noSubnet",
-      'ip "192.0.2.10": expected to be in a subnet of eth1, which has 198.51.100.1/25',
+      'ip "192.0.2.10": in no subnet of eth1; give cidr_netmask to use it anyway',
     ],
     [
       { ip: "2001:db8::10", nic: "eth1" },
       "noSubnet",
-      'ip "2001:db8::10": expected to be in a subnet of eth1, which has none of its family',
+      'ip "2001:db8::10": in no subnet of eth1; give cidr_netmask to use it anyway',
     ],
   ] as const) {
     test(`${JSON.stringify(settings)}: ${kind}`, () => {
@@ -130,6 +131,21 @@ suite("where an address belongs", () => {
     const place = findPlace({ ...SETTINGS, ip: "203.0.113.1" }, { ...HOST, routes });
     assert.equal(place.kind === "place" && place.request.nic, "eth1");
     assert.equal(place.kind === "place" && place.request.prefixLength, 28);
+  });
+
+  test("a subnet that the host has lost is missed; that of another virtual address is not", () => {
+    const [own, a, b] = ["198.18.0.1", "198.18.0.2", "198.18.0.3"] as const;
+    const kindOf = (ip: string, ...present: readonly string[]) => {
+      const settings = { ...SETTINGS, ip, nic: "eth1", prefixLength: 29 };
+      const addresses = present.map((each) => address("eth1", each, 29));
+      const formerIp = recallOwnIp(settings, addresses);
+      return findPlace(settings, { ...HOST, addresses, formerIp }).kind;
+    };
+    assert.deepEqual(
+      [kindOf(a, a, b), kindOf(b, a, b), kindOf(a, a), kindOf(b)],
+      Array(4).fill("place"),
+    );
+    assert.deepEqual([kindOf(a, own), kindOf(a), kindOf(a, own)], ["place", "noSubnet", "place"]);
   });
 
   test("the address itself is no subnet to be in, however it is held", () => {

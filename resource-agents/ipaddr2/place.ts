@@ -14,6 +14,8 @@ export interface HostLinks {
   readonly addresses: readonly KernelAddress[];
   /** Read from the kernel only when the addresses do not decide. */
   readonly routes?: readonly LinkRoute[];
+  /** An address that the host itself had in the same subnet. */
+  readonly formerIp?: string | undefined;
 }
 
 /** The place of the address on this host, or the reason why it has none. */
@@ -37,9 +39,8 @@ interface LinkRoute {
 
 /**
  * Finds NIC and prefix length: the longest subnet that contains the address, and of routes the one
- * that the kernel prefers. An address that no host on the link could reach is refused: another
- * address of the NIC must have a subnet that contains it, or a route without a gateway must lead
- * there (loopback excepted).
+ * that the kernel prefers. With both `nic` and `cidr_netmask` the address needs no subnet, unless
+ * the host is about to get its own back.
  */
 export function findPlace(settings: IpSettings, host: HostLinks): Place {
   const names = host.nics.map((nic) => nic.name);
@@ -56,7 +57,14 @@ export function findPlace(settings: IpSettings, host: HostLinks): Place {
   const ofNic = subnets.filter((each) => each.nic === nic);
   const subnet = longestOf(ofNic)[0];
   if (subnet === undefined && nic !== "lo") {
-    return { kind: "noSubnet", reason: explainNoSubnet({ ip: settings.ip, nic }, host.addresses) };
+    const found = `ip "${settings.ip}": in no subnet of ${nic}`;
+    if (host.formerIp !== undefined) {
+      const reason = `${found}, which has lost ${host.formerIp}; restore it, or restart lb-agent`;
+      return { kind: "noSubnet", reason };
+    }
+    if (settings.prefixLength === null) {
+      return { kind: "noSubnet", reason: `${found}; give cidr_netmask to use it anyway` };
+    }
   }
   const hostLength = isIPv6(settings.ip) ? 128 : 32;
   return {
@@ -130,6 +138,25 @@ function findSubnets(ip: string, addresses: readonly KernelAddress[]): readonly 
   return found;
 }
 
+/** By virtual address: the last address that the host itself had in its subnet. */
+const ownIps = new Map<string, KernelAddress | undefined>();
+
+/**
+ * Remembers the host's own address in the subnet, and returns it even when it has gone. Thus a
+ * network that is being reactivated differs from one in which the host never had an address.
+ */
+export function recallOwnIp(
+  { ip, nic }: IpSettings,
+  addresses: readonly KernelAddress[],
+): string | undefined {
+  const isOwn = (one?: KernelAddress): boolean => one?.nic === nic && !ownIps.has(one.ip);
+  const near = addresses.find((one) => isOwn(one) && findSubnets(ip, [one]).length > 0);
+  const last = near ?? ownIps.get(ip);
+  ownIps.set(ip, last);
+  // Before its own probe, another virtual address may have been taken for the host's.
+  return isOwn(last) ? last?.ip : undefined;
+}
+
 /** The subnet of an address or of a route; only routes have a metric. */
 interface Subnet {
   readonly nic: string;
@@ -162,19 +189,7 @@ function onlyNicOf(subnets: readonly Subnet[]): string | null {
 function explainNoNic(ip: string, subnets: readonly Subnet[]): string {
   const nics = [...new Set(subnets.map((subnet) => subnet.nic))];
   if (nics.length > 1) return `nic missing: subnets of ${nics.join(", ")} contain ${ip}, name one`;
-  return `nic missing: no interface of this host has a subnet that contains ${ip}`;
-}
-
-function explainNoSubnet(
-  wanted: { readonly ip: string; readonly nic: string },
-  addresses: readonly KernelAddress[],
-): string {
-  const own = addresses
-    .filter(({ nic, ip }) => nic === wanted.nic && ip !== wanted.ip)
-    .filter(({ ip }) => isIPv6(ip) === isIPv6(wanted.ip))
-    .map(({ ip, prefixLength }) => `${ip}/${prefixLength}`);
-  const found = own.length > 0 ? `which has ${own.join(", ")}` : "which has none of its family";
-  return `ip "${wanted.ip}": expected to be in a subnet of ${wanted.nic}, ${found}`;
+  return `nic missing: no interface of this host has a subnet that contains ${ip}; give nic and cidr_netmask`;
 }
 
 /** Asks the kernel by one `ip` command; none when that fails. Rejects when it does not answer. */

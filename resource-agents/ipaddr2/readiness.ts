@@ -5,7 +5,7 @@
 
 import { BlockList, isIPv6 } from "node:net";
 import type { AddressRequest, ComparedItem, Obstacle, ResourceAgentContext } from "../contract.ts";
-import { blocks, ONLY_SHOWS, parseJsonRecords, warns } from "../contract.ts";
+import { blocks, NOT_KNOWN, ONLY_SHOWS, parseJsonRecords, warns } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readText } from "../host-checks/index.ts";
 import { inRounds } from "./in-rounds.ts";
@@ -13,12 +13,7 @@ import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
 /** Sysctls that exist for each NIC and for "all": the kernel uses the larger value. */
-const SWITCHES_IPV4: readonly string[] = [
-  "rp_filter",
-  "arp_ignore",
-  "arp_announce",
-  "promote_secondaries",
-];
+const SWITCHES_IPV4: readonly string[] = ["rp_filter", "arp_ignore", "arp_announce"];
 
 /** Finds what would make a start here fail, from the kernel's tables alone. */
 export function checkReadiness(
@@ -92,7 +87,9 @@ export function listCompared(settings: IpSettings, place: Place): ComparedItem[]
     // Interfaces may have different names on the two hosts: the name says what it is for.
     return sysctl(`net.ipv4.conf.(interface of ${ip}).${name}`, String(largest));
   });
-  return [...items, ...ofNic].flat();
+  // A start sets this one. It stays listed because earlier releases compare it.
+  const promotes = sysctl(`net.ipv4.conf.(interface of ${ip}).promote_secondaries`, NOT_KNOWN);
+  return [...items, ...ofNic, promotes].flat();
 }
 
 function missing(program: "arping" | "ndptool"): Obstacle {

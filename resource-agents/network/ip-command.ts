@@ -2,6 +2,7 @@
  * The kernel's address table through single `ip` commands, for agents that run as OCF executables.
  */
 
+import { readFileSync, writeFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import { runCommand } from "../child-process.ts";
 import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
@@ -29,11 +30,13 @@ export function ipCommandTable(options: IpCommandOptions): AddressTable {
     list,
     nics: async () => (await showNics(options)).map(({ name, isUp }) => ({ name, isUp })),
     hold: async (request) => {
+      keepSecondaries(request);
       const problem = await change(["address", "replace", ...addressWords(request)], options);
       return problem ?? (await verify({ ...request, isExpected: true }, list));
     },
     release: async (address) => {
       const { ip, prefixLength, nic } = address;
+      keepSecondaries(address);
       const words = ["address", "del", `${ip}/${prefixLength}`, "dev", nic];
       // An error proves nothing: the address may have been gone before. The table decides.
       const problem = await change(words, options);
@@ -50,6 +53,19 @@ export function ipCommandTable(options: IpCommandOptions): AddressTable {
         log: options.log,
       }),
   };
+}
+
+/**
+ * Without `promote_secondaries` the first IPv4 address of a subnet takes all later ones along when
+ * it is removed or expires: other resources, or the host's own address that came back after it.
+ */
+export function keepSecondaries({ ip, nic }: Pick<AddressRequest, "ip" | "nic">): void {
+  const path = `/proc/sys/net/ipv4/conf/${nic}/promote_secondaries`;
+  try {
+    if (!ip.includes(":") && readFileSync(path, "utf8").trim() === "0") writeFileSync(path, "1");
+  } catch {
+    // The interface has gone, or a container forbids it: the address is needed all the same.
+  }
 }
 
 function neighbourTable(options: IpCommandOptions): NeighbourTable {

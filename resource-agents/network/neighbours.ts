@@ -2,11 +2,13 @@
  * Finds out who on the link answers for an address. Without raw sockets: the kernel is made to ask.
  */
 
-import { isIPv6, SocketAddress } from "node:net";
+import { BlockList, isIPv6, SocketAddress } from "node:net";
 import { waitMs } from "../child-process.ts";
 import { parseJsonRecords } from "../contract.ts";
+import { findProgram } from "../find-program.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
+import { askByArping, solicit } from "./ask-outside.ts";
 import { sendEmptyDatagram } from "./empty-datagram.ts";
 
 const POLL_MIN_MS = 3;
@@ -16,8 +18,8 @@ const ANSWER_LEAST_MS = 2;
 const POLLS = 10;
 /** Time for which one reading of the kernel's table, however long it is, answers many questions. */
 const ARP_TABLE_FRESH_MS = 3;
-/** The same for the hardware addresses of this host, which hardly ever change. */
-const OWN_MACS_FRESH_MS = 100;
+/** The same for the interfaces of this host, which hardly ever change. */
+const OWN_FRESH_MS = 100;
 /** Bit of the flags in /proc/net/arp: the hardware address is known. */
 const ARP_COMPLETE = 0x2;
 
@@ -69,12 +71,18 @@ interface ArpTable {
   readonly entries: ReadonlyMap<string, ArpEntry>;
 }
 
+interface OwnLinks {
+  readonly readAt: number;
+  readonly macs: ReadonlySet<string>;
+  readonly nics: ReturnType<typeof readInterfaces>;
+}
+
 let arpTable: ArpTable | null = null;
-let ownMacs: { readonly readAt: number; readonly macs: ReadonlySet<string> } | null = null;
+let ownLinks: OwnLinks | null = null;
 
 /**
  * Asks the link who has the address: the MAC that answers first, in lower case, or null when no
- * answer comes within `waitMs` (also when the address is this host's own or not on that link).
+ * answer comes within `waitMs` (also when the address is this host's own).
  * Rejects when the table does: that is no silence. A remembered neighbour is forgotten first, so
  * that only an answer given to this question counts.
  */
@@ -83,13 +91,18 @@ export async function whoHas(
   neighbours: NeighbourTable,
 ): Promise<string | null> {
   const question = isIPv6(asked.ip) ? { ...asked, ip: shownIpv6(asked.ip) } : asked;
-  const own = findOwnMacs();
+  const { ip, nic } = question;
+  const { macs: own, nics } = readOwnLinks();
+  const isInside = nic === "lo" || (nics[nic] ?? []).some(({ cidr }) => contains(cidr ?? "", ip));
+  if (!isInside && !isIPv6(ip) && findProgram("arping") !== null) {
+    return askByArping(ip, nic, question.waitMs);
+  }
   const count = question.questions ?? 1;
   const gapMs = question.waitMs / count;
   const beganAt = performance.now();
   for (let turn = 1; ; turn++) {
     await forget(question, neighbours);
-    await sendQuestion(question);
+    if (isInside || !(await solicit(ip, nic))) await sendQuestion(question);
     // The time counts from the question on: on a busy host its preparation alone may take as long
     // as the wait. All questions but the last wait less, to make up for that.
     const askedAt = performance.now();
@@ -201,11 +214,21 @@ function shownIpv6(ip: string): string {
   return new SocketAddress({ address: ip, family: "ipv6" }).address;
 }
 
-function findOwnMacs(): ReadonlySet<string> {
-  const now = performance.now();
-  if (ownMacs === null || now - ownMacs.readAt >= OWN_MACS_FRESH_MS) {
-    const addresses = Object.values(readInterfaces()).flatMap((nic) => nic ?? []);
-    ownMacs = { readAt: now, macs: new Set(addresses.map(({ mac }) => mac)) };
+function readOwnLinks(): OwnLinks {
+  const readAt = performance.now();
+  if (ownLinks === null || readAt - ownLinks.readAt >= OWN_FRESH_MS) {
+    const nics = readInterfaces();
+    const macs = new Set(Object.values(nics).flatMap((nic) => nic?.map(({ mac }) => mac) ?? []));
+    ownLinks = { readAt, macs, nics };
   }
-  return ownMacs.macs;
+  return ownLinks;
+}
+
+function contains(cidr: string, ip: string): boolean {
+  const [network = "", length] = cidr.split("/");
+  if (length === undefined || isIPv6(network) !== isIPv6(ip)) return false;
+  const family = isIPv6(ip) ? "ipv6" : "ipv4";
+  const subnet = new BlockList();
+  subnet.addSubnet(network, Number(length), family);
+  return subnet.check(ip, family);
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TestHost } from "./host.ts";
 import { untilPeerKnows } from "./neighbours.ts";
@@ -123,11 +124,41 @@ suite("IPaddr2 on a real link", function () {
     assert.deepEqual(await statusAndReason("stop", { parameters }), [0, ""]);
   });
 
-  test("an address outside the interface's subnets is refused", async () => {
-    const options = { parameters: { ip: "10.98.0.50", nic: "eth0", cidr_netmask: "32" } };
-    const reason = `ip "10.98.0.50": expected to be in a subnet of eth0, which has 10.99.0.1/24`;
-    assert.deepEqual(await statusAndReason("validate", options), [6, reason]);
-    assert.deepEqual(await statusAndReason("start", options), [1, reason]);
+  for (const [ip, cidr_netmask] of [
+    ["10.98.0.50", "32"],
+    ["fd98::50", "64"],
+  ] as const) {
+    test(`${ip} outside all subnets is taken, but not from another host`, async () => {
+      const options = { parameters: { ip, nic: "eth0", cidr_netmask } };
+      assert.deepEqual(await statusAndReason("validate", options), [0, ""]);
+      assert.deepEqual((await host.act(AGENT, "readiness", options)).findings, []);
+      host.peerCommand("ip", "addr", "add", ip, "dev", "eth0", ...noDad(ip));
+      const refused = await host.act(AGENT, "start", options);
+      host.peerCommand("ip", "addr", "del", `${ip}/${ip.includes(":") ? 128 : 32}`, "dev", "eth0");
+      assert.ok(refused.reason.includes(macOf("peer")), refused.reason);
+      for (const action of ["start", "monitor", "stop"]) {
+        assert.deepEqual(await statusAndReason(action, options), [0, ""]);
+      }
+    });
+  }
+
+  test("without an address of the interface: the holder is found, and a stop takes no other along", async () => {
+    const peer = ["peer", "dmz", "netns", host.peerName];
+    execFileSync("ip", ["link", "add", "dmz", "netns", host.hostName, "type", "veth", ...peer]);
+    const of = (ip: string) => ({ parameters: { ip, nic: "dmz", cidr_netmask: "29" } });
+    try {
+      host.command("ip", "link", "set", "dmz", "up");
+      host.peerCommand("ip", "link", "set", "dmz", "up");
+      host.peerCommand("sysctl", "-qw", "net.ipv4.conf.dmz.rp_filter=1");
+      host.peerCommand("ip", "addr", "add", "10.97.0.4/29", "dev", "dmz");
+      assert.match((await host.act(AGENT, "start", of("10.97.0.4"))).reason, /already in use/);
+      assert.deepEqual(await statusAndReason("start", of("10.97.0.2")), [0, ""]);
+      assert.deepEqual(await statusAndReason("start", of("10.97.0.3")), [0, ""]);
+      assert.deepEqual(await statusAndReason("stop", of("10.97.0.2")), [0, ""]);
+      assert.deepEqual(await statusAndReason("monitor", of("10.97.0.3")), [0, ""]);
+    } finally {
+      host.command("ip", "link", "del", "dmz");
+    }
   });
 
   test("a route without a gateway places the address, without a subnet", async () => {
@@ -155,7 +186,7 @@ suite("IPaddr2 on a real link", function () {
       await findings({ ip: IP, nic: "eth9" }),
       blocks(noNic, "ip link show", { onlyShows: true }),
     );
-    const away = "expected to be in a subnet of eth0, which has 10.99.0.1/24";
+    const away = "in no subnet of eth0; give cidr_netmask to use it anyway";
     assert.deepEqual(
       await findings({ ip: "10.98.0.50", nic: "eth0" }),
       blocks(`ip "10.98.0.50": ${away}`, "ip address show", { onlyShows: true }),

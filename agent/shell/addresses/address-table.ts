@@ -5,6 +5,7 @@ import {
   type KernelAddress,
   LateAnswerError,
 } from "../../../resource-agents/contract.ts";
+import { keepSecondaries } from "../../../resource-agents/index.ts";
 import type { LeaseTrouble } from "../heartbeat-process/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
@@ -110,6 +111,7 @@ class Table {
   async holdLease(request: AddressRequest): Promise<string | null> {
     const badWord = findBadWord(request);
     if (badWord !== null) return badWord;
+    keepSecondaries(request);
     this.#leased.add(placeKey(request));
     const trouble = await this.#ports.holdLease(request);
     if (trouble?.isLate === true) throw new LateAnswerError(trouble.problem);
@@ -125,6 +127,7 @@ class Table {
   async holdForGood(request: AddressRequest): Promise<string | null> {
     const badWord = findBadWord(request);
     if (badWord !== null) return badWord;
+    keepSecondaries(request);
     // A continued renewal would give the permanent address a lifetime again.
     const trouble = await this.#endLease(request);
     if (trouble?.isLate === true) throw new LateAnswerError(trouble.problem);
