@@ -259,6 +259,8 @@ Ticket Constraints:
         "resource delte x",
         /^Error: unknown command 'lbctl resource delte'; did you mean command 'delete'/,
       ],
+      ["node delete-remote x", /there are no remote nodes/],
+      ["quorum device add model net", /use model etcd or model gateway/],
       ["resource create x", /^Error: usage: lbctl resource create ID AGENT/],
       ["resource create x Dummy --nosuch", /^Error: unknown option '--nosuch'/],
       ["resource meta nosuch a=b", /^Error: resource "nosuch": does not exist/],

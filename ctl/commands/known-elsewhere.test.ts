@@ -83,6 +83,7 @@ suite("words of pcs", () => {
     assert.equal(status, 0);
     assert.match(out, /^no-quorum-policy\n {2}Description: .+\n {2}Default: stop$/);
     assert.match((await run("property defaults"))[1], /no-quorum-policy/);
+    assert.match((await run("property describe batch-limit"))[1], /has no effect here/);
     assert.match((await run("property describe nosuch"))[2], /no cluster property 'nosuch'/);
   });
 

@@ -4,6 +4,7 @@ import { firstWords } from "../parse/old-words.ts";
 
 const NO_TICKETS = "there are no tickets";
 const TWO_NODES = "a cluster has two nodes: 'lbctl cluster join' adds the second";
+const NO_REMOTE = "there are no remote nodes";
 const NO_DESCRIPTIONS = "resources have no descriptions";
 const NO_SHARED_DISK = "there is no fencing by a shared disk";
 const REWRITE = "'lbctl cluster setup --force' rewrites the files";
@@ -28,7 +29,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster node", TWO_NODES],
   ["cluster pcsd-status", "there is no pcsd; use 'lbctl status'"],
   ["cluster reload", "restart the agents one after the other: 'lbctl cluster stop' and 'start'"],
-  ["cluster remote-node", "there are no remote nodes"],
+  ["cluster remote-node", NO_REMOTE],
   ["cluster rename", REWRITE],
   ["cluster sync", "'lbctl cluster token' and 'join --force' copy the files to the other node"],
   ["cluster uidgid", "members of the group haclient may read, those of haadmin may change"],
@@ -44,6 +45,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["resource unmove", "use 'lbctl resource clear ID'"],
   ["node clearstate", "there is nothing to clear: a node that is back reports what it runs"],
   ["node delete", TWO_NODES],
+  ...["add", "delete", "remove"].map((verb) => [`node ${verb}-remote`, NO_REMOTE] as const),
   ["node fence", "use 'lbctl stonith fence NODE'"],
   ["node online", "use 'lbctl node unstandby NODE'"],
   ["node ready", "use 'lbctl node unmaintenance NODE'"],

@@ -283,6 +283,10 @@ suite("names of other tools", () => {
     assert.match(out, /^<configuration>/);
   });
 
+  test("crm_mon takes -j", async () => {
+    assert.equal((await answerWithAgent("crm_mon -1 -j", AGENT)).exitCode, 0);
+  });
+
   test("corosync-quorumtool -V shows the release", async () => {
     assert.match((await answerWithAgent("corosync-quorumtool -V", AGENT)).out, /lb-cluster \d/);
   });

@@ -30,14 +30,18 @@ const FORMS: Readonly<Record<string, Form>> = {
   "property set": (rest) => propertyWords("set", rest),
   "property unset": (rest) => propertyWords("unset", rest),
   "resource ban": placeWords("ban"),
+  "resource cleanup": nodeWords("resource", "cleanup"),
   "resource clear": placeWords("clear"),
   "resource create": (rest) => ["resource", "create", ...createWords(rest)],
   "resource master": (rest) => ["resource", "promotable", ...masterWords(rest)],
   "resource move": placeWords("move"),
   "resource move-with-constraint": placeWords("move-with-constraint"),
+  "resource refresh": nodeWords("resource", "refresh"),
   "resource show": showWords,
   "resource ungroup": (rest) => ["resource", "group", "remove", ...rest],
   "status groups": (rest) => ["resource", "group", "list", ...rest],
+  "stonith cleanup": nodeWords("stonith", "cleanup"),
+  "stonith refresh": nodeWords("stonith", "refresh"),
   // Devices are resources, and their defaults those of all resources.
   "stonith defaults": (rest) => ["resource", "defaults", ...rest],
   "stonith failcount": (rest) => ["resource", "failcount", ...rest],
@@ -54,7 +58,13 @@ const FORMS: Readonly<Record<string, Form>> = {
 const NODE_VIEWS: ReadonlySet<string> = new Set(["both", "config", "corosync"]);
 
 /** The same command line in the current syntax; throws for an option that has no equivalent. */
-export function modernWords(args: readonly string[]): readonly string[] {
+export function modernWords(given: readonly string[]): readonly string[] {
+  // These options of pcs concern its requests to pcsd, and there are none.
+  const args = given.filter(
+    (word, at) =>
+      !/^--(?:debug$|request-timeout\b)/.test(word) && given[at - 1] !== "--request-timeout",
+  );
+  if (args.join(" ") === "resource --full") return ["resource", "config"];
   // The help knows only the current syntax.
   if (args.includes("--help") || args.includes("-h")) return args;
   const [family = "", command = ""] = firstWords(args, 2);
@@ -116,6 +126,15 @@ function propertyWords(verb: "set" | "unset", rest: readonly string[]): readonly
 /** With pcs, `--force` answers the question. */
 function yesOption(word: string): string {
   return word === "--force" ? "--yes" : word;
+}
+
+/** pcs 0.9 has `--node NODE` for `node=NODE`. */
+function nodeWords(family: string, verb: string): Form {
+  return (rest) => {
+    const at = rest.findIndex((word, index) => word === "--node" && index < rest.length - 1);
+    const words = at < 0 ? rest : rest.toSpliced(at, 2, `node=${rest[at + 1]}`);
+    return [family, verb, ...words.map((word) => word.replace(/^--node=/, "node="))];
+  };
 }
 
 function placeWords(verb: string): Form {

@@ -5,6 +5,7 @@ import {
   PROPERTIES,
   renderValueType,
   type ValueDefinition,
+  WITHOUT_EFFECT,
 } from "../../agent/core/configuration/index.ts";
 import { FINDING_CODES } from "../../agent/core/model/index.ts";
 import { DOCTOR_CODES } from "../../ctl/doctor/doctor-finding.ts";
@@ -18,28 +19,6 @@ import { PROBLEM_CODES } from "./problem-codes.ts";
 /** Kinds of values that many rows share: a row names the kind, and the page explains it once. */
 const SHORT_TYPES: readonly string[] = ["boolean", "duration", "score"];
 
-/** Properties that tune parts of Pacemaker which this cluster does not have. */
-const WITHOUT_EFFECT: readonly string[] = [
-  "batch-limit",
-  "cluster-delay",
-  "cluster-ipc-limit",
-  "cluster-recheck-interval",
-  "dc-deadtime",
-  "election-timeout",
-  "enable-acl",
-  "fence-reaction",
-  "join-finalization-timeout",
-  "join-integration-timeout",
-  "load-threshold",
-  "migration-limit",
-  "node-action-limit",
-  "pe-error-series-max",
-  "pe-input-series-max",
-  "pe-warn-series-max",
-  "shutdown-escalation",
-  "transition-delay",
-];
-
 export function renderSettingsPage(): string {
   return page([
     "# Settings",
@@ -52,8 +31,8 @@ export function renderSettingsPage(): string {
     "",
     "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default.",
     "",
-    ...definitions(PROPERTIES.filter(({ name }) => !WITHOUT_EFFECT.includes(name))),
-    `These properties of Pacemaker are accepted and have no effect: ${codeList(WITHOUT_EFFECT)}.`,
+    ...definitions(PROPERTIES.filter((property) => !WITHOUT_EFFECT.includes(property))),
+    `These properties of Pacemaker are accepted and have no effect: ${codeList(WITHOUT_EFFECT.map(({ name }) => name))}.`,
     "",
     "## Meta attributes",
     "",

@@ -1,9 +1,34 @@
+import { compareText } from "../../../base/index.ts";
 import { duration, flag, score, type ValueDefinition, type ValueType } from "./value-types.ts";
 
 const BOOLEAN: ValueType = { kind: "boolean" };
 const DURATION: ValueType = { kind: "duration" };
 const PERCENTAGE: ValueType = { kind: "percentage" };
+const TEXT: ValueType = { kind: "text" };
+const PATHS: ValueType = { kind: "paths" };
 const WATCHDOG: ValueType = { kind: "durationOrAuto" };
+
+/** Properties that tune parts of Pacemaker which this cluster does not have. */
+export const WITHOUT_EFFECT: readonly ValueDefinition[] = [
+  { name: "batch-limit", type: integer(0), default: "0" },
+  { name: "cluster-delay", type: DURATION, default: "60s" },
+  { name: "cluster-ipc-limit", type: integer(1), default: "500" },
+  { name: "cluster-recheck-interval", type: DURATION, default: "15min" },
+  { name: "dc-deadtime", type: DURATION, default: "20s" },
+  { name: "election-timeout", type: DURATION, default: "2min" },
+  { name: "enable-acl", type: BOOLEAN, default: "false" },
+  { name: "fence-reaction", type: choice("stop", "panic"), default: "stop" },
+  { name: "join-finalization-timeout", type: DURATION, default: "30min" },
+  { name: "join-integration-timeout", type: DURATION, default: "3min" },
+  { name: "load-threshold", type: PERCENTAGE, default: "80%" },
+  { name: "migration-limit", type: integer(-1), default: "-1" },
+  { name: "node-action-limit", type: integer(0), default: "0" },
+  { name: "pe-error-series-max", type: integer(-1), default: "-1" },
+  { name: "pe-input-series-max", type: integer(-1), default: "4000" },
+  { name: "pe-warn-series-max", type: integer(-1), default: "5000" },
+  { name: "shutdown-escalation", type: DURATION, default: "20min" },
+  { name: "transition-delay", type: DURATION, default: "0s" },
+].map((row) => ({ ...row, description: "accepted as with Pacemaker, and has no effect here" }));
 
 /**
  * The cluster properties that may be set: Pacemaker's names, types and defaults (releases 2.1 and
@@ -15,78 +40,22 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     false,
     "retry after failures, and leave a copy that keeps ending; true in new clusters",
   ),
-  {
-    name: "batch-limit",
-    type: integer(0),
-    default: "0",
-    description: "actions that may run at once in the cluster; 0 leaves it to the cluster",
-  },
-  duration(
-    "cluster-delay",
-    "60s",
-    "longest time that an action may take to travel between the nodes",
-  ),
-  {
-    name: "cluster-ipc-limit",
-    type: integer(1),
-    default: "500",
-    description: "requests that may wait for one client before it is cut off",
-  },
-  duration(
-    "cluster-recheck-interval",
-    "15min",
-    "accepted as with Pacemaker: time-based rules are checked whenever they may change",
-  ),
   flag("concurrent-fencing", true, "whether several nodes may be fenced at the same time"),
-  duration(
-    "dc-deadtime",
-    "20s",
-    "how long a starting node waits for an answer before it acts alone",
-  ),
   {
     name: "drift-ignore",
-    type: { kind: "text" },
+    type: TEXT,
     default: "",
     description:
       "what may differ between the nodes: names, separated by blanks; * matches anything",
   },
-  duration("election-timeout", "2min", "longest time for the nodes to agree on a DC"),
-  flag("enable-acl", false, "whether access lists limit what users may change"),
   flag("enable-startup-probes", true, "whether to probe resources when a node starts"),
-  {
-    name: "fence-reaction",
-    otherNames: ["fencing-reaction"],
-    type: choice("stop", "panic"),
-    default: "stop",
-    description: "what a node does when it learns that it was fenced",
-  },
   flag("have-watchdog", false, "whether the nodes have a watchdog"),
-  duration("join-finalization-timeout", "30min", "longest time for the last step of joining"),
-  duration("join-integration-timeout", "3min", "longest time for the first step of joining"),
-  {
-    name: "load-threshold",
-    type: PERCENTAGE,
-    default: "80%",
-    description: "load above which fewer actions run at once",
-  },
   flag("maintenance-mode", false, "start, stop and monitor nothing on any node"),
-  {
-    name: "migration-limit",
-    type: integer(-1),
-    default: "-1",
-    description: "live migrations at once on a node; -1 means no limit",
-  },
   {
     name: "no-quorum-policy",
     type: choice("stop", "freeze", "ignore", "demote", "fence", "suicide"),
     default: "stop",
     description: "what a node without quorum does with its resources",
-  },
-  {
-    name: "node-action-limit",
-    type: integer(0),
-    default: "0",
-    description: "actions at once on one node; 0 leaves it to the cluster",
   },
   score("node-health-base", "0", "base score of every node, before its health is added"),
   score("node-health-green", "0", "score for a health attribute that is green"),
@@ -103,24 +72,6 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     "0",
     "how long a node may take to join before it is fenced; 0 means forever",
   ),
-  {
-    name: "pe-error-series-max",
-    type: integer(-1),
-    default: "-1",
-    description: "transitions with errors to keep on disk; -1 keeps all",
-  },
-  {
-    name: "pe-input-series-max",
-    type: integer(-1),
-    default: "4000",
-    description: "ordinary transitions to keep on disk; -1 keeps all",
-  },
-  {
-    name: "pe-warn-series-max",
-    type: integer(-1),
-    default: "5000",
-    description: "transitions with warnings to keep on disk; -1 keeps all",
-  },
   {
     name: "placement-strategy",
     type: choice("default", "utilization", "minimal", "balanced"),
@@ -147,16 +98,11 @@ export const PROPERTIES: readonly ValueDefinition[] = [
   },
   {
     name: "service-watch-paths",
-    type: { kind: "paths" },
+    type: PATHS,
     default: "",
     description:
       "paths that the service watch asks for, separated by blanks; none: the proxied ones",
   },
-  duration(
-    "shutdown-escalation",
-    "20min",
-    "how long a node may take to stop before it is forced to",
-  ),
   flag("shutdown-lock", false, "whether resources wait for a node that was stopped cleanly"),
   duration("shutdown-lock-limit", "0", "how long they wait; 0 means forever"),
   flag("start-failure-is-fatal", true, "whether one failed start keeps the resource off that node"),
@@ -213,17 +159,13 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     description: "whether to stop resources that are no longer configured",
   },
   flag("symmetric-cluster", true, "whether resources may run where no constraint names them"),
-  duration(
-    "transition-delay",
-    "0s",
-    "delay before a transition, so that events close in time are handled together",
-  ),
   flag(
     "witness-backs-fencing",
     false,
     "the witness decides when fencing fails; true in new clusters",
   ),
-];
+  ...WITHOUT_EFFECT,
+].sort((a, b) => compareText(a.name, b.name));
 
 function integer(min: number): ValueType {
   return { kind: "integer", min, max: Number.MAX_SAFE_INTEGER };

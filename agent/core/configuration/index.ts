@@ -19,7 +19,7 @@ export { renderLevelTarget } from "./check/check-fencing.ts";
 export { PRIMITIVES_MAX } from "./check/check-resources.ts";
 export { checkCount } from "./check/check-scores.ts";
 export { descendsFrom, hasSameContent, listAncestors, nextVersion, stampOf } from "./cib-stamp.ts";
-export { PROPERTIES } from "./cluster-properties.ts";
+export { PROPERTIES, WITHOUT_EFFECT } from "./cluster-properties.ts";
 export { firstCib } from "./first-cib.ts";
 export { listPings, listRuleAttributes, PING_ATTRIBUTE } from "./list-pings.ts";
 export { mapValues, type ValueMapper } from "./map-values.ts";

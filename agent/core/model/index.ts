@@ -126,6 +126,7 @@ export {
   type Condition,
   DATE_OPERATIONS,
   type DateSpec,
+  isExpired,
   RULE_DEPTH_MAX,
   type Rule,
   VALUE_SOURCES,

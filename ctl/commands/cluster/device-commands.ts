@@ -87,6 +87,9 @@ async function remove(session: Session): Promise<void> {
 function parseWords(words: readonly string[]): WitnessConfig {
   const [word, model, ...rest] = words;
   if (word !== "model" || model === undefined || model.includes("=")) throw badUsage(USAGE);
+  if (model === "net") {
+    throw refused("model net: there is no corosync-qnetd here; use model etcd or model gateway");
+  }
   const values = new Map<string, string[]>([["model", [model]]]);
   for (const option of rest) {
     const at = option.indexOf("=");

@@ -89,7 +89,10 @@ function runDeployer(words: readonly string[], input: string): string {
 /** Restores this host while no agent is running. Everything is checked before it is written. */
 export async function restoreBackup(session: Session, file: string): Promise<void> {
   const { paths, terminal } = session;
-  const { texts, cib, revisions } = parseBackup(file);
+  // pcs adds this ending to the name of a backup, and its users type it.
+  const plain = file.replace(/\.tar\.bz2$/, "");
+  const found = !existsSync(file) && existsSync(plain) ? plain : file;
+  const { texts, cib, revisions } = parseBackup(found);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const names = config.nodes.map(({ name }) => name);

@@ -116,6 +116,7 @@ suite("taking back changes of the configuration", () => {
     assert.equal(exitCode, 0, err);
     assert.match((await run("config history")).out, /lbctl config restore/);
     assert.equal(readFileSync(join(folder, "cib-1.json"), "utf8"), "damaged");
+    assert.equal((await runWithAgent(`config restore ${file}.tar.bz2`, {}, paths)).exitCode, 0);
   });
 
   test("a backup named - goes to standard output, as without a name", async () => {

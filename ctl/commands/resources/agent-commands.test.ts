@@ -91,6 +91,7 @@ Default operations:
     const guessed = await run("resource", "describe", "thing");
     assert.equal(guessed.out, DESCRIPTION);
     assert.equal(guessed.err, "Assumed agent name 'ocf:own:Thing' (deduced from 'thing')");
+    assert.match((await run("resource", "describe", "Dummy")).out, /^ocf:heartbeat:Dummy /);
     const full = (await run("resource", "describe", "ocf:own:Thing", "--full")).out;
     assert.match(full, /^ {2}old \(deprecated\): Not used$/m);
     assert.match(full, /^ {2}trace_ra: /m);
@@ -99,7 +100,6 @@ Default operations:
   const refusals = [
     [["describe", "ocf:own:Thign"], /not found or not executable; did you mean ocf:own:Thing\?/],
     [["describe", "ocf:own:Broken"], /agent 'ocf:own:Broken': .*meta-data: exit status 1/],
-    [["describe", "Dummy"], /multiple agents match 'Dummy'.*'ocf:heartbeat:Dummy'/],
     [["describe", "../../etc/x"], /no agent with this name/],
     [["describe"], /usage: lbctl resource describe/],
     [["agents", "foo"], /no agents found for foo; standards are .*ocf/],

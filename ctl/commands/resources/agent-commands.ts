@@ -143,7 +143,7 @@ async function describe(call: Call, asked: string): Promise<void> {
   );
 }
 
-/** The full name of the only agent with this type; throws if there are none or several. */
+/** The full name of the agent with this type: the first OCF agent, as in `create`, or the only one. */
 async function guessName(
   session: Session,
   agents: KnownResourceAgents,
@@ -152,7 +152,9 @@ async function guessName(
   const all = await agents.names();
   const isMeant = (name: string): boolean =>
     name.split(":").at(-1)?.toLowerCase() === type.toLowerCase();
-  const [only, ...others] = all.filter(isMeant);
+  const same = all.filter(isMeant);
+  const ocf = same.find((name) => name.startsWith("ocf:"));
+  const [only, ...others] = ocf === undefined ? same : [ocf];
   if (only === undefined) throw await unknownResourceAgent(agents, type, "no agent with this name");
   if (others.length > 0) {
     const list = [only, ...others].map((name) => `'${name}'`).join(", ");

@@ -88,6 +88,7 @@ export const CRM_MON: Tool = {
       means:
         "how often browsers reload the page written by `-d`; otherwise changes are shown at once",
     },
+    { flags: "-j, --pending", means: "accepted" },
     { flags: "-Q, --quiet", means: "accepted" },
     { flags: "-c, --tickets", means: "accepted: there are no tickets" },
     { flags: "-d, --daemonize", means: "run in the background, with --output-to or -E" },

@@ -5,6 +5,7 @@ import {
   type Cib,
   type ColocationConstraint,
   type Constraint,
+  isExpired,
   type LocationConstraint,
   type LocationRule,
   type LocationRules,
@@ -15,7 +16,7 @@ import {
 import { groupBy } from "../../../base/index.ts";
 import { titled } from "../listing.ts";
 import { idMark, indent } from "./config-lines.ts";
-import { isExpired, renderLocationRule } from "./render-rule.ts";
+import { renderLocationRule } from "./render-rule.ts";
 
 export function renderConstraints(
   constraints: readonly Constraint[],

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { Condition, Constraint, Rule } from "../../../agent/core/model/index.ts";
+import {
+  type Condition,
+  type Constraint,
+  isExpired,
+  type Rule,
+} from "../../../agent/core/model/index.ts";
 import { renderLocations } from "./render-constraints.ts";
-import { isExpired } from "./render-rule.ts";
 
 const NOW_MS = Date.UTC(2026, 10, 21, 16);
 const NODE: Condition = {

@@ -2,11 +2,11 @@
 
 import {
   type Condition,
+  isExpired,
   type LocationRule,
   type Rule,
   renderScore,
 } from "../../../agent/core/model/index.ts";
-import { parseTimeS } from "../../../base/index.ts";
 import { renderCondition, renderFields } from "../../parse/rule-text.ts";
 
 /** The rule as lines of a listing, with its score when it has one. */
@@ -37,19 +37,6 @@ export function renderLocationRule(
   const words = [...(role === null ? [] : [`role=${role}`]), scored];
   const [head = "", ...rest] = renderRuleLines(rule, withIds, words);
   return [isExpired(rule, Date.now()) ? head.replace("Rule:", "Rule (expired):") : head, ...rest];
-}
-
-/** True when the rule's time is over, so that it can never hold again on any node. */
-export function isExpired({ combine, conditions }: Rule, nowMs: number): boolean {
-  const isOver = (condition: Condition): boolean => {
-    if (condition.kind === "rule") return isExpired(condition, nowMs);
-    if (condition.kind !== "date") return false;
-    const { operation, end } = condition;
-    const endS = operation === "lt" || operation === "in_range" ? parseTimeS(end ?? "") : null;
-    return endS !== null && endS * 1000 < nowMs;
-  };
-  if (combine === "and") return conditions.some(isOver);
-  return conditions.length > 0 && conditions.every(isOver);
 }
 
 // The calendar and the duration have lines of their own, as in pcs.

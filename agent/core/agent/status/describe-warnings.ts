@@ -2,13 +2,15 @@
 
 import { type Instant, OCF_STATUS, sortedText } from "../../../../base/index.ts";
 import { decidePresence, explainHold, type TakeoverHold } from "../../arbitration/index.ts";
-import { readBoolean, resourcesNamedIn } from "../../configuration/index.ts";
+import { readBoolean, resourcesNamedIn, rulesOf } from "../../configuration/index.ts";
 import { findTrouble } from "../../messaging/index.ts";
 import {
   type Finding,
   findingOf,
   inSentences,
+  isExpired,
   KEPT_BY,
+  type LocationRule,
   type OperationRecord,
   PROFILE_TOKEN_MS,
   profileOf,
@@ -48,7 +50,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainFailedFencing(state),
     ...explainHeartbeat(state),
     ...explainPauses(state, now),
-    ...explainLeftovers(state),
+    ...explainLeftovers(state, now),
   ];
 }
 
@@ -347,9 +349,12 @@ function explainHeartbeat(state: AgentState): readonly Finding[] {
 }
 
 /** Lists the constraints left by `move` or `ban`: they still apply, and are easily forgotten. */
-function explainLeftovers({ cib }: AgentState): readonly Finding[] {
+function explainLeftovers({ cib, wallAheadMs }: AgentState, now: Instant): readonly Finding[] {
+  const isOver = (rules: readonly LocationRule[]): boolean =>
+    rules.length > 0 && rules.every(({ rule }) => isExpired(rule, now + wallAheadMs));
   const ids = cib.constraints
     .filter(({ id }) => id.startsWith("cli-prefer-") || id.startsWith("cli-ban-"))
+    .filter((constraint) => !isOver(rulesOf(constraint)))
     .flatMap(resourcesNamedIn);
   return sortedText(new Set(ids)).map((id) => {
     const text = `Constraints left by move or ban still apply to '${id}'`;

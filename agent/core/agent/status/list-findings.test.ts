@@ -404,6 +404,31 @@ suite("one list of what is not as it should be", () => {
     assert.match(status.warnings[0] ?? "", /^Constraints left by move or ban still apply to 'web'/);
   });
 
+  for (const [end, count] of [
+    ["1960-01-01", 0],
+    ["2999-01-01", 1],
+  ] as const) {
+    test(`a ban until ${end} gives ${count} warnings`, () => {
+      const until = {
+        kind: "date",
+        operation: "lt",
+        start: null,
+        end,
+        duration: null,
+        spec: null,
+      } as const;
+      const rule = { kind: "rule", id: "r", combine: "and", conditions: [until] } as const;
+      const ban: Constraint = {
+        kind: "locationRules",
+        id: "cli-ban-web-on-ip2",
+        target: { kind: "resource", resource: "web" },
+        nodes: { kind: "rules", rules: [{ rule, score: -1, role: null }] },
+      };
+      const { warnings } = describeStatus(serving({ constraints: [ban] }), NOW);
+      assert.equal(warnings.filter((text) => text.includes("resource clear")).length, count);
+    });
+  }
+
   test("only the heartbeat may be blocked, so its port is named", () => {
     const state = serving();
     assert.ok(state.ring !== null);

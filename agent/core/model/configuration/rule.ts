@@ -1,4 +1,5 @@
 /** Rules, and values that hold while a rule does. */
+import { parseTimeS } from "../../../../base/index.ts";
 import {
   COUNT,
   choice,
@@ -107,3 +108,16 @@ export interface ValueSet extends ValueOf<typeof VALUE_SET> {}
 const VALUE_SET = object({ id: TEXT, score: INTEGER, rule: nullable(RULE), values: VALUES });
 
 export const VALUE_SETS = list<ValueSet>(VALUE_SET);
+
+/** True when the rule's time is over, so that it can never hold again on any node. */
+export function isExpired({ combine, conditions }: Rule, nowMs: number): boolean {
+  const isOver = (condition: Condition): boolean => {
+    if (condition.kind === "rule") return isExpired(condition, nowMs);
+    if (condition.kind !== "date") return false;
+    const { operation, end } = condition;
+    const endS = operation === "lt" || operation === "in_range" ? parseTimeS(end ?? "") : null;
+    return endS !== null && endS * 1000 < nowMs;
+  };
+  if (combine === "and") return conditions.some(isOver);
+  return conditions.length > 0 && conditions.every(isOver);
+}
