@@ -20,6 +20,7 @@ import { PROBLEM_CODES } from "./problem-codes.ts";
 const SHORT_TYPES: readonly string[] = ["boolean", "duration", "score"];
 
 export function renderSettingsPage(): string {
+  const idle = WITHOUT_EFFECT.map(({ name }) => name);
   return page([
     "# Settings",
     "",
@@ -32,7 +33,7 @@ export function renderSettingsPage(): string {
     "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default.",
     "",
     ...definitions(PROPERTIES.filter((property) => !WITHOUT_EFFECT.includes(property))),
-    `These properties of Pacemaker are accepted and have no effect: ${codeList(WITHOUT_EFFECT.map(({ name }) => name))}.`,
+    `These properties of Pacemaker are accepted and have no effect: ${codeList(idle)}.`,
     "",
     "## Meta attributes",
     "",

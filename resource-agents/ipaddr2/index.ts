@@ -84,7 +84,7 @@ export const IPADDR2_AGENT: ResourceAgent = {
       return (await heldAddresses(context, result.settings)).length > 0;
     };
     const own = { isHeld: held.length > 0, isHeldAfterMove };
-    // An interface that is down has no routes, and neither has a subnet that only the address brings.
+    // An interface that is down has no routes; an address outside the subnets brings its own.
     const isBlocked = findings.some(({ severity }) => severity === "blocks");
     const more = await Promise.all([
       isBlocked || place.networkLengths.length === 0 ? [] : checkRoute(context, place.request),
@@ -118,10 +118,17 @@ async function start(
   const cloneProblem = findCloneProblem(context);
   if (cloneProblem !== null) return failed(OCF_STATUS.notConfigured, cloneProblem);
   const hadIt = context.followsStop === true;
-  return hold(context, settings, await look(context, settings), {
+  const first = await look(context, settings);
+  // A network may be about to come back; a named interface that is missing is not waited for.
+  const isFinal =
+    first.place.kind === "place" || (first.place.kind === "noNic" && settings.nic !== null);
+  const patience = {
     ownerWaitMs: hadIt ? OWNER_WAIT_AFTER_STOP_MS : OWNER_WAIT_MS,
     peerEndsAt: performance.now() + Math.min(PEER_LETS_GO_MAX_MS, context.timeoutMs / 2),
-  });
+  };
+  return isFinal
+    ? hold(context, settings, first, patience)
+    : holdPatiently(context, settings, patience);
 }
 
 /** The source of a planned move: it keeps serving until the target holds the address. */
@@ -163,12 +170,20 @@ async function repair(
   context: ResourceAgentContext,
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
+  return holdPatiently(context, settings, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
+}
+
+async function holdPatiently(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+  patience: Patience,
+): Promise<ResourceAgentResult> {
   const rings = context.addresses.countRings?.();
   const found = await lookPatiently(context, settings, await look(context, settings));
   if (context.addresses.countRings?.() !== rings) {
     return failed(OCF_STATUS.error, `ip "${settings.ip}": the other node may have taken it over`);
   }
-  return hold(context, settings, found, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
+  return hold(context, settings, found, patience);
 }
 
 async function hold(

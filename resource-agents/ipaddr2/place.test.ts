@@ -59,7 +59,7 @@ suite("where an address belongs", () => {
     [
       { ip: "203.0.113.1" },
       "noNic",
-      "nic missing: no interface of this host has a subnet that contains 203.0.113.1; give nic and cidr_netmask",
+      "nic missing: no subnet of this host contains 203.0.113.1; give nic and cidr_netmask",
     ],
     [
       { nic: "eth1" },

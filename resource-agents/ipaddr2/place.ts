@@ -189,7 +189,7 @@ function onlyNicOf(subnets: readonly Subnet[]): string | null {
 function explainNoNic(ip: string, subnets: readonly Subnet[]): string {
   const nics = [...new Set(subnets.map((subnet) => subnet.nic))];
   if (nics.length > 1) return `nic missing: subnets of ${nics.join(", ")} contain ${ip}, name one`;
-  return `nic missing: no interface of this host has a subnet that contains ${ip}; give nic and cidr_netmask`;
+  return `nic missing: no subnet of this host contains ${ip}; give nic and cidr_netmask`;
 }
 
 /** Asks the kernel by one `ip` command; none when that fails. Rejects when it does not answer. */

@@ -322,6 +322,14 @@ suite("IPaddr2: an interface that loses its addresses for a while", () => {
     });
   }
 
+  test("a start waits for them too, although nic and cidr_netmask would do without", async () => {
+    const parameters = { ip: "192.0.2.10", nic: "eth0", cidr_netmask: "24" };
+    await monitor({ ...reactivating([OWN], [OWN]).context, parameters });
+    const { host, context } = reactivating([], [OWN]);
+    const { status } = await IPADDR2_AGENT.start({ ...context, parameters });
+    assert.deepEqual([status, host.said], [0, ["down", "up", "hold"]]);
+  });
+
   test("a repair adds nothing when the ring has changed during its wait", async () => {
     const { host, context } = reactivating([], [OWN]);
     const wait = async () => {

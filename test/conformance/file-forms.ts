@@ -120,7 +120,8 @@ const NGINX: readonly Row[] = [
   [
     "a status page behind a closed default",
     true,
-    "server { listen 80 default_server; return 444; } server { listen 80; server_name *.shop.example; location = /st { stub_status; } }",
+    "server { listen 80 default_server; return 444; } " +
+      "server { listen 80; server_name *.shop.example; location = /st { stub_status; } }",
   ],
   [
     "an absent address under a wildcard",
@@ -156,7 +157,8 @@ const site = (lines: string) =>
 const pair = (key: string) =>
   `SSLCertificateFile tls/site.crt\nSSLCertificateKeyFile tls/${key}.key`;
 const LOCKED = site(pair("locked"));
-const MACRO = `<Macro Site $port $key>\n${site(pair("$key")).replaceAll("8443", "$port")}\n</Macro>`;
+const BODY = site(pair("$key")).replaceAll("8443", "$port");
+const MACRO = `<Macro Site $port $key>\n${BODY}\n</Macro>`;
 const HTTPD: readonly Row[] = [
   ["a key with a pass phrase", false, LOCKED],
   [
@@ -238,8 +240,11 @@ export function listPackagedForms(): readonly FileForm[] {
   const nginxTls = nginxSite
     .replace(/# (listen .*443)/g, "$1")
     .replace(/# include snippets\/snake/, "include /etc/nginx/snippets/snake");
-  const debian = (name: string): string =>
-    `Include /etc/apache2/apache2.conf\nErrorLog @/log\n${name === "" ? "" : `${modulesLines("socache_shmcb", "ssl")}\nInclude /etc/apache2/mods-available/ssl.conf\nListen 443\nInclude /etc/apache2/sites-available/${name}\n`}`;
+  const debian = "Include /etc/apache2/apache2.conf\nErrorLog @/log\n";
+  const debianTls = `${debian}${modulesLines("socache_shmcb", "ssl")}
+Include /etc/apache2/mods-available/ssl.conf
+Listen 443
+Include /etc/apache2/sites-available/default-ssl.conf\n`;
   return [
     ...[
       "/etc/haproxy/haproxy.cfg",
@@ -247,7 +252,7 @@ export function listPackagedForms(): readonly FileForm[] {
     ].map((path) => form("haproxy", path, read(path).replace("/var/empty", "@"))),
     form("nginx", "nginx.conf", read("/etc/nginx/nginx.conf").replaceAll("/var/log/nginx", "@")),
     form("nginx", "the default site with its lines for TLS", nginxFile(`${nginxTls}\n`)),
-    form("httpd", "apache2.conf", debian("")),
-    form("httpd", "default-ssl.conf", debian("default-ssl.conf")),
+    form("httpd", "apache2.conf", debian),
+    form("httpd", "default-ssl.conf", debianTls),
   ];
 }

@@ -142,7 +142,7 @@ suite("IPaddr2 on a real link", function () {
     });
   }
 
-  test("without an address of the interface: the holder is found, and a stop takes no other along", async () => {
+  test("on a bare interface the holder is found, and a stop takes no other along", async () => {
     const peer = ["peer", "dmz", "netns", host.peerName];
     execFileSync("ip", ["link", "add", "dmz", "netns", host.hostName, "type", "veth", ...peer]);
     const of = (ip: string) => ({ parameters: { ip, nic: "dmz", cidr_netmask: "29" } });

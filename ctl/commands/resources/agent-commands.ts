@@ -143,7 +143,7 @@ async function describe(call: Call, asked: string): Promise<void> {
   );
 }
 
-/** The full name of the agent with this type: the first OCF agent, as in `create`, or the only one. */
+/** The full name for this type: of the first OCF agent, as in `create`, or the only one. */
 async function guessName(
   session: Session,
   agents: KnownResourceAgents,
