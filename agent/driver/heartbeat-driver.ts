@@ -294,6 +294,9 @@ export class HeartbeatDriver {
       case "feedWatchdog":
         this.#ports.watchdog.feed();
         break;
+      case "starveWatchdog":
+        this.#ports.watchdog.starve();
+        break;
       case "stopWatchdog":
         this.#ports.watchdog.stop();
         break;

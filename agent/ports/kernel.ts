@@ -14,10 +14,12 @@ export interface KernelTalk {
   answer(writtenAt: Instant, answer: KernelAnswer): void;
 }
 
-/** The watchdog of this host. Both calls return at once; their results are reported. */
+/** The watchdog of this host. All calls return at once; their results are reported. */
 export interface Watchdog {
   /** Opens the device if necessary, and restarts its countdown. */
   feed(): void;
+  /** Closes the device and leaves it running. Linux counts that as one last feeding. */
+  starve(): void;
   /** Stops it, so that it will not reset the host; does nothing if it is not open. */
   stop(): void;
 }

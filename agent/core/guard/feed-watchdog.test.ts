@@ -19,7 +19,7 @@ class World {
     const { state, effects } = stepGuard(this.guard, event, this.now);
     this.guard = state;
     for (const effect of effects) {
-      if (effect.kind === "feedWatchdog" || effect.kind === "stopWatchdog") {
+      if (effect.kind.endsWith("Watchdog")) {
         this.done.push(`${effect.kind} ${this.now}`);
       }
       if (effect.kind === "readAll") this.post({ kind: "allRead" });
@@ -73,8 +73,7 @@ suite("guard: the watchdog of the host", () => {
     const world = fed();
     world.answers = false;
     world.run(10_000);
-    const [last = ""] = world.taken().slice(-1);
-    assert.equal(last, "feedWatchdog 2000");
+    assert.deepEqual(world.taken().slice(-2), ["feedWatchdog 2000", "starveWatchdog 2500"]);
     world.post({ kind: "agentAnswered", ping: world.guard.watch.ping });
     world.run(STEP_MS);
     assert.deepEqual(world.taken(), ["feedWatchdog 10100"]);
@@ -85,6 +84,16 @@ suite("guard: the watchdog of the host", () => {
     world.post({ kind: "watchdogTold", feeding: "starved" });
     world.run(5000);
     world.post({ kind: "toldToLeave" });
+    assert.deepEqual(world.taken(), ["starveWatchdog 0"]);
+  });
+
+  test("it is not opened for an agent that counts as hanging, as nothing would close it", () => {
+    const world = fed();
+    world.answers = false;
+    world.run(5000);
+    world.taken();
+    world.post({ kind: "watchdogTold", feeding: "fed" });
+    world.post({ kind: "watchdogTold", feeding: "starved" });
     assert.deepEqual(world.taken(), []);
   });
 

@@ -15,9 +15,17 @@ const FEED_SLACK_MS = 1000;
 /** Applies the agent's new instruction for the watchdog. */
 export function changeFeeding(state: Guard, feeding: WatchdogFeeding, now: Instant): GuardStep {
   const changed = { ...state, feeding };
-  if (feeding === "fed") return feed(changed, now);
-  const isStopped = feeding === "off" && state.feeding !== "off";
-  return { state: changed, effects: isStopped ? [{ kind: "stopWatchdog" }] : [] };
+  if (feeding === "fed") return isFed(changed) ? feed(changed, now) : unchanged(changed);
+  if (feeding === "starved") return { ...starve(state), state: changed };
+  return { state: changed, effects: state.feeding === "off" ? [] : [{ kind: "stopWatchdog" }] };
+}
+
+/**
+ * To be called as the feeding ends. Linux feeds a watchdog when it is closed, so a device that stayed
+ * open would get its whole timeout again when this process ends, after the peer has begun to count.
+ */
+export function starve(state: Guard): GuardStep {
+  return { state, effects: isFed(state) ? [{ kind: "starveWatchdog" }] : [] };
 }
 
 /** To be called whenever the process is awake. */

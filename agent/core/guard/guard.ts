@@ -92,6 +92,8 @@ export type GuardEffect =
   | { readonly kind: "report"; readonly report: GuardReport }
   /** Restart the watchdog's timeout. */
   | { readonly kind: "feedWatchdog" }
+  /** Close the device and leave it running. */
+  | { readonly kind: "starveWatchdog" }
   | { readonly kind: "stopWatchdog" }
   /** Read what waits in pipes and sockets, then come back with `allRead`. */
   | { readonly kind: "readAll" }

@@ -16,7 +16,14 @@ import {
 } from "../../../base/index.ts";
 import { FOREVER_SEC, leaseLifetimeSec } from "../model/index.ts";
 import { lookAtAgent, lookDueAt, noteAnswer } from "./agent-watch.ts";
-import { changeFeeding, feedDue, feedDueAt, feedOnceMore, stopFeeding } from "./feed-watchdog.ts";
+import {
+  changeFeeding,
+  feedDue,
+  feedDueAt,
+  feedOnceMore,
+  starve,
+  stopFeeding,
+} from "./feed-watchdog.ts";
 import {
   type Farewell,
   type Guard,
@@ -157,7 +164,8 @@ function judgeAgent(state: Guard, now: Instant): GuardStep {
   const { watch, isLeaving } = state;
   if (watch.hasAnswered || watch.isUnwell || isLeaving) return unchanged(state);
   const unwell = { ...state, watch: { ...watch, isUnwell: true }, isUnwellUntold: true };
-  return releaseAll(unwell, `the agent did not answer for ${now - watch.askedAt} ms`);
+  const reason = `the agent did not answer for ${now - watch.askedAt} ms`;
+  return andThen(starve(state), () => releaseAll(unwell, reason));
 }
 
 function acceptPong(state: Guard, ping: number | null, now: Instant): GuardStep {

@@ -57,6 +57,26 @@ suite("feeding a mock of a watchdog", () => {
     ]);
   });
 
+  test("a starved one is closed without a goodbye, and what comes next waits for that", async () => {
+    mockFile();
+    const feeder = feederOf();
+    feeder.feed();
+    await untilWritten("1");
+    feeder.feed();
+    await untilWritten("11");
+    // Each opening writes from the beginning of the file.
+    feeder.starve();
+    feeder.stop();
+    await untilWritten("V1");
+    feeder.feed();
+    feeder.starve();
+    await untilWritten("11");
+    feeder.feed();
+    feeder.stop();
+    await untilWritten("V1");
+    assert.deepEqual(new Set(told.map(({ problem }) => problem)), new Set([""]));
+  });
+
   test("iTCO is set to its timeout, and reported to reset after twice that", async () => {
     mockFile();
     writeFileSync(join(folder, "identity"), "iTCO_wdt\n");

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { codeOf, messageOf } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import { readText } from "../../../resource-agents/host-checks/read-files.ts";
-import type { WatchdogConfig, WatchdogFacts } from "../../core/model/index.ts";
+import type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "../../core/model/index.ts";
 import type { Watchdog } from "../../ports/index.ts";
 
 const FEEDING = "1";
@@ -40,10 +40,11 @@ export class WatchdogFeeder implements Watchdog {
   readonly #config: WatchdogConfig | undefined;
   readonly #ports: FeederPorts;
   #child: ChildProcess | null = null;
-  #isOpening = false;
+  /** True while `wdctl` or an ending child has the device, which only one can have open. */
+  #isBusy = false;
   /** Reason why the timeout could not be set; "": it is set; null: not tried yet. */
   #unset: string | null = null;
-  #isWanted = false;
+  #wanted: WatchdogFeeding = "off";
   #told: WatchdogFacts = { timeoutMs: 0, problem: "" };
 
   constructor(config: WatchdogConfig | undefined, ports: FeederPorts) {
@@ -53,32 +54,47 @@ export class WatchdogFeeder implements Watchdog {
 
   /** Feeds the watchdog. One that cannot be opened is tried again with the next call. */
   feed(): void {
-    this.#isWanted = true;
+    this.#wanted = "fed";
     if (this.#child !== null) this.#child.stdin?.write(FEEDING);
-    else if (!this.#isOpening) void this.#open();
+    else if (!this.#isBusy) void this.#open();
+  }
+
+  starve(): void {
+    this.#wanted = "starved";
+    const child = this.#child;
+    if (child === null) return;
+    this.#child = null;
+    this.#isBusy = true;
+    child.once("close", () => {
+      this.#isBusy = false;
+      if (this.#wanted === "fed") this.feed();
+      if (this.#wanted === "off") this.stop();
+    });
+    child.stdin?.end();
   }
 
   stop(): void {
-    this.#isWanted = false;
+    this.#wanted = "off";
     const child = this.#child;
     this.#child = null;
     if (child !== null) child.stdin?.end(GOODBYE);
-    else if (this.#config !== undefined && !this.#isOpening) stopWatchdog(this.#config.device);
+    else if (this.#config !== undefined && !this.#isBusy) stopWatchdog(this.#config.device);
     this.#tell({ timeoutMs: 0, problem: "" });
   }
 
   async #open(): Promise<void> {
     const config = this.#config;
     if (config === undefined) return;
-    this.#isOpening = true;
+    this.#isBusy = true;
     // Tried only once: the timeout cannot be set while a program has the device open.
     this.#unset ??= await setTimeoutOf(config);
-    this.#isOpening = false;
-    if (!this.#isWanted) return stopWatchdog(config.device);
+    this.#isBusy = false;
+    if (this.#wanted === "off") return stopWatchdog(config.device);
     const { timeoutMs, problem } = readWatchdog(config.device);
     const refusal = problem === "" ? this.#start(config.device) : problem;
     const fed = { timeoutMs: timeoutMs * countExpiries(config.device), problem: this.#unset };
     this.#tell(refusal === "" ? fed : { timeoutMs: 0, problem: refusal });
+    if (this.#wanted === "starved") this.starve();
   }
 
   /** Starts to feed it. Returns the reason why it cannot be fed; "": it is. */

@@ -109,6 +109,7 @@ export class HeartbeatProcess {
           host.watchdog.feed();
           this.#noteWatchdog(true);
         },
+        starve: () => host.watchdog.feed(),
         stop: () => {
           host.watchdog.stop();
           this.#noteWatchdog(false);
