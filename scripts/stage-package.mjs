@@ -101,6 +101,11 @@ function stagePrograms() {
     write(`${PROGRAMS}/${name}`, `#!/${RUNNER}\n${text}`);
   }
   copy(join(root, "packaging/restart-agent"), `${PROGRAMS}/restart-agent`);
+  copy(join(root, "packaging/selinux/selinux-module"), `${PROGRAMS}/selinux-module`);
+  const rules = ["lb-cluster", family].map((name) =>
+    readFileSync(join(root, `packaging/selinux/${name}.cil`)),
+  );
+  write(`${PROGRAMS}/lb-cluster.cil`, Buffer.concat(rules));
   mkdirSync(join(folder, "usr/bin"), { recursive: true });
   for (const name of ["lb-agent", "lbctl"]) {
     symlinkSync(`../lib/lb-cluster/${name}.cjs`, join(folder, "usr/bin", name));

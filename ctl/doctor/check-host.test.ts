@@ -10,6 +10,7 @@ const ETH0: NicLook = {
   switches: { arp_ignore: 0, rp_filter: 0 },
   connection: null,
 };
+const SELINUX = { refused: [], mayProxy: true, unconfined: [], lacksModule: false };
 const WELL: DoctorFacts = {
   name: "ip1",
   nics: [ETH0],
@@ -64,8 +65,10 @@ suite("doctor: checks of one host", () => {
       "link-off-at-boot",
       "nmcli connection modify 'System eth0' connection.autoconnect yes",
     ],
-    [{ selinux: { refused: ["httpd", "cupsd"], mayProxy: true } }, "selinux-denials", /ausearch/],
-    [{ selinux: { refused: [], mayProxy: false } }, "selinux-proxy", /^setsebool -P/],
+    [{ selinux: { ...SELINUX, refused: ["httpd", "cupsd"] } }, "selinux-denials", /ausearch/],
+    [{ selinux: { ...SELINUX, mayProxy: false } }, "selinux-proxy", /^setsebool -P/],
+    [{ selinux: { ...SELINUX, unconfined: ["httpd"] } }, "selinux-unconfined", /^lbctl /],
+    [{ selinux: { ...SELINUX, lacksModule: true } }, "selinux-module", /selinux-module install$/],
     [
       { pages: [{ url: "http://127.0.0.1:8009/s", status: 404 }] },
       "status-page",
@@ -91,7 +94,7 @@ suite("doctor: checks of one host", () => {
 
   test("what is not known is no finding", () => {
     const unknown = {
-      selinux: { refused: [], mayProxy: null },
+      selinux: { ...SELINUX, mayProxy: null },
       pages: [{ url: "", status: 200 }],
       hostsLines: [],
     };

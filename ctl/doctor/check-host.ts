@@ -133,6 +133,16 @@ function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly 
     const fix = "setsebool -P httpd_can_network_connect on";
     findings.push(doctorFinding("selinux-proxy", { node, text, fix }));
   }
+  for (const name of selinux.unconfined) {
+    const text = `${name} runs unconfined by SELinux, which confines only a server that systemd has started`;
+    const fix = "lbctl resource use-units";
+    findings.push(doctorFinding("selinux-unconfined", { node, text, fix }));
+  }
+  if (selinux.lacksModule) {
+    const text = "the SELinux module of lb-cluster is not in the policy";
+    const fix = "/usr/lib/lb-cluster/selinux-module install";
+    findings.push(doctorFinding("selinux-module", { node, text, fix }));
+  }
   return findings;
 }
 

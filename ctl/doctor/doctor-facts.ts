@@ -16,12 +16,15 @@ import {
   readText,
   readUnitState,
 } from "../../resource-agents/host-checks/index.ts";
+import { findServers } from "./check-units.ts";
 
 const COMMAND_MAX_MS = 10_000;
 const PAGE_MAX_MS = 2000;
 /** Units of servers that the cluster starts, and of other managers that move addresses. */
 const SERVER_UNITS = ["httpd", "apache2", "nginx", "haproxy"];
 const MANAGER_UNITS = ["keepalived", "pacemaker", "corosync", "cman", "rgmanager", "heartbeat"];
+/** The unconfined SELinux domains that a server can inherit, under either policy. */
+const UNCONFINED = /:(?:unconfined\w*|initrc|cluster)_t:/;
 /** Programs whose versions matter, each with the option that prints it. */
 const TOOLS: Readonly<Record<string, string>> = {
   ip: "-V",
@@ -74,6 +77,10 @@ export interface SelinuxLook {
   readonly refused: readonly string[];
   /** The boolean httpd_can_network_connect; null: unknown. */
   readonly mayProxy: boolean | null;
+  /** Servers that run in a domain which the policy lets do anything. */
+  readonly unconfined: readonly string[];
+  /** True when the package's module is not in the policy. */
+  readonly lacksModule: boolean;
 }
 
 /** Reads all facts in parallel; takes a second or two. */
@@ -193,11 +200,17 @@ function listLease(device: Fields, routesJson: string): NameValues {
 
 async function readSelinux(): Promise<SelinuxLook | null> {
   if (readText("/sys/fs/selinux/enforce").trim() !== "1") return null;
-  const [log, proxy] = await Promise.all([
+  const [log, proxy, label] = await Promise.all([
     askTool("ausearch", ["-m", "avc", "-ts", "today", "--raw"]),
     askTool("getsebool", ["httpd_can_network_connect"]),
+    askTool("stat", ["--format=%C", "/run/lb-cluster"]),
   ]);
-  return { refused: parseDenials(log ?? ""), mayProxy: proxy === null ? null : /on$/.test(proxy) };
+  return {
+    refused: parseDenials(log ?? ""),
+    mayProxy: proxy === null ? null : /on$/.test(proxy),
+    unconfined: findServers((pid) => UNCONFINED.test(readText(`/proc/${pid}/attr/current`))),
+    lacksModule: label !== null && !label.includes(":lb_cluster_runtime_t:"),
+  };
 }
 
 /** The programs that SELinux denied access, according to the audit log. */

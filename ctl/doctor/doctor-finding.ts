@@ -48,6 +48,11 @@ export const DOCTOR_CODES = {
     "service",
     "httpd and nginx answer 503 instead of contacting the backend servers",
   ],
+  "selinux-unconfined": ["nothing", "whoever breaks into the server is not held back by SELinux"],
+  "selinux-module": [
+    "failover",
+    "confined users cannot use lbctl, and under Debian's policy lb-agent does not start",
+  ],
   "status-page": ["service", "the cluster uses this page to check that httpd still works"],
   "tool-missing": ["failover", "a takeover is slower, or cannot be announced"],
   "name-unclear": ["failover", "commands that name a host reach the wrong one, or none"],

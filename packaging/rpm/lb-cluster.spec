@@ -70,6 +70,7 @@ cp -a . %{buildroot}/
 %pre -f %{before_upgrade}
 
 %post
+%{programs}/selinux-module install || :
 systemd-sysusers lb-cluster.conf >/dev/null 2>&1 || :
 systemd-tmpfiles --create lb-cluster.conf >/dev/null 2>&1 || :
 if [ "$1" -eq 1 ]; then
@@ -84,6 +85,7 @@ if [ "$1" -eq 0 ]; then
   systemctl --no-reload disable --now lb-agent.service lb-watchdog.service >/dev/null 2>&1 || :
   # An agent that was killed may have left its counters.
   if [ -e /run/lb-cluster/watch-table ]; then nft delete table inet lb_cluster_watch 2>/dev/null || :; fi
+  %{programs}/selinux-module remove || :
 fi
 
 %postun
