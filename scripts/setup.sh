@@ -11,6 +11,7 @@
 #   package   the tools that make packages
 #   sign      the tools that sign packages and make repositories
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
+#   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
 # Usage: scripts/setup.sh [PURPOSE [SERVER...]]
 # No unit is enabled afterwards that was not before. Without root, missing packages are only named.
@@ -25,10 +26,10 @@ say() { printf 'setup: %s\n' "$*"; }
 fail() { printf 'setup: %s\n' "$*" >&2; exit 1; }
 
 case $purpose in
-  test | drill | sim | planner | export | import | package | sign | systemd | vagrant) ;;
+  test | drill | sim | planner | export | import | package | sign | systemd | guest | vagrant) ;;
   *)
     fail "unknown purpose \"$purpose\": expected test, drill, sim, planner, export, import," \
-      "package, sign, systemd or vagrant"
+      "package, sign, systemd, guest or vagrant"
     ;;
 esac
 for server in "${@:2}"; do
@@ -42,7 +43,7 @@ for server in "${@:2}"; do
 done
 # These need root even where nothing is missing.
 case $purpose in
-  test | import | systemd | vagrant)
+  test | import | systemd | guest | vagrant)
     if [ "$(id -u)" -ne 0 ]; then
       say "must be run as root: it installs packages and makes network namespaces" >&2
       exit 3
@@ -147,13 +148,13 @@ import                            pacemakerd          pacemaker              -
 vagrant                           virsh               libvirt-clients        -
 vagrant                           libvirtd            libvirt-daemon-system  -
 vagrant                           dnsmasq             dnsmasq-base           -
-vagrant                           qemu-system-x86_64  qemu-system-x86        -
+guest,vagrant                     qemu-system-x86_64  qemu-system-x86        -
 vagrant                           qemu-img            qemu-utils             -
 systemd,vagrant                   mmdebstrap          mmdebstrap             -
 systemd                           systemd-nspawn      systemd-container      -
 test,systemd                      ansible-playbook    ansible-core           -
-vagrant                           mke2fs              e2fsprogs              -
-test,vagrant                      ssh                 openssh-client         openssh-clients
+guest,vagrant                     mke2fs              e2fsprogs              -
+test,guest,vagrant                ssh                 openssh-client         openssh-clients
 test                              sshd                openssh-server         openssh-server
 TABLE
 }

@@ -19,6 +19,8 @@
 #               kept. Without it the tree is built for this run (a minute) and removed.
 #   --form warm httpd runs on both hosts, and the address alone moves.
 #   --documents runs the commands of the documents for operators as they are printed
+#   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
+#               selinux, itco, i6300esb
 # Debian only, as root. Exit 0: all as promised, 1: not, 2: could not run, 130: interrupted.
 # All runs in network, mount and process namespaces of its own: what is left when they end is the
 # work folder and the hosts' control groups, and both are removed.
@@ -34,6 +36,7 @@ say() { printf 'systemd-drill: %s\n' "$*"; }
 base=
 built=
 installed=no
+guest=no
 main=test/systemd/main.ts
 arguments=()
 while [ $# -gt 0 ]; do
@@ -44,6 +47,7 @@ while [ $# -gt 0 ]; do
     --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/systemd/documents/main.ts ;;
+    --guest) main=test/guest/main.ts guest=yes ;;
     --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac
@@ -77,6 +81,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 bash scripts/setup.sh systemd
+if [ "$guest" = yes ]; then bash scripts/setup.sh guest; fi
 
 # The suite of a release, by its number or code name.
 suite_of() {
@@ -153,6 +158,13 @@ if [ "$release" = el ]; then
   tree=${tree%/*}/el options=(--dpkgopt=force-unsafe-io)
   packages=systemd,systemd-sysv,dbus,procps,iproute2,iputils-arping,iputils-ping,nftables,kmod,curl
   packages+=,nodejs,apache2-bin,media-types,logrotate,network-manager,firewalld,dnf,rpm,dnsmasq-base
+fi
+if [ "$guest" = yes ]; then
+  tree=$tree-guest
+  packages=systemd,systemd-sysv,dbus,udev,kmod,procps,iproute2,iputils-arping,iputils-ping,nftables
+  packages+=,nodejs,apache2,haproxy,logrotate,openssh-server,libpam-systemd
+  packages+=,linux-image-amd64,tiny-initramfs,selinux-policy-default,policycoreutils
+  . packaging/vagrant/leave-out.sh
 fi
 make_once "$tree" build_tree
 
@@ -246,7 +258,7 @@ if [ "$installed" = yes ]; then
     if ! has_node; then package_foreign_node "$folder"; fi
   done
   arguments+=(--packages "$work/packages")
-else
+elif [ "$guest" = no ]; then
   # What the package installs, laid over the base as a layer of its own.
   node --import=tsx packaging/generate/main.ts "$work/generated" "$(date -u +%Y-%m-%d)"
   node scripts/stage-package.mjs deb "$layer" "$work/generated"
@@ -275,5 +287,10 @@ ExecStart=/bin/sh -c 'ip addr add "$(cat /etc/lab-address)" dev eth0 && ip link 
 UNIT
 ln -s ../lab-network.service "$layer/etc/systemd/system/multi-user.target.wants/"
 chmod -R u=rwX,go=rX "$layer"
+if [ "$guest" = yes ]; then
+  bash scripts/package.sh --output "$work/packages" --without-node deb
+  unshare --mount bash test/guest/make-disk.sh "$tree" "$layer" "$work"
+  tree=$work/root
+fi
 
 run_hosts

@@ -7,12 +7,14 @@
 #   debian-testing        the package on two hosts of Debian testing
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   rolling               rolling restart and change of the timing, for all three servers
+#   selinux               an emulated host that enforces Debian's policy
+#   watchdogs             an emulated host with iTCO, then with i6300esb
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm rolling debian-11 debian-12 debian-testing ansible vagrant)
+all=(sim sim-calm rolling debian-11 debian-12 debian-testing ansible selinux watchdogs vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -33,6 +35,8 @@ for name in "$@"; do
     ansible) words=(test:systemd -- --playbook) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
     rolling) words=(test:rolling) ;;
+    selinux) words=(test:guest -- selinux) ;;
+    watchdogs) words=(test:guest -- itco i6300esb) ;;
     vagrant) words=(test:vagrant) ;;
   esac
   printf '\n== %s\n' "$name"

@@ -24,15 +24,8 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 root=$work/root
 
-# Drivers of hardware that no emulated machine has would be four fifths of the disk.
-unwanted=(drivers/{gpu,media,infiniband,iio,staging,isdn,comedi,bluetooth,usb,scsi,ata,mtd,hid}
-  drivers/{input,video,hwmon,thunderbolt,net/ethernet,net/wireless,net/usb,net/can}
-  sound fs/{btrfs,xfs,ocfs2,gfs2,nfs,nfsd,smb,ceph,bcachefs,f2fs} net/{wireless,mac80211,bluetooth})
 options=()
-for path in "${unwanted[@]}"; do
-  options+=("--dpkgopt=path-exclude=/usr/lib/modules/*/kernel/$path/*")
-done
-for path in doc man locale info; do options+=("--dpkgopt=path-exclude=/usr/share/$path/*"); done
+. "$(dirname "$(readlink -f "$0")")/leave-out.sh"
 # One that fails leaves /proc, /sys and /dev of this machine mounted in the tree; they go with the
 # namespace, before the tree is removed.
 unshare --mount mmdebstrap --quiet --variant=minbase --include="$packages" "${options[@]}" \

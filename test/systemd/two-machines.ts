@@ -6,7 +6,7 @@ import { Recorder } from "./recorder.ts";
 /** What the two hosts and the client, this process, are connected by. */
 export const BRIDGE = "br-lb";
 const CLIENT_ADDRESS = "192.168.33.1/24";
-const NAMES = [
+export const NAMES = [
   { name: "ip1", address: "192.168.33.18" },
   { name: "ip2", address: "192.168.33.19" },
 ] as const;

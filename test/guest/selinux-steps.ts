@@ -1,0 +1,80 @@
+/** The pair under Debian's SELinux policy, which the guest enforces. */
+import assert from "node:assert/strict";
+import { type GuestPair, moveTo, type Step, type, until, untilServedBy } from "./guest-pair.ts";
+
+/** What a denial names when it concerns the cluster. Debian's boot has some of its own. */
+const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|haproxy|logrotate/;
+const LOG = "/var/log/apache2/access.log";
+
+export const SELINUX_STEPS: readonly Step[] = [
+  ["httpd dies on ip1: the guest serves, and its servers are confined", failOverToGuest],
+  ["logrotate makes httpd write to a new file", rotateLogs],
+  ["confined members of haclient read, and those of haadmin change", useAsMembers],
+  ["httpd dies in the guest: ip1 serves", failOverToPeer],
+  ["nothing of all that was denied", findDenials],
+  ["doctor names a server that runs unconfined", runUnconfined],
+];
+
+async function failOverToGuest(pair: GuestPair): Promise<string> {
+  assert.equal(await type(pair.guest, "getenforce"), "Enforcing");
+  await moveTo(pair, "ip1");
+  await type(pair.peer, "kill -KILL $(pidof apache2)");
+  await untilServedBy(pair, "ip2");
+  const labels = await type(pair.guest, "ps -o comm=,label= -C apache2,haproxy");
+  const domains = new Set(labels.split("\n").map((line) => line.replace(/ .*_r:(\w+).*/, " $1")));
+  assert.deepEqual([...domains].sort(), ["apache2 httpd_t", "haproxy haproxy_t"]);
+  assert.deepEqual(await askDoctor(pair), ["selinux-proxy"]);
+  return [...domains].join(", ");
+}
+
+async function rotateLogs(pair: GuestPair): Promise<string> {
+  // By its own unit, which gives it its domain. A log counts as due when it was last rotated long ago.
+  const state = `logrotate state -- version 2\n"${LOG}" 2020-1-1-0:0:0\n`;
+  await type(pair.guest, "cat >/var/lib/logrotate/status; systemctl start logrotate", state);
+  await type(pair.guest, `test -s ${LOG}.1`);
+  await until("httpd writes to the new log", async () => {
+    await untilServedBy(pair, "ip2");
+    return (await pair.guest.run(["test", "-s", LOG])).status === 0;
+  });
+  return `${LOG} grows`;
+}
+
+async function useAsMembers({ guest }: GuestPair): Promise<string> {
+  const change = ["lbctl", "resource", "cleanup"];
+  assert.match(await guest.must(["id", "-Z"], {}, "reader"), /:user_t:/);
+  const read = await guest.run(["lbctl", "status"], {}, "reader");
+  assert.deepEqual([read.status, read.stderr], [0, ""]);
+  assert.match(read.stdout, /virtual_ip/);
+  assert.match((await guest.run(change, {}, "reader")).stderr, /haadmin/);
+  assert.match(await guest.must(["id", "-Z"], {}, "changer"), /:staff_t:/);
+  await guest.must(change, {}, "changer");
+  return "as user_t and staff_t";
+}
+
+async function failOverToPeer(pair: GuestPair): Promise<string> {
+  await type(pair.guest, "kill -KILL $(pidof apache2)");
+  await untilServedBy(pair, "ip1");
+  return "ip1 serves";
+}
+
+async function findDenials({ guest }: GuestPair): Promise<string> {
+  const log = await type(guest, "dmesg; journalctl --boot --output=cat --grep='avc: ' || true");
+  const denials = log.split("\n").filter((line) => /avc: +denied/.test(line));
+  const ours = denials.filter((line) => OURS.test(line));
+  assert.deepEqual(ours, []);
+  return `${denials.length} lines about other programs`;
+}
+
+async function runUnconfined(pair: GuestPair): Promise<string> {
+  await type(pair.guest, "runcon -t unconfined_t apache2ctl start");
+  const codes = await askDoctor(pair);
+  await type(pair.guest, "kill $(pidof apache2)");
+  assert.ok(codes.includes("selinux-unconfined"), codes.join(" "));
+  return "selinux-unconfined";
+}
+
+/** The codes of doctor's findings about SELinux in the guest. */
+async function askDoctor({ guest }: GuestPair): Promise<readonly string[]> {
+  const { stdout } = await guest.run(["lbctl", "doctor", "--here"]);
+  return [...stdout.matchAll(/\[(selinux-[\w-]+)\]/g)].map(([, code = ""]) => code);
+}
