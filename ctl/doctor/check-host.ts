@@ -134,7 +134,7 @@ function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly 
     findings.push(doctorFinding("selinux-proxy", { node, text, fix }));
   }
   for (const name of selinux.unconfined) {
-    const text = `${name} runs unconfined by SELinux, which confines only a server that systemd has started`;
+    const text = `${name} is not confined by SELinux, because systemd did not start it`;
     const fix = "lbctl resource use-units";
     findings.push(doctorFinding("selinux-unconfined", { node, text, fix }));
   }

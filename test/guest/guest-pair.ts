@@ -1,4 +1,4 @@
-/** The pair of a container, ip1, and the guest, ip2. All that can be is asked of ip1: it is fast. */
+/** The pair of a container, ip1, and the guest, ip2. Most is asked of ip1, which is fast. */
 import { monotonicMs, pause } from "../lab/clock.ts";
 import { VIRTUAL_IP } from "../lab/guide-commands.ts";
 import type { Machine } from "../systemd/machine.ts";
@@ -63,7 +63,7 @@ export async function untilServedBy({ peer }: GuestPair, name: string): Promise<
   await type(peer, "lbctl status wait 600");
 }
 
-/** Waits until the predicate holds, and returns the time; throws with the words when it does not. */
+/** Waits until the predicate holds, and returns the time; throws when it does not. */
 export async function until(
   what: string,
   holds: () => boolean | Promise<boolean>,

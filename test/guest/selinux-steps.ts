@@ -28,7 +28,7 @@ async function failOverToGuest(pair: GuestPair): Promise<string> {
 }
 
 async function rotateLogs(pair: GuestPair): Promise<string> {
-  // By its own unit, which gives it its domain. A log counts as due when it was last rotated long ago.
+  // By its own unit, which gives it its domain. The old date makes the log due.
   const state = `logrotate state -- version 2\n"${LOG}" 2020-1-1-0:0:0\n`;
   await type(pair.guest, "cat >/var/lib/logrotate/status; systemctl start logrotate", state);
   await type(pair.guest, `test -s ${LOG}.1`);

@@ -106,7 +106,7 @@ async function hang({ peer, guest }: GuestPair): Promise<number> {
 
 /** Waits until the guest is a member again, and its device is open and runs. */
 async function untilFed({ peer, guest }: GuestPair): Promise<void> {
-  const isOpen = `ls -l /proc/$(pidof cat)/fd/1 | grep -q /dev/watchdog && grep -qx active ${FACTS}/state`;
+  const isOpen = `[ /proc/$(pidof cat)/fd/1 -ef /dev/watchdog ] && grep -x active ${FACTS}/state`;
   await until(
     "the guest feeds its watchdog",
     async () => {

@@ -21,8 +21,8 @@ export function changeFeeding(state: Guard, feeding: WatchdogFeeding, now: Insta
 }
 
 /**
- * To be called as the feeding ends. Linux feeds a watchdog when it is closed, so a device that stayed
- * open would get its whole timeout again when this process ends, after the peer has begun to count.
+ * To be called as the feeding ends. Linux feeds a watchdog when it is closed: left open, it would
+ * get its whole timeout again when this process ends, after the peer has begun to count.
  */
 export function starve(state: Guard): GuardStep {
   return { state, effects: isFed(state) ? [{ kind: "starveWatchdog" }] : [] };

@@ -57,7 +57,7 @@ suite("feeding a mock of a watchdog", () => {
     ]);
   });
 
-  test("a starved one is closed without a goodbye, and what comes next waits for that", async () => {
+  test("a starved one is closed without a goodbye, and the next call waits for that", async () => {
     mockFile();
     const feeder = feederOf();
     feeder.feed();
