@@ -3,7 +3,7 @@
 # what is missing, so calling it again costs nothing.
 #   test      everything that `npm test` runs
 #   drill     two hosts made of namespaces, with httpd; each SERVER: also nginx, haproxy,
-#             keepalived, fencing (IPMI) or witness (etcd)
+#             keepalived, fencing (IPMI), witness (etcd) or certbot (with pebble)
 #   sim       Node.js alone
 #   planner   crm_simulate, which the scheduler is compared with
 #   export    pcs and Pacemaker's tools, which read exported configurations
@@ -34,10 +34,10 @@ case $purpose in
 esac
 for server in "${@:2}"; do
   case $server in
-    apache | nginx | haproxy | keepalived | fencing | witness) ;;
+    apache | nginx | haproxy | keepalived | fencing | witness | certbot) ;;
     *)
-      fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing or" \
-        "witness"
+      fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
+        "witness or certbot"
       ;;
   esac
 done
@@ -117,6 +117,8 @@ test,drill,import                 httpd               -                      htt
 test,nginx                        nginx               nginx-light            nginx
 test,haproxy                      haproxy             haproxy                haproxy
 keepalived                        keepalived          keepalived             keepalived
+certbot                           certbot             certbot                -
+certbot                           pebble              pebble                 -
 test,witness,systemd              openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -
 test,witness,systemd              curl                curl                   curl

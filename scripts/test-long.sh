@@ -9,12 +9,13 @@
 #   rolling               rolling restart and change of the timing, for all three servers
 #   selinux               an emulated host that enforces Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
+#   deploy                all deployments of the three servers, certbot, and large revisions
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm rolling debian-11 debian-12 debian-testing ansible selinux watchdogs vagrant)
+all=(sim sim-calm rolling debian-11 debian-12 debian-testing deploy ansible selinux watchdogs vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -37,6 +38,7 @@ for name in "$@"; do
     rolling) words=(test:rolling) ;;
     selinux) words=(test:guest -- selinux) ;;
     watchdogs) words=(test:guest -- itco i6300esb) ;;
+    deploy) words=(test:deploy) ;;
     vagrant) words=(test:vagrant) ;;
   esac
   printf '\n== %s\n' "$name"

@@ -116,16 +116,17 @@ for (const server of SERVERS) {
       const edit = server === "haproxy" ? `sed -i 's, /t2/,,' ${site.main};` : "";
       await change(1, `rm ${site.tenantFile("t2")}; ${edit} ${DEPLOY}`);
       await untilWhole(site);
-      await must(site.first, "lbctl drift");
+      await must(site.first, "lbctl drift --now");
     });
 
     test("a rollback brings the revision before back, and both hosts list it", async () => {
+      const before = await revisionsOf(site.first);
       await change(0, "lbctl resource rollback webserver --yes");
       assert.equal(await statusAt(site, VIRTUAL_IP, "/t2/"), "200");
       const [one, other] = await Promise.all(site.lab.hosts.map(revisionsOf));
       assert.deepEqual(one, other);
       const { number, restores } = one?.revisions.at(-1) ?? {};
-      assert.deepEqual([number, restores], [one?.inForce, (number ?? 0) - 2]);
+      assert.deepEqual([number, restores], [one?.inForce, before.revisions.at(-1)?.replaces]);
       assert.match(await must(site.second, "lbctl timeline"), new RegExp(`revision ${number} `));
     });
 

@@ -34,7 +34,7 @@ const NEVER_TAKEN = ["*/.*.swp", "*/.git", "*/.certbot.lock"];
 const NOT_OF_A_SERVER =
   /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:usr\/[^/]+|usr\/local\/etc|var\/lib)$/;
 const TEST_MAX_MS = 60_000;
-const ANSWER_MAX_MS = 3000;
+const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not asked. */
 const ASKING_MAX_MS = 60_000;
 const AT_ONCE = 8;
@@ -124,7 +124,11 @@ export function askPages(pages: readonly AskedPage[], times: number): Promise<Pa
     let answer: PageAnswer = null;
     for (let turn = 0; isHere && turn < times && performance.now() < endsAtMs; turn++) {
       const line = new ServerLine({ ...target, ip });
-      answer = (await line.ask({ path, waitMs: ANSWER_MAX_MS, tellsStatus: true })) ?? answer;
+      const askOnce = () => line.ask({ path, waitMs: ANSWER_MAX_MS, tellsStatus: true });
+      const first = await askOnce();
+      // A server may leave connections waiting while it replaces its workers.
+      const isLate = first === null || ["stalled", "noAnswer"].includes(first.outcome);
+      answer = (isLate ? await askOnce() : first) ?? answer;
       if (answer !== null && !isAnswer(answer)) break;
     }
     return answer;

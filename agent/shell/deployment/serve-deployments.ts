@@ -26,6 +26,7 @@ import { Stopped, toStop } from "./stopped.ts";
 /** The process ends when it has had nothing to do for this long. */
 const IDLE_MS = 5000;
 const RETRY_MS = 5000;
+const POLL_MS = 100;
 /** Longest time for which the standby keeps a revision about which a person is asked. */
 const DOUBT_MAX_MS = 300_000;
 /** Longest wait at the end for the hosts to be compared again. */
@@ -141,8 +142,12 @@ class DeploymentDriver {
     const leader = new Leader(this.#host, {
       agrees: async (pages, areRemoved) => {
         const asked = client.agrees({ kind: "doubt", pages, areRemoved });
-        for (let waitedMs = 0; waitedMs < DOUBT_MAX_MS && !this.#state.pending; waitedMs += 200) {
-          const answer = await withinMs(asked, 200);
+        for (
+          let waitedMs = 0;
+          waitedMs < DOUBT_MAX_MS && !this.#state.pending;
+          waitedMs += POLL_MS
+        ) {
+          const answer = await withinMs(asked, POLL_MS);
           if (typeof answer === "boolean") return answer;
         }
         return false;
@@ -232,7 +237,7 @@ class DeploymentDriver {
   }
 
   async #close(deployment: Deployment): Promise<void> {
-    const { store, link, node, peer } = this.#host;
+    const { store, node } = this.#host;
     const led = this.#led;
     this.#led = null;
     store.writeOpen(null);
@@ -242,13 +247,25 @@ class DeploymentDriver {
     const hasBegun = hasReached(deployment, "leave", plan.first);
     if (hasBegun) this.#log("deploymentEnded", plan, stop);
     await led?.leader.release();
-    const inspections = [node, peer].map((one) => link.request({ kind: "inspectNow", node: one }));
-    await withinMs(Promise.all(inspections), INSPECTION_MAX_MS);
+    await this.#inspectAgain();
     const revision = mustRestore(deployment, node) ? plan.revision.number : 0;
     led?.client.tell(
       stop === null ? { kind: "done", revision } : { kind: "stopped", stop, revision },
     );
     led?.client.socket.end();
+  }
+
+  /** The hosts have differed for a moment, which nobody should take for drift afterwards. */
+  async #inspectAgain(): Promise<void> {
+    const { link, node, peer } = this.#host;
+    const asked = Promise.all(
+      [node, peer].map((one) => link.request({ kind: "inspectNow", node: one })),
+    );
+    for (let waitedMs = 0; waitedMs < INSPECTION_MAX_MS; waitedMs += POLL_MS) {
+      const reply = await link.request({ kind: "getStatus" });
+      if (reply.kind !== "status" || reply.status.drift.differenceCount === 0) return;
+      if ((await withinMs(asked, POLL_MS)) !== null) return;
+    }
   }
 
   /** The machine hears of a lost peer by itself. Any other failure is that of the step. */

@@ -61,20 +61,13 @@
     - lb_cluster_constraint.rc != 0
     - "'already exists' not in lb_cluster_constraint.stderr"
 
-# A reload tests the files on both hosts and takes the active one last. A server that could not
-# start with the old files gets another chance.
-- name: Let the server read its new configuration
-  ansible.builtin.command:
-    cmd: lbctl resource {{ 'reload' if lb_cluster_server_runs else 'cleanup' }} webserver
-  vars:
-    lb_cluster_server_runs: >-
-      {{ (lb_cluster_status.stdout | from_json).resources
-      | selectattr('id', 'equalto', 'webserver') | selectattr('role', 'equalto', 'Started')
-      | length > 0 }}
-  when:
-    - "'webserver' in lb_cluster_agents"
-    - ansible_play_hosts | map('extract', hostvars, 'lb_cluster_is_changed') is any
-  changed_when: true
+# The standby tries the files first. A server that could not start with the old ones gets another
+# chance.
+- name: Deploy the configuration of the server
+  ansible.builtin.command: lbctl resource deploy webserver --yes
+  delegate_to: "{{ lb_cluster_source }}"
+  register: lb_cluster_deployed
+  changed_when: lb_cluster_deployed.stdout is not search('^Nothing to deploy')
 
 - name: Show what lbctl said
   ansible.builtin.debug:
