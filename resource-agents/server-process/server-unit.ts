@@ -6,7 +6,14 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
-import { OWN_UNIT_PREFIX, RUNTIME_UNITS, readText, unitOfProcess } from "../host-checks/index.ts";
+import {
+  handoverUnitOf,
+  isUnitActive,
+  OWN_UNIT_PREFIX,
+  RUNTIME_UNITS,
+  readText,
+  unitOfProcess,
+} from "../host-checks/index.ts";
 import { signalAll } from "./processes/end-processes.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 
@@ -64,7 +71,8 @@ export async function stopUnits(
 ): Promise<void> {
   if (!existsSync(RUNTIME_UNITS)) return;
   // A unit without processes may be about to start or restart.
-  const home = context.usesUnit === true ? [fitting ?? ownUnitOf(context)] : [];
+  const unit = fitting ?? ownUnitOf(context);
+  const home = context.usesUnit === true || isUnitActive(handoverUnitOf(unit)) ? [unit] : [];
   const units = new Set([...home, ...allOf(find()).flatMap((one) => findRunningUnit(one) ?? [])]);
   if (units.size === 0) return;
   // Without dependencies: lb-handover@ is for the stops of others, and waits for this agent.
