@@ -15,6 +15,12 @@ suite("lbctl quorum device", () => {
 
   const run = (line: string): Promise<string> => folder.run(`quorum ${line}`);
 
+  for (const line of ["cluster config", "cluster config show", "cluster show"]) {
+    test(`${line} prints the file that these commands edit`, async () => {
+      assert.equal(await folder.run(line), `0 ${CLUSTER_TEXT.trimEnd()}`);
+    });
+  }
+
   test("add writes it, config shows no secret, remove leaves the file as it was", async () => {
     const files = "cafile=DIR/ca.pem user=web passwordfile=DIR/secret";
     const hosts = "host=https://192.0.2.30 host=https://etcd2.example:2479";
