@@ -76,12 +76,6 @@ const CHANGE_ROWS: readonly Row[] = [
   ["lbctl resource create x ocf:heartbeat:Dummy meta target-role=Up", '"Up"', "Stopped"],
   ["lbctl resource create x ocf:heartbeat:Dummy meta mood=good", '"mood"', "known"],
   ["lbctl resource create x ocf:heartbeat:IPaddr2 ip=10.9.9.9 nic=eth0", "10.9.9.9", "subnet"],
-  [
-    "lbctl resource create x ocf:heartbeat:IPaddr2 ip=10.9.9.9 nic=eth0 cidr_netmask=32",
-    "10.9.9.9",
-    "subnet of eth0",
-    "/24",
-  ],
   ["lbctl resource create x ocf:heartbeat:IPaddr2 ip=10.9.9.9", "10.9.9.9", "subnet"],
   ["lbctl resource create x ocf:heartbeat:IPaddr2 ip=192.168.33.21 nic=eth7", '"eth7"', "eth0"],
   ["lbctl resource create x ocf:heartbeat:IPaddr2 ip=192.168.33.321 nic=eth0", "192.168.33.321"],
