@@ -1,7 +1,13 @@
 /** An example of every finding, verdict and event, made by the code that makes the real ones. */
 import { describeStatus, listSilent, NO_ALERTS } from "../../agent/core/agent/index.ts";
-import type { ClusterEvent, ClusterStatus, EventCode } from "../../agent/core/model/index.ts";
+import type {
+  ClusterEvent,
+  ClusterStatus,
+  EventCode,
+  Finding,
+} from "../../agent/core/model/index.ts";
 import { CallTally } from "../../agent/shell/api/index.ts";
+import { checkHost } from "../../ctl/doctor/check-host.ts";
 import { ended, exampleEvents } from "../agent/example-events.ts";
 import { EXAMPLE_NOW_MS } from "../ctl/example-status.ts";
 import { healthyPair, NOW } from "./pair-states.ts";
@@ -23,6 +29,30 @@ function withShellFindings(status: ClusterStatus): ClusterStatus {
   const tally = new CallTally("/run/lb-cluster/agent.sock");
   tally.noteRefused("wrongVersion");
   return tally.addTo({ ...status, findings: listSilent({ ...NO_ALERTS, lines }) });
+}
+
+/** What `lbctl doctor` says of a host on which everything is wrong. */
+export function listDoctorFindings(): readonly Finding[] {
+  const nicOf = (name: string) => ({
+    name,
+    mtu: 1500,
+    addresses: [{ ip: "192.0.2.18", length: 24, isLeased: false }],
+    switches: { arp_ignore: name === "eth0" ? 8 : 0, rp_filter: 1 },
+    connection: null,
+  });
+  return checkHost({
+    name: "ip1",
+    nics: ["eth0", "eth1"].map(nicOf),
+    hostsLines: [{ ip: "127.0.1.1", names: ["ip1"] }],
+    enabledServers: ["httpd"],
+    enabledManagers: ["keepalived"],
+    selinux: { refused: ["httpd"], mayProxy: false },
+    hasWatchdog: false,
+    isDebian: false,
+    pages: [{ url: "http://127.0.0.1/server-status", status: 404 }],
+    versions: { arping: "", httpd: "2.4.62" },
+    nonlocalBind: "0",
+  });
 }
 
 const TYPED = 'by="root via lbctl on ip1" terminal=pts/0 command="lbctl node standby ip1"';

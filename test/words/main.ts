@@ -2,7 +2,7 @@
 import { wordsOf } from "../../agent/core/journal/index.ts";
 import { renderFinding } from "../../agent/core/model/index.ts";
 import { judgeStatus } from "../../ctl/render/status/render-verdict.ts";
-import { listEvents, listStatuses } from "./examples.ts";
+import { listDoctorFindings, listEvents, listStatuses } from "./examples.ts";
 
 const printed = new Set<string>();
 const lines: string[] = [];
@@ -14,5 +14,6 @@ for (const [name, status] of listStatuses()) {
     printed.add(line);
   }
 }
+lines.push("", "# doctor", ...listDoctorFindings().map((one) => `  ${one.code}: ${one.text}`));
 lines.push("", "# events of ip1", ...listEvents().map((one) => `  ${one.code}: ${wordsOf(one)}`));
 process.stdout.write(`${lines.slice(1).join("\n")}\n`);

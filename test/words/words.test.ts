@@ -3,7 +3,7 @@ import { suite, suiteSetup, test } from "mocha";
 import { wordsOf } from "../../agent/core/journal/index.ts";
 import { type ClusterStatus, FINDING_CODES } from "../../agent/core/model/index.ts";
 import { judgeStatus } from "../../ctl/render/status/render-verdict.ts";
-import { listEvents, listSilentEvents, listStatuses } from "./examples.ts";
+import { listDoctorFindings, listEvents, listSilentEvents, listStatuses } from "./examples.ts";
 
 const COLUMNS_MAX = 80;
 const WORDS_MAX = 30;
@@ -42,7 +42,8 @@ suite("short words", () => {
   });
 
   test(`no sentence of a finding or an event has more than ${WORDS_MAX} words`, () => {
-    const texts = [...allFindings().map(({ text }) => text), ...listEvents().map(wordsOf)];
+    const findings = [...allFindings(), ...listDoctorFindings()];
+    const texts = [...findings.map(({ text }) => text), ...listEvents().map(wordsOf)];
     assert.deepEqual(
       texts.flatMap((text) => listLong(text ?? "")),
       [],
