@@ -46,7 +46,7 @@ export function listDoctorFindings(): readonly Finding[] {
     hostsLines: [{ ip: "127.0.1.1", names: ["ip1"] }],
     enabledServers: ["httpd"],
     enabledManagers: ["keepalived"],
-    selinux: { refused: ["httpd"], mayProxy: false },
+    selinux: { refused: ["httpd"], mayProxy: false, unconfined: [], lacksModule: true },
     hasWatchdog: false,
     isDebian: false,
     pages: [{ url: "http://127.0.0.1/server-status", status: 404 }],
