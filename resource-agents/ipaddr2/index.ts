@@ -81,7 +81,8 @@ export const IPADDR2_AGENT: ResourceAgent = {
     if (place.kind !== "place") return findings;
     const isHeldAfterMove = async (): Promise<boolean> => {
       await context.wait(Math.min(result.settings.handoverMs, HANDOVER_WAIT_MAX_MS) + MOVE_MS);
-      return (await heldAddresses(context, result.settings)).length > 0;
+      // The source of a drain keeps it for longer, and does not answer for it.
+      return !isDraining(context) && (await heldAddresses(context, result.settings)).length > 0;
     };
     const own = { isHeld: held.length > 0, isHeldAfterMove };
     // An interface that is down has no routes; an address outside the subnets brings its own.
