@@ -21,13 +21,28 @@ export async function askDoctor(pair: Pair): Promise<Outcome> {
 }
 
 /** The fixes that the doctor prints for this host, by their code. */
-async function examine(machine: Machine, ...more: string[]): Promise<ReadonlyMap<string, string>> {
-  const words = ["lbctl", "doctor", "--here", "--output-format", "json", ...more];
+async function examine(machine: Machine, how = ["--here"]): Promise<ReadonlyMap<string, string>> {
+  const words = ["lbctl", "doctor", "--output-format", "json", ...how];
   const { stdout, stderr } = await machine.run(words);
   const { findings } = asObject(parseJson(stdout));
   if (findings === undefined) throw new Error(`lbctl doctor: ${stderr}`);
   const found = asList(findings).map(asObject);
   return new Map(found.map(({ code, fix }) => [String(code), String(fix)]));
+}
+
+/** Ports that the installation page has not opened. */
+const MEETING_PORT = 6000;
+
+/** Before there is a cluster. The later reboot shows that the fix lasts. */
+export async function meetBehindFirewalls(pair: Pair): Promise<Outcome> {
+  const at = monotonicMs();
+  const [first, second] = pair.machines;
+  const how = [`--peer=${addressOf(second)}`, `--port=${MEETING_PORT}`, "--timeout=2"];
+  const fix = (await examine(first, how)).get("way-blocked") ?? "false";
+  for (const machine of pair.machines) await show(pair, machine, fix);
+  const arrives = await isLetIn(addressOf(second), MEETING_PORT + 1);
+  const complaints = complain(!arrives, "the fix has not opened the ports");
+  return { figures: pair.recorder.figures(at), notes: [], complaints };
 }
 
 /** Not the agents' ports, on which nothing would answer. */
@@ -58,8 +73,10 @@ export async function tryZones(pair: Pair): Promise<Outcome> {
   await show(pair, passive, `cp -a ${folder} /root/`);
   for (const [name, text, isOpen] of ZONES) {
     await show(pair, passive, `echo '${text}' >${folder}/${name}.xml; firewall-cmd --reload`);
-    const isSaidOpen = !(await examine(passive, `--port=${PORT}`)).has("firewall-closed");
-    const arrives = await isLetIn(addressOf(passive));
+    const isSaidOpen = !(await examine(passive, ["--here", `--port=${PORT}`])).has(
+      "firewall-closed",
+    );
+    const arrives = await isLetIn(addressOf(passive), PORT);
     const said = `${text}: open by the doctor ${isSaidOpen}, by a packet ${arrives}`;
     complaints.push(...complain(isSaidOpen !== isOpen || arrives !== isOpen, said));
   }
@@ -68,11 +85,11 @@ export async function tryZones(pair: Pair): Promise<Outcome> {
 }
 
 /** The kernel answers "port unreachable" to what gets in. The firewall has other answers. */
-function isLetIn(address: string): Promise<boolean> {
+function isLetIn(address: string, port: number): Promise<boolean> {
   const socket = createSocket("udp4");
   return new Promise<boolean>((resolve) => {
     socket.on("error", (error) => resolve("code" in error && error.code === "ECONNREFUSED"));
-    socket.connect(PORT, address, () => socket.send("?"));
+    socket.connect(port, address, () => socket.send("?"));
     setTimeout(resolve, 5000, false).unref();
   }).finally(() => socket.close());
 }
@@ -112,6 +129,7 @@ const KEPT = [
   "ip link show eth0 | grep 'mtu 1450'",
   "grep -x 'nameserver 192.168.33.53' /run/NetworkManager/resolv.conf",
   "grep -x 'search example.test' /run/NetworkManager/resolv.conf",
+  `firewall-cmd --query-port=${MEETING_PORT}/udp`,
   "grep -rx softdog /etc/modules-load.d",
 ];
 

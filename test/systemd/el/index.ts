@@ -4,8 +4,8 @@ import { DocumentRun } from "../documents/document-run.ts";
 import { STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
 import type { Step } from "../installed.ts";
 import type { Outcome } from "../outcome.ts";
-import { type Pair, show, untilReady } from "../pair.ts";
-import { askDoctor, runFixes, tryZones } from "./doctor-steps.ts";
+import { type Pair, show } from "../pair.ts";
+import { askDoctor, meetBehindFirewalls, runFixes, tryZones } from "./doctor-steps.ts";
 import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
@@ -23,7 +23,13 @@ const NEW_HOST = `rm -r /etc/httpd /etc/nginx /etc/haproxy
 
 /** Each step builds on the earlier ones. */
 export const EL_STEPS: readonly Step[] = [
-  { name: "page", promise: "the installation page, typed as printed", run: install },
+  { name: "hosts", promise: "the installation page as printed, up to section 5", run: install },
+  { name: "peer", promise: "the doctor's fix opens a blocked way", run: meetBehindFirewalls },
+  {
+    name: "cluster",
+    promise: "sections 6 to 11",
+    run: (pair) => typeSections(pair, (number) => number >= 6 && number < 12),
+  },
   { name: "doctor", promise: "it finds nothing that endangers the pair", run: askDoctor },
   { name: "habits", promise: "logrotate, a restart, an update: no failed request", run: useHabits },
   { name: "upgrade", promise: "no reload of the firewall, and no failed request", run: upgrade },
@@ -46,7 +52,7 @@ export const EL_STEPS: readonly Step[] = [
 
 async function install(pair: Pair): Promise<Outcome> {
   await Promise.all(pair.machines.map((machine) => machine.must(["sh", "-ec", NEW_HOST])));
-  return typeSections(pair, (number) => number < 12);
+  return typeSections(pair, (number) => number < 6);
 }
 
 /** As in a cluster that an earlier release has made: one failure bans the address for good. */
@@ -62,6 +68,5 @@ async function typeSections(pair: Pair, isMeant: (number: number) => boolean): P
   for (const section of sections) await run.section(section);
   const { complaints } = run;
   if (complaints.length > 0) throw new Error(complaints.join("; "));
-  await untilReady(pair);
   return { figures: pair.recorder.figures(monotonicMs()), notes: [run.summary()], complaints };
 }
