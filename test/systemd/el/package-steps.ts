@@ -48,7 +48,8 @@ export async function removeAndReturn(pair: Pair): Promise<Outcome> {
     "dnf install -y lb-cluster && lbctl --version",
     NO_COPY,
     "rpm --checksig /root/lb-cluster-*.rpm | grep 'signatures OK'",
-    "rpm -e lb-cluster",
+    // firewalld looks at changed files after 5 s.
+    "rpm -e lb-cluster && sleep 7",
     `! { ${aptUpdate(OTHER_KEY)}; }`,
     aptUpdate(KEY),
     "apt install -y --no-install-recommends lb-cluster && lbctl --version",
