@@ -39,8 +39,8 @@ const RESET = "!";
 const RESTART_MS = 1000;
 /** Longest delay of a start for half-written files; addresses outlive a restart by 10 s. */
 const REPAIR_MAX_MS = 8000;
-/** Young objects are collected early, so that files on their way do not pile up in memory. */
-const NODE_OPTIONS = ["--max-semi-space-size=2"];
+/** Garbage is collected early, so that files and their lists do not pile up in memory. */
+const NODE_OPTIONS = ["--optimize-for-size", "--max-semi-space-size=2"];
 
 interface RelayPorts extends Pick<OpenRequests, "handle"> {
   readonly stateFolder: string;

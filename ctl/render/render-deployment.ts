@@ -116,7 +116,9 @@ export function isInputStop({ code }: DeployStop): boolean {
 
 /** One line: the cause, the state of the hosts, and what to do. */
 export function renderStop(stop: DeployStop, resource: string, state = ""): string {
-  const [cause, ...advice] = STOPS[stop.code](stop, resource);
+  // A server's own words may end with a full stop.
+  const subject = stop.code === "testFailed" ? stop.subject.replace(/\.+$/, "") : stop.subject;
+  const [cause, ...advice] = STOPS[stop.code]({ ...stop, subject }, resource);
   return visibleLine([cause, state, ...advice].filter(Boolean).join(" "));
 }
 

@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { RevisionList } from "../../agent/core/deployment/index.ts";
 import { type Host, orderedCommands, VIRTUAL_IP } from "../lab/index.ts";
+import { endChild } from "../lab/run-command.ts";
 import { MEMBER, newPem, openSite, PEM, type Site } from "./deploy-site.ts";
 import { agentPid, holds, must, refused, run, until, untilStatus, untilTrue } from "./pair.ts";
 
@@ -228,6 +229,19 @@ for (const server of SERVERS) {
       const twice = await Promise.all([run(active, DEPLOY), run(active, DEPLOY)]);
       assert.deepEqual(twice.map(({ status }) => status).sort(), [0, 1]);
       await untilWhole(site);
+    });
+
+    test("a command that is ended takes its deployment back", async () => {
+      const [active] = await byRole(site);
+      const before = await filesOf(site);
+      const line = `echo '# ended' >>${t1}; exec ${DEPLOY} --drain 5s`;
+      const child = active.spawn("sh", ["-c", line]);
+      assert.ok(child.stdout);
+      for await (const said of createInterface({ input: child.stdout })) {
+        if (said.includes("pass the test")) await endChild(child);
+      }
+      await untilWhole(site);
+      assert.deepEqual(await filesOf(site), before);
     });
 
     test("a host without files or revisions gets them with one command", async () => {

@@ -47,6 +47,8 @@ export async function prepare(doing: Doing): Promise<void> {
   }
   const files = store.readFiles(plan.revision.files);
   checkFiles(scope, files);
+  // An undo that could not be done would be repeated for ever.
+  checkFiles(scope, store.readFiles(own.fallback));
   const changed = new Set(listChanges(store.readFiles(own.files), files).map(({ path }) => path));
   const contents = listContents(files.filter(({ path }) => changed.has(path)));
   const bytes = contents.reduce((sum, digest) => sum + statSync(store.pathOf(digest)).size, 0);

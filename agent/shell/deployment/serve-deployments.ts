@@ -241,6 +241,7 @@ class DeploymentDriver {
     const led = this.#led;
     this.#led = null;
     store.writeOpen(null);
+    this.#host.link.tell({ kind: "filesWhole" });
     if (deployment.leader !== node) return;
     const { stop } = deployment;
     const plan = store.read<Plan>(deployment.plan);
