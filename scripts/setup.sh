@@ -116,9 +116,9 @@ test,import                       a2query             apache2                -
 test,drill,import                 httpd               -                      httpd
 test,nginx                        nginx               nginx-light            nginx
 test,haproxy                      haproxy             haproxy                haproxy
-keepalived                        keepalived          keepalived             keepalived
 certbot                           certbot             certbot                -
 certbot                           pebble              pebble                 -
+test,keepalived                   keepalived          keepalived             keepalived
 test,witness,systemd              openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -
 test,witness,systemd              curl                curl                   curl

@@ -1,8 +1,9 @@
-/** Plans the configuration from the old files: from a CIB, or from the services of rgmanager. */
+/** Plans the configuration from the old files: from a CIB, rgmanager or keepalived. */
 import { checkCib } from "../../agent/core/configuration/index.ts";
 import type { Cib, NodeName, Problem } from "../../agent/core/model/index.ts";
 import { childOf, planImport } from "../cib-xml/index.ts";
-import { badOldConfig, ImportLines } from "./old-cluster.ts";
+import { badOldConfig, type FileReading, ImportLines } from "./old-cluster.ts";
+import { readKeepalived } from "./read-keepalived.ts";
 import { type FilePart, inFile, type OldFiles } from "./read-old-files.ts";
 import { countElements, readServices, SERVICE_ELEMENTS_MAX } from "./read-rgmanager.ts";
 import { KIND_NAMES } from "./recognize-file.ts";
@@ -16,13 +17,24 @@ export interface ResourcePlan {
 
 /**
  * Plans the resources for a cluster with these nodes (null: unknown). If there is a CIB, the
- * services of rgmanager are ignored, because rgmanager did not run alongside Pacemaker.
+ * services of rgmanager are ignored, because rgmanager did not run alongside Pacemaker. `local` is
+ * the node of this host, whose keepalived.conf is the first; null: unknown.
  */
 export function planResources(
-  { cib, services, cluster }: Pick<OldFiles, "cib" | "services" | "cluster">,
+  { cib, services, cluster, keepalived }: OldFiles,
   nodes: readonly NodeName[] | null,
   map: ReadonlyMap<NodeName, NodeName>,
+  local: NodeName | null = null,
 ): ResourcePlan {
+  if (keepalived !== null) {
+    const reading: FileReading = { lines: new ImportLines(), problems: [] };
+    const hosts = local === null ? [] : [local, ...(nodes ?? []).filter((each) => each !== local)];
+    const made = readKeepalived({ ...reading, ...keepalived, nodes: hosts });
+    const { file } = keepalived;
+    const part = { file, what: KIND_NAMES.keepalived, lines: reading.lines.lines };
+    const problems = reading.problems.length > 0 ? reading.problems : checkCib(made, hosts);
+    return { cib: made, part, problems: inFile(file, problems) };
+  }
   if (cib !== null) {
     // If another file lists the nodes, `--map` may name nodes that only that file has.
     const known = cluster.nodes.length === 0 ? map : mapOf(cib.document, map);

@@ -14,13 +14,17 @@ import {
   NOTHING_KNOWN,
   type OldCluster,
 } from "./old-cluster.ts";
+import { parseKeepalived } from "./parse-keepalived.ts";
 import { readClusterConf } from "./read-cluster-conf.ts";
 import { readCorosync } from "./read-corosync.ts";
+import { type KeepalivedFiles, readUnicastNodes } from "./read-keepalived.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";
 
 export interface GivenFile {
   readonly file: string;
   readonly text: string;
+  /** Reads a file that this one includes, or throws. Absent: such files count as empty. */
+  readonly readIncluded?: (file: string) => string;
 }
 
 /** The part of the report about one file. */
@@ -38,6 +42,7 @@ export interface OldFiles {
   readonly cib: { readonly file: string; readonly document: ReadDocument } | null;
   /** The services of rgmanager; null: there are none. */
   readonly services: { readonly file: string; readonly rm: XmlElement } | null;
+  readonly keepalived: KeepalivedFiles | null;
   /** How long a node that starts alone waits for its peer; null: the files do not set it. */
   readonly aloneAfterMs: number | null;
 }
@@ -58,11 +63,12 @@ const LINES_MAX = 2000;
 /** Reads the files, whatever their order. `clockMs` is the wall clock for rules on dates. */
 export function readOldFiles(given: readonly GivenFile[], clockMs: number): ReadOldFiles {
   const problems: Problem[] = [];
-  const known: { readonly file: string; readonly content: Known }[] = [];
-  for (const { file, text } of given) {
+  const known: (GivenFile & { readonly content: Known })[] = [];
+  for (const each of given) {
+    const { file, text } = each;
     const content = recognizeFile(text);
     if (content.kind === "refused") problems.push(...inFile(file, content.problems));
-    else known.push({ file, content });
+    else known.push({ ...each, content });
   }
   problems.push(...checkKinds(known));
   if (problems.length > 0) return { kind: "refused", problems };
@@ -71,9 +77,21 @@ export function readOldFiles(given: readonly GivenFile[], clockMs: number): Read
     parts: [],
     cib: null,
     services: null,
+    keepalived: null,
     aloneAfterMs: null,
   };
-  for (const { file, content } of known) {
+  for (const { file, content, readIncluded = () => "" } of known) {
+    if (content.kind === "keepalived") {
+      const { root, problems: found } = parseKeepalived(file, content.text, readIncluded);
+      problems.push(...inFile(file, found));
+      const keepalived =
+        files.keepalived === null
+          ? { file, own: root, other: undefined }
+          : { ...files.keepalived, other: root };
+      const cluster = { ...NOTHING_KNOWN, nodes: readUnicastNodes(keepalived) };
+      files = { ...files, keepalived, cluster };
+      continue;
+    }
     if (content.kind === "cib") {
       const document = readCibDocument(content.text, { clockMs });
       if (document.kind === "refused") problems.push(...inFile(file, document.problems));
@@ -92,7 +110,7 @@ export function readOldFiles(given: readonly GivenFile[], clockMs: number): Read
 function readFile(
   reading: FileReading,
   file: string,
-  content: Exclude<Known, { kind: "cib" }>,
+  content: Exclude<Known, { kind: "cib" | "keepalived" }>,
 ): Partial<OldFiles> {
   const { lines } = reading;
   switch (content.kind) {
@@ -124,6 +142,11 @@ function checkKinds(
   const problems = twice.flatMap(([files, expected]) =>
     files.length < 2 ? [] : [badOldConfig(files.join(" and "), "", expected)],
   );
+  const hosts = of("keepalived");
+  if (hosts.length > 2 || (hosts.length > 0 && hosts.length < known.length)) {
+    const expected = "give only this host's keepalived.conf, and then the other host's";
+    problems.push(badOldConfig(known.map(({ file }) => file).join(" and "), "", expected));
+  }
   const [settings] = of("cmanSettings");
   if (settings !== undefined && of("clusterConf").length === 0) {
     problems.push(badOldConfig(settings, "", "belongs to a cluster.conf of cman: give that too"));

@@ -9,6 +9,7 @@ export type OldFile =
   | { readonly kind: "cib"; readonly text: string }
   | { readonly kind: "clusterConf"; readonly root: XmlElement; readonly comments: number }
   | { readonly kind: "corosync"; readonly root: CorosyncSection }
+  | { readonly kind: "keepalived"; readonly text: string }
   | { readonly kind: "cmanSettings"; readonly text: string }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
@@ -16,11 +17,17 @@ export const KIND_NAMES: Readonly<Record<Exclude<OldFile["kind"], "refused">, st
   cib: "Pacemaker CIB",
   clusterConf: "cluster.conf of cman",
   corosync: "corosync.conf",
+  keepalived: "keepalived.conf",
   cmanSettings: "settings of cman's init script",
 };
 
 const EXPECTED =
-  "must be cluster.conf (cman), corosync.conf, a Pacemaker CIB or /etc/sysconfig/cman";
+  "must be cluster.conf (cman), corosync.conf, a Pacemaker CIB, /etc/sysconfig/cman or " +
+  "keepalived.conf";
+
+/** A line that only keepalived.conf has, and that need not be its first. */
+const KEEPALIVED_LINE =
+  /^[^\S\r\n]*(?:global_defs|vrrp_\w+|virtual_server|include[rmwba]?)(?![\w:=])/m;
 
 /** Longest cluster.conf and settings file, in UTF-16 units. */
 const LENGTH_MAX = 1024 * 1024;
@@ -34,6 +41,7 @@ export function recognizeFile(text: string): OldFile {
   const first = firstLine(text);
   if (first === null) return refuse("file", "empty", EXPECTED);
   if (first.text.startsWith("<")) return recognizeXml(text);
+  if (text.length <= LENGTH_MAX && KEEPALIVED_LINE.test(text)) return { kind: "keepalived", text };
   // A longer file that begins this way is refused below.
   if (/^[A-Z][A-Z0-9_]*=/.test(first.text) && text.length <= LENGTH_MAX) {
     return { kind: "cmanSettings", text };

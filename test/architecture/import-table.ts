@@ -157,6 +157,11 @@ const IMPORT_TABLE: readonly Row[] = [
   // The tree of commands uses the layout of help; what needs that tree is in ctl/describe/.
   { files: "ctl/help/", mayImport: ["library:commander"] },
   { files: "ctl/cib-xml/", mayImport: [CORE, WIRE, XML, "ctl/", ...OUTSIDE] },
+  // Follows the includes of keepalived.conf as the agents follow those of their servers.
+  {
+    files: "ctl/cluster-import/",
+    mayImport: [CORE, WIRE, "ctl/", "resource-agents/server-process/expand-glob.ts", ...OUTSIDE],
+  },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.
   {

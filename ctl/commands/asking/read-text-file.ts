@@ -118,6 +118,10 @@ const CRMSH_LINE =
  */
 export function readCibText(file: string, limits = CLUSTER_LIMITS): string {
   const text = readTextFile(file, limits);
+  if (!/^\s*</.test(text) && /^[ \t]*(?:vrrp_instance|global_defs)\b/m.test(text)) {
+    const command = `lbctl cluster import ${file} --dry-run`;
+    throw refused(`${nameOf(file)}: is a keepalived.conf, not a CIB file; "${command}" reads it`);
+  }
   if (!/^\s*</.test(text) && CRMSH_LINE.test(text)) {
     throw refused(
       `${nameOf(file)}: is in crmsh syntax, not XML; "crm configure show xml > cib.xml" on ` +

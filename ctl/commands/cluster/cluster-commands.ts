@@ -78,7 +78,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
     },
     {
       name: "import FILE...",
-      summary: "create a cluster from cman, corosync and Pacemaker files",
+      summary: "create a cluster from cman, corosync, Pacemaker or keepalived files",
       options: [
         ["--dry-run", "show what would happen to each item, and change nothing; needs no agent"],
         ["--map <pairs...>", "OLD=NEW: rename node OLD in the files to NEW"],

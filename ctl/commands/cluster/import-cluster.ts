@@ -1,4 +1,4 @@
-/** `cluster import`: creates a cluster from the files of cman, corosync and Pacemaker. */
+/** `cluster import`: creates a cluster from the files of another cluster manager. */
 
 import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
@@ -27,7 +27,7 @@ import { renderNextSteps, writeTexts } from "./found-cluster.ts";
 
 const USAGE =
   "usage: lbctl cluster import FILE... [--dry-run] [--force] [--to FOLDER] " +
-  "[--map OLD=NEW]... [--defaultsCommand NODE=ADDRESS[,ADDRESS]]...";
+  "[--map OLD=NEW]... [--addr NODE=ADDRESS[,ADDRESS]]...";
 
 /** Most files in one import: there are no more kinds of files than that. */
 const FILES_MAX = 8;
@@ -59,16 +59,38 @@ export async function importCluster(call: Call, words: readonly string[]): Promi
   const folder = call.text("to");
   if (folder !== undefined) refuseUnlessFolder(folder);
   const { readOldFiles } = await import("../../cluster-import/index.ts");
-  const given = words.map((file) => ({ file: nameOf(file), text: readTextFile(file) }));
+  const given = words.map((file) => ({
+    file: nameOf(file),
+    text: readTextFile(file),
+    readIncluded: readTextFile,
+  }));
   const read = readOldFiles(given, Date.now());
   if (read.kind === "refused") throw refusedBy(read.problems);
   const isRunning = folder === undefined && (await probeSocket(call.paths.socket)) === "answers";
   const isDryRun = call.has("dryRun");
   if (isRunning && !isDryRun) return importResources(call, read.files, about);
   refusePlanning(call);
+  const { keepalived, cluster } = read.files;
+  if (keepalived !== null && cluster.nodes.length + about.addresses.size === 0) {
+    return showWithoutNodes(call, read.files);
+  }
   const plan = await planPair(read.files, about);
   if (isDryRun) return showDryRun(call, plan, isRunning);
   await writePair(call, plan, words, about.map);
+}
+
+/** A keepalived.conf without unicast addresses has resources, but not the hosts for them. */
+async function showWithoutNodes(call: Call, files: OldFiles): Promise<void> {
+  const { planResources } = await import("../../cluster-import/index.ts");
+  const plan = planResources(files, null, new Map());
+  const [parts, { cib, problems }] = [partOf(plan), plan];
+  if (call.isJson() && call.has("dryRun"))
+    return showDryRun(call, { parts, config: null, cib, problems }, false);
+  report(call, { parts, problems });
+  const next =
+    'The file names no hosts. The import needs a running cluster: "lbctl cluster setup" makes one';
+  if (!call.has("dryRun")) throw refused(next);
+  call.terminal.out(`${next}\nDry run: nothing was changed`);
 }
 
 /** Refuses the options that need a running cluster. */
@@ -85,7 +107,9 @@ async function planPair(files: OldFiles, about: NodeOptions): Promise<Plan> {
   );
   const cibNodes = files.cib?.document.input.cib.nodes ?? [];
   const lines = new ImportLines();
-  const named = nameNodes(files.cluster.nodes, { ...about, cibNodes }, lines);
+  // The nodes of keepalived have no names of their own, so `--addr` for both replaces them.
+  const isNamed = files.keepalived !== null && about.addresses.size === 2;
+  const named = nameNodes(isNamed ? [] : files.cluster.nodes, { ...about, cibNodes }, lines);
   const resolved = await resolveAll(named.nodes);
   const problems = [...named.problems, ...resolved.problems];
   const file = problems.length > 0 ? null : planCluster(files, resolved.nodes, lines);
@@ -204,9 +228,9 @@ function renderLastStep({ cib }: Plan, again: string): string {
 async function importResources(call: Call, files: OldFiles, about: NodeOptions): Promise<void> {
   const { planResources } = await import("../../cluster-import/index.ts");
   await call.withAgent(async (agent) => {
-    const { nodes } = await agent.getStatus();
+    const { nodes, localNode } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
-    const plan = planResources(files, names, about.map);
+    const plan = planResources(files, names, about.map, localNode);
     if (plan.cib === null) {
       const { problems } = plan;
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);
@@ -230,6 +254,8 @@ async function differences(
   files: OldFiles,
   about: NodeOptions,
 ): Promise<FilePart["lines"]> {
+  // keepalived has none of these settings.
+  if (files.keepalived !== null) return [];
   if (!hasCluster(paths.etc) || files.cluster.nodes.length === 0) return [];
   const { config } = await planPair(files, about);
   if (config === null) return [];
