@@ -1,5 +1,6 @@
 import { type Problem, renderProblem } from "../agent/core/model/index.ts";
 import { visibleLine } from "../base/index.ts";
+import { PROGRAM } from "./program-name.ts";
 
 /** Exit codes of `lbctl`, as docs/reference/codes.md lists them. */
 export const EXIT = { done: 0, failed: 1, refused: 2, unreachable: 3, amiss: 4 } as const;
@@ -38,7 +39,7 @@ export function refused(...lines: readonly string[]): CtlError {
 
 /** Wrong arguments; `usage` is the expected command line after `lbctl`. */
 export function badUsage(usage: string): CtlError {
-  return refused(`usage: lbctl ${usage}`);
+  return refused(`usage: ${PROGRAM} ${usage}`);
 }
 
 /** Refuses the command with these lines, unless there are none. */

@@ -46,6 +46,7 @@ import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
 import { arrangeWords } from "./parse/arrange-words.ts";
 import { modernWords } from "./parse/old-words.ts";
 import { takeFile } from "./parse/take-file.ts";
+import { PROGRAM } from "./program-name.ts";
 import { printError, type Session } from "./session.ts";
 
 /** The commands of the first word, in the order of the help. */
@@ -134,7 +135,7 @@ function withoutGivenSecrets(session: Session, args: readonly string[]): Session
  */
 export function buildProgram(given: Session, first?: string): Command {
   const { terminal } = given;
-  const program = new Command("lbctl");
+  const program = new Command(PROGRAM);
   program.hook("preAction", (_program, command) => {
     const call = new Call(given, command.optsWithGlobals());
     if (isFormatIdle(command, call)) {

@@ -6,6 +6,7 @@ import type { AgentClient } from "./agent-client/connect.ts";
 import { findAgent } from "./agent-client/find-agent.ts";
 import { commandLine } from "./command-line.ts";
 import { type Paths, readPaths } from "./paths.ts";
+import { TYPED_WORDS } from "./program-name.ts";
 import type { ShownLine } from "./render/shown-line.ts";
 
 /** The output of a command. Each text has one or more lines. */
@@ -52,7 +53,7 @@ export function openSession(terminal: Terminal): Session {
       const finding = findAgent(paths.socket);
       const { connectAgent } = await import("./agent-client/connect.ts");
       const by = whoAsks();
-      const command = commandLine(["lbctl", ...process.argv.slice(2).map(withoutSecret)]);
+      const command = commandLine(TYPED_WORDS.map(withoutSecret));
       const person = { by, command, terminal: terminalName() };
       const agent = await connectAgent(paths, person, await finding);
       try {

@@ -7,12 +7,14 @@ import {
 } from "../agent/core/configuration/index.ts";
 import type { Cib, ClusterStatus } from "../agent/core/model/index.ts";
 import { refuseAll } from "./ctl-error.ts";
+import { PROGRAM } from "./program-name.ts";
 
 const NODES: NamedKind = { one: "node", many: "nodes" };
 
 export function unknownResource(id: string, known: Cib | ClusterStatus): string {
   if ("constraints" in known && known.constraints.some((one) => one.id === id)) {
-    return `'${id}' is a constraint, expected a resource; show it with: lbctl constraint --full`;
+    const command = `${PROGRAM} constraint --full`;
+    return `'${id}' is a constraint, expected a resource; show it with: ${command}`;
   }
   return `resource id '${id}' not found; ${suggestNames(id, resourceIds(known), RESOURCES)}`;
 }
@@ -36,7 +38,7 @@ export function unknownTag(id: string, known: readonly string[]): string {
 }
 
 export function unknownProperty(name: string, known: readonly string[]): string {
-  const kind = { one: "property", many: "properties", listedBy: "lbctl property describe" };
+  const kind = { one: "property", many: "properties", listedBy: `${PROGRAM} property describe` };
   return `no cluster property '${name}'; ${suggestNames(name, known, kind)}`;
 }
 

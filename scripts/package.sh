@@ -67,6 +67,8 @@ build_rpm() {
   local source=lb-cluster-$version log=$work/rpmbuild.log
   mkdir "$work/source"
   stage rpm "$work/source/$source"
+  packaging/old-services/stage rpm "$work/source/$source"
+  find "$work/source" -depth -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
   tar --directory "$work/source" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu \
     --create "$source" | gzip -9n >"$work/$source.tar.gz"
   if ! rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $work" \
@@ -87,6 +89,7 @@ build_deb() {
   install -m 644 packaging/deb/conffiles "$tree/DEBIAN/"
   pack_deb "$tree" packaging/deb/control
   install -D -m 755 -t "$tools/usr/sbin" packaging/pacemaker-tools/*
+  packaging/old-services/stage deb "$tools"
   install -D -m 644 packaging/deb/tools-overrides \
     "$tools/usr/share/lintian/overrides/lb-cluster-pacemaker-tools"
   pack_part "$tools" pacemaker-tools packaging/deb/tools-control

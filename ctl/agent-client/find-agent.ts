@@ -3,6 +3,7 @@ import { readingSocket } from "../../proto/socket-owners.ts";
 import { type CtlError, EXIT, NoAccessError, unreachable } from "../ctl-error.ts";
 import { hasCluster, WAY_INTO_CLUSTER } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
+import { PROGRAM } from "../program-name.ts";
 import { mayNotRead } from "./may-not.ts";
 
 /** A socket of the agent, with the result of `probeSocket`. */
@@ -28,7 +29,7 @@ export async function findAgent(socketPath: string): Promise<FoundAgent> {
  * cluster, the hint is to set one up, because the agent cannot start there.
  */
 export function noAgent({ etc, socket: socketPath }: Paths, state: string): CtlError {
-  const start = 'start it with "lbctl cluster start"';
+  const start = `start it with "${PROGRAM} cluster start"`;
   if (state === "ENOENT" && !hasCluster(etc)) {
     return unreachable(`no lb-agent on this host, which is not in a cluster; ${WAY_INTO_CLUSTER}`);
   }

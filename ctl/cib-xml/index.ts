@@ -8,3 +8,4 @@ export type { Note } from "./read/reading.ts";
 export { idPool } from "./write/id-pool.ts";
 export { writeCib } from "./write/write-cib.ts";
 export { attributeOf, childOf, childrenOf, parseXml, type XmlElement } from "./xml-document.ts";
+export { renderXml, type XmlTree, xml } from "./xml-text.ts";

@@ -19,6 +19,7 @@ export type XmlText =
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are the point.
 const NOT_IN_XML = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/u;
 
+/** An element with its attributes and children. */
 export function xml(
   name: string,
   attributes: XmlTree["attributes"],

@@ -7,6 +7,7 @@ import { refused } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
 import { unguard } from "../parse/arrange-words.ts";
 import type { Place } from "../parse/parse-resource.ts";
+import { PROGRAM } from "../program-name.ts";
 import type { Call, Options } from "./call.ts";
 
 /** The action of a command. */
@@ -49,7 +50,7 @@ export const PLAN = [
 /** Added to every command that has `WAIT`. */
 const CONFIRM_WITHIN = [
   "--confirm-within <time>",
-  'undo the change after this time, such as 5m, unless "lbctl config confirm" is run',
+  `undo the change after this time, such as 5m, unless "${PROGRAM} config confirm" is run`,
 ] as const;
 /** The option of commands whose values the agent checks before it accepts them. */
 export const FORCE = ["--force", "accept values that the agent or its metadata refuses"] as const;
@@ -141,7 +142,7 @@ export function printHelp(parent: Command, words: readonly string[]): void {
 
 export function unknownCommand(family: Command, words: readonly string[]): Error {
   const [word = ""] = words;
-  const path = `lbctl ${wordsOf(family)}`.trimEnd();
+  const path = `${PROGRAM} ${wordsOf(family)}`.trimEnd();
   const moved = findMoved(family, words).map((each) => `'${path} ${each}'`);
   if (moved.length > 0) {
     const meant = [moved.slice(0, -1).join(", "), ...moved.slice(-1)].filter((each) => each !== "");

@@ -1,88 +1,99 @@
 /** Commands of pcs and crmsh that have another name here, or none, with a hint for each. */
 import { refused } from "../ctl-error.ts";
 import { firstWords } from "../parse/old-words.ts";
+import { PROGRAM } from "../program-name.ts";
 
 const NO_TICKETS = "there are no tickets";
-const TWO_NODES = "a cluster has two nodes: 'lbctl cluster join' adds the second";
+const TWO_NODES = `a cluster has two nodes: '${PROGRAM} cluster join' adds the second`;
 const NO_REMOTE = "there are no remote nodes";
 const NO_DESCRIPTIONS = "resources have no descriptions";
 const NO_SHARED_DISK = "there is no fencing by a shared disk";
-const REWRITE = "'lbctl cluster setup --force' rewrites the files";
-const JOINING = "use 'lbctl cluster token' and 'lbctl cluster join'";
+const REWRITE = `'${PROGRAM} cluster setup --force' rewrites the files`;
+const JOINING = `use '${PROGRAM} cluster token' and '${PROGRAM} cluster join'`;
 
 /** Hints, keyed by the words after `pcs` or `crm`. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster cib-upgrade", "the stored configuration needs no upgrade"],
-  ["cluster edit", "use 'lbctl cib export', an editor and 'lbctl cib import FILE'"],
-  ["client", "nothing to do: lbctl talks to this host's agent as the current user"],
+  ["cluster edit", `use '${PROGRAM} cib export', an editor and '${PROGRAM} cib import FILE'`],
+  ["client", `nothing to do: ${PROGRAM} talks to this host's agent as the current user`],
   ["cluster auth", JOINING],
-  ["cluster authkey corosync", "to replace the key, begin with 'lbctl cluster authkey add'"],
+  ["cluster authkey corosync", `to replace the key, begin with '${PROGRAM} cluster authkey add'`],
   [
     "cluster certkey",
-    "the nodes use a shared secret instead of certificates: 'lbctl cluster authkey'",
+    `the nodes use a shared secret instead of certificates: '${PROGRAM} cluster authkey'`,
   ],
   ["cluster config uuid", "a cluster has a name, and no UUID"],
-  ["cluster corosync", "use 'lbctl cluster config'"],
-  ["cluster kill", "stop the agent with 'lbctl cluster stop'"],
-  ["cluster link", "'lbctl cluster setup --force' rewrites the files, links included"],
+  ["cluster corosync", `use '${PROGRAM} cluster config'`],
+  ["cluster kill", `stop the agent with '${PROGRAM} cluster stop'`],
+  ["cluster link", `'${PROGRAM} cluster setup --force' rewrites the files, links included`],
   ["cluster localnode", TWO_NODES],
   ["cluster node", TWO_NODES],
-  ["cluster pcsd-status", "there is no pcsd; use 'lbctl status'"],
-  ["cluster reload", "restart the agents one after the other: 'lbctl cluster stop' and 'start'"],
+  ["cluster pcsd-status", `there is no pcsd; use '${PROGRAM} status'`],
+  [
+    "cluster reload",
+    `restart the agents one after the other: '${PROGRAM} cluster stop' and 'start'`,
+  ],
   ["cluster remote-node", NO_REMOTE],
   ["cluster rename", REWRITE],
-  ["cluster sync", "'lbctl cluster token' and 'join --force' copy the files to the other node"],
+  [
+    "cluster sync",
+    `'${PROGRAM} cluster token' and 'join --force' copy the files to the other node`,
+  ],
   ["cluster uidgid", "members of the group haclient may read, those of haadmin may change"],
   ["host", JOINING],
   ["pcsd", `there is no pcsd; between the nodes ${JOINING}`],
   ["resource bundle", "containers are not supported"],
   ["resource description", NO_DESCRIPTIONS],
-  ["resource migrate", "use 'lbctl resource move ID [NODE]'"],
-  ["resource relations", "use 'lbctl explain ID' and 'lbctl constraint ref ID'"],
-  ["resource start", "use 'lbctl resource enable ID'"],
-  ["resource stop", "use 'lbctl resource disable ID'"],
-  ["resource unmigrate", "use 'lbctl resource clear ID'"],
-  ["resource unmove", "use 'lbctl resource clear ID'"],
+  ["resource migrate", `use '${PROGRAM} resource move ID [NODE]'`],
+  ["resource relations", `use '${PROGRAM} explain ID' and '${PROGRAM} constraint ref ID'`],
+  ["resource start", `use '${PROGRAM} resource enable ID'`],
+  ["resource stop", `use '${PROGRAM} resource disable ID'`],
+  ["resource unmigrate", `use '${PROGRAM} resource clear ID'`],
+  ["resource unmove", `use '${PROGRAM} resource clear ID'`],
   ["node clearstate", "there is nothing to clear: a node that is back reports what it runs"],
   ["node delete", TWO_NODES],
   ...["add", "delete", "remove"].map((verb) => [`node ${verb}-remote`, NO_REMOTE] as const),
-  ["node fence", "use 'lbctl stonith fence NODE'"],
-  ["node online", "use 'lbctl node unstandby NODE'"],
-  ["node ready", "use 'lbctl node unmaintenance NODE'"],
-  ["node show", "use 'lbctl status nodes'"],
+  ["node fence", `use '${PROGRAM} stonith fence NODE'`],
+  ["node online", `use '${PROGRAM} node unstandby NODE'`],
+  ["node ready", `use '${PROGRAM} node unmaintenance NODE'`],
+  ["node show", `use '${PROGRAM} status nodes'`],
   ["stonith description", NO_DESCRIPTIONS],
   ["stonith level verify", "every configuration change is checked, including levels"],
   ["stonith sbd", NO_SHARED_DISK],
   ["stonith update-scsi-devices", NO_SHARED_DISK],
-  ["config export", "use 'lbctl cib export --format pcs'"],
-  ["config import-cman", "use 'lbctl cluster import FILE...'"],
-  ["configure", "use 'lbctl resource', 'constraint' and 'property'; 'lbctl config' shows all"],
+  ["config export", `use '${PROGRAM} cib export --format pcs'`],
+  ["config import-cman", `use '${PROGRAM} cluster import FILE...'`],
+  [
+    "configure",
+    `use '${PROGRAM} resource', 'constraint' and 'property'; '${PROGRAM} config' shows all`,
+  ],
   ["acl", "there are two groups: members of haclient may read, those of haadmin may change"],
   ["booth", NO_TICKETS],
   ["constraint ticket", NO_TICKETS],
   ["dr", "there is no second site"],
-  ["readiness", "use 'lbctl resource check'; 'lbctl status' has the last result"],
-  ["ra", "use 'lbctl resource agents' and 'lbctl resource describe AGENT'"],
+  ["readiness", `use '${PROGRAM} resource check'; '${PROGRAM} status' has the last result`],
+  ["ra", `use '${PROGRAM} resource agents' and '${PROGRAM} resource describe AGENT'`],
   ["status booth", NO_TICKETS],
-  ["status corosync", "use 'lbctl status quorum'"],
-  ["status qdevice", "use 'lbctl quorum device status'"],
-  ["status query", "use 'lbctl status --output-format json'"],
-  ["status pcsd", "there is no pcsd; use 'lbctl status'"],
-  ["status xml", "use 'lbctl status --output-format json'"],
+  ["status corosync", `use '${PROGRAM} status quorum'`],
+  ["status qdevice", `use '${PROGRAM} quorum device status'`],
+  ["status query", `use '${PROGRAM} status --output-format json'`],
+  ["status pcsd", `there is no pcsd; use '${PROGRAM} status'`],
+  ["status xml", `use '${PROGRAM} status --output-format json'`],
   [
     "quorum expected-votes",
-    "two nodes have two votes, and one may be enough: 'lbctl quorum config'",
+    `two nodes have two votes, and one may be enough: '${PROGRAM} quorum config'`,
   ],
-  ["quorum device heuristics", "use 'lbctl quorum device add model gateway host=ADDRESS'"],
-  ["quorum device update", "use 'lbctl quorum device remove' and 'add'"],
-  ["quorum update", "use 'lbctl cluster config update'"],
-  ["qdevice", "the witness is a store that you already run: 'lbctl quorum device add'"],
+  ["quorum device heuristics", `use '${PROGRAM} quorum device add model gateway host=ADDRESS'`],
+  ["quorum device update", `use '${PROGRAM} quorum device remove' and 'add'`],
+  ["quorum update", `use '${PROGRAM} cluster config update'`],
+  ["qdevice", `the witness is a store that you already run: '${PROGRAM} quorum device add'`],
 ]);
 
 /** Refuses a command of another tool, whatever its options, and names the alternative. */
 export function refuseElsewhere(args: readonly string[]): void {
   const found = findElsewhere(args);
-  if (found !== null) throw refused(`there is no 'lbctl ${found.words}' here: ${found.instead}`);
+  if (found !== null)
+    throw refused(`there is no '${PROGRAM} ${found.words}' here: ${found.instead}`);
 }
 
 /** The alternative to a command that does not exist here, and the words that name that command. */

@@ -11,6 +11,7 @@ import {
   requireAuthkeys,
 } from "../host/cluster-texts.ts";
 import { optionalWord } from "../parse/parse-values.ts";
+import { PROGRAM } from "../program-name.ts";
 import { renderConfig } from "../render/configuration/render-config.ts";
 import { renderQuorum, renderQuorumConfig } from "../render/status/render-quorum.ts";
 import {
@@ -106,7 +107,8 @@ async function showStatus(call: Call): Promise<void> {
     const verdictParts = judgeStatus(status);
     return { ...status, verdict: verdictParts.state, verdictParts, timeZone };
   };
-  const render = (all: ClusterStatus) => renderStatus(all, { isFull, daemon, hidesInactive });
+  const render = (all: ClusterStatus) =>
+    renderStatus(all, { isFull, daemon, hidesInactive, isPcs: PROGRAM === "pcs" });
   await showEach(call, present, render).catch(async (error: unknown) => {
     if (!isUnreachable(error) || error instanceof NoAccessError) throw error;
     throw new CtlError(EXIT.unreachable, ...error.lines, ...(await findFileProblems(call)));

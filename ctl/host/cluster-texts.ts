@@ -32,17 +32,18 @@ import {
 } from "../../agent/wire/index.ts";
 import { canonicalAddress, isHostAddress, messageOf } from "../../base/index.ts";
 import { failed, refused, refusedBy, systemCode, systemFailure } from "../ctl-error.ts";
+import { PROGRAM } from "../program-name.ts";
 
 const CONFIG_MODE = 0o644;
 const AUTHKEY_MODE = 0o400;
 const FOLDER_MODE = 0o755;
 /** Hint for getting the secret back. */
 const AUTHKEY_WAY =
-  'get it from the other host: run "lbctl cluster token" there and "lbctl cluster join - ' +
-  '--force" here';
+  `get it from the other host: run "${PROGRAM} cluster token" there and ` +
+  `"${PROGRAM} cluster join - --force" here`;
 /** Hint for getting a host into a cluster. */
 export const WAY_INTO_CLUSTER =
-  'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other';
+  `run "${PROGRAM} cluster setup" on one host ` + `and "${PROGRAM} cluster join" on the other`;
 
 export function clusterFilePaths(folder: string): ClusterTexts {
   return {
@@ -112,7 +113,8 @@ export function requireLocalNode(config: ClusterConfig): ClusterNode {
   const missing = found.addresses.filter((address) => !own.has(canonicalAddress(address)));
   if (missing.length > 0) {
     const has = host.addresses.filter(isHostAddress).join(", ");
-    const way = `it has ${has || "none"}; "lbctl cluster setup" takes addr=ADDRESS after a name`;
+    const setup = `${PROGRAM} cluster setup`;
+    const way = `it has ${has || "none"}; "${setup}" takes addr=ADDRESS after a name`;
     throw refused(
       ...missing.map((each) => `node ${found.name}: this host does not have ${each}; ${way}`),
     );

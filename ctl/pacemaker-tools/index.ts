@@ -4,6 +4,7 @@
  */
 import { visibleLine } from "../../base/index.ts";
 import type { Session } from "../session.ts";
+import { CCS } from "./ccs.ts";
 import { CIBADMIN } from "./cibadmin.ts";
 import { CFGTOOL, QUORUMTOOL } from "./corosync-quorumtool.ts";
 import {
@@ -37,6 +38,7 @@ export const TOOLS: readonly Tool[] = [
   STONITH_ADMIN,
   QUORUMTOOL,
   CFGTOOL,
+  CCS,
 ];
 
 /** Runs one command line that begins with the name of a tool; returns its exit status. */

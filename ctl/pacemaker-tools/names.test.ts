@@ -104,6 +104,11 @@ const SAID: readonly (readonly [line: string, said: string, status?: number])[] 
   ["stonith_admin -H *", "0 events found"],
   ["pcs quorum config extra", "Error: quorum config takes no arguments, found 'extra'", 2],
   ["pcs cluster cib scope=constraints", "<constraints/>"],
+  [
+    "ccs --addfencedev ipmi agent=fence_ipmilan",
+    "ccs: --addfencedev: create fence devices with 'pcs stonith create'",
+    64,
+  ],
   ["pcs --version", "0.11.5"],
   ["pcs cluster pcsd-status", "  p1: Online\n  p2: Online"],
   ["pcs cluster cib-push", "Error: usage: lbctl cib import FILE [--dry-run] [--map OLD=NEW]...", 2],

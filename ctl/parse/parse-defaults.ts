@@ -1,6 +1,7 @@
 /** Parses `resource defaults …` and `resource op defaults …`. Pure; throws `CtlError`. */
 import type { Change, Condition, DefaultsOwner } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
+import { PROGRAM } from "../program-name.ts";
 import { parseRule } from "./parse-rule.ts";
 import { onlyKnown, parseFilledValues, parseValues } from "./parse-values.ts";
 
@@ -39,7 +40,8 @@ function parseCreateSet(owner: DefaultsOwner, words: readonly string[]): Change 
   const stray = own.find((word) => !word.includes("="));
   if (stray !== undefined) {
     throw refused(
-      `unexpected '${stray}'; usage: lbctl ${family(owner)} set create [id=ID] [score=SCORE] ` +
+      `unexpected '${stray}'; usage: ${PROGRAM} ${family(owner)} set create ` +
+        "[id=ID] [score=SCORE] " +
         "[meta NAME=VALUE...] [rule EXPRESSION]",
     );
   }

@@ -9,6 +9,7 @@ import {
 } from "../../agent/wire/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import { badUsage, refused, refusedBy } from "../ctl-error.ts";
+import { PROGRAM } from "../program-name.ts";
 import { parseChoice, parseWhole, parseYesNo } from "./parse-values.ts";
 
 /** A node as it was typed: without addresses its name is resolved. */
@@ -77,7 +78,7 @@ export function readSections(words: readonly string[]): Partial<SetupOptions> {
       options = { ...options, waitsForAll: parseYesNo("wait_for_all", value) };
     } else {
       throw refused(
-        `'${word}' is not known here for '${section}'; see "lbctl cluster setup --help"`,
+        `'${word}' is not known here for '${section}'; see "${PROGRAM} cluster setup --help"`,
       );
     }
   }

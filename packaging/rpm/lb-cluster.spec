@@ -138,6 +138,11 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 
 %files pacemaker-tools
 /usr/sbin/*
+%{_unitdir}/cman.service
+%{_unitdir}/corosync.service
+%{_unitdir}/pacemaker.service
+%{_unitdir}/lb-agent.service.d
+%{_unitdir}/lb-cluster-conf.service
 
 %changelog
 * Sat Dec 26 2026 lb-cluster <lb-cluster@localhost> - 0.2.0-1

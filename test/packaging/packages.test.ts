@@ -326,6 +326,11 @@ END
       const listed = host.must("dpkg -L lb-cluster-pacemaker-tools | sed -n 's|^/usr/sbin/||p'");
       assert.deepEqual(listed.trim().split("\n").toSorted(), names);
       assert.match(host.must("crm_mon --version"), /^Pacemaker /);
+      for (const name of ["cman", "corosync", "pacemaker"]) {
+        host.must(`systemctl --root=/ enable ${name} 2>&1`);
+        host.must("rm /etc/systemd/system/multi-user.target.wants/lb-agent.service");
+        assert.match(host.must(`/etc/init.d/${name} status 2>&1 || true`), /not in a cluster/);
+      }
       assert.match(host.must("pcs --version"), /^0\.11\.\d+\n$/);
     } finally {
       host.close();

@@ -4,9 +4,22 @@ import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { GUIDE_COMMANDS, type Host } from "../lab/index.ts";
 import { repositoryRoot } from "../lab/repository-root.ts";
-import { must, openPair, type Pair, run, setUp, startBoth, untilServing } from "./pair.ts";
+import { must, openPair, type Pair, run, untilQuiet, untilServing } from "./pair.ts";
 
 const TOOLS = join(repositoryRoot(), "packaging/pacemaker-tools");
+const INIT_SCRIPT = join(repositoryRoot(), "packaging/old-services/init-script");
+const KEY_STEP = /ssh ip1 pcs cluster token \| pcs cluster join -/;
+const CCS_LINES = [
+  "--createcluster webcluster",
+  "--addnode ip1",
+  "--addnode ip2",
+  "--addfencedev pcmk agent=fence_pcmk",
+  "--addmethod pcmk-redirect ip1",
+  "--addmethod pcmk-redirect ip2",
+  "--addfenceinst pcmk ip1 pcmk-redirect port=ip1",
+  "--addfenceinst pcmk ip2 pcmk-redirect port=ip2",
+  "--setcman two_node=1 expected_votes=1",
+];
 
 suite("pair: tools of Pacemaker by their names", function () {
   this.timeout(300_000);
@@ -17,11 +30,36 @@ suite("pair: tools of Pacemaker by their names", function () {
 
   suiteSetup(async () => {
     pair = await openPair();
-    await setUp(pair);
-    await startBoth(pair);
   });
   suiteTeardown(async () => {
     await pair?.lab.close();
+  });
+
+  test("the guide's ccs lines and services make one cluster, once the key is shared", async () => {
+    const { first, second, lab } = pair;
+    const start = call(`${INIT_SCRIPT} start`);
+    for (const host of lab.hosts) {
+      const lines = CCS_LINES.map((line) => `ccs -f /etc/cluster/cluster.conf ${line}`);
+      assert.match(await must(host, call(lines.join(" && "))), KEY_STEP);
+    }
+    const early = await run(second, start);
+    assert.equal(early.status, 1);
+    assert.match(early.stderr, KEY_STEP);
+    assert.equal(second.readFile("/etc/lb-cluster/authkey"), undefined);
+    await must(first, start);
+    await must(second, call("pcs cluster join -"), await must(first, call("pcs cluster token")));
+    await must(second, start);
+    await untilQuiet(pair);
+    assert.match(first.readFile("/etc/lb-cluster/cluster.yaml") ?? "", /two_node: 1/);
+  });
+
+  test("pcs begins its status as pcs does, advises pcs, and leaves a user's words", async () => {
+    const { first } = pair;
+    assert.match(await must(first, call("pcs status")), /^Cluster name: webcluster\n/);
+    assert.match((await run(first, call("pcs resource start x"))).stderr, /'pcs resource enable/);
+    await must(first, call("pcs node attribute ip1 'note=lbctl status'"));
+    assert.match(await must(first, call("pcs node attribute")), /note="?lbctl status/);
+    assert.match(await must(first, call("pcs config history")), /(?<!as )pcs node attribute/);
   });
 
   test("the vendor's guide works as it is printed, with pcs and crm_mon", async () => {

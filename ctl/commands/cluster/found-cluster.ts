@@ -20,6 +20,7 @@ import {
 import { resolveNodes } from "../../host/resolve-nodes.ts";
 import { makeClusterConfig, parseSetup, type SetupOptions } from "../../parse/parse-setup.ts";
 import { parseYesNo } from "../../parse/parse-values.ts";
+import { PROGRAM } from "../../program-name.ts";
 import { renderCoverage, renderTiming } from "../../render/status/render-coverage.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
@@ -56,7 +57,7 @@ function describeKept(cib: Cib | undefined): readonly string[] {
   if (count === 0) return [];
   return [
     `Kept from before: ${count} resource${count === 1 ? "" : "s"}`,
-    '  to start without them, run "lbctl cluster destroy" before the setup',
+    `  to start without them, run "${PROGRAM} cluster destroy" before the setup`,
   ];
 }
 
@@ -75,7 +76,7 @@ export function readSettings(call: Call): SetupOptions {
 /** Throws while an agent is running here: it would no longer match its files. */
 export async function refuseWhileRunning({ paths }: Session): Promise<void> {
   if ((await probeSocket(paths.socket)) !== "answers") return;
-  throw refused('lb-agent is running here; stop it first with "lbctl cluster stop"');
+  throw refused(`lb-agent is running here; stop it first with "${PROGRAM} cluster stop"`);
 }
 
 /** Writes both cluster files; throws if the user may not. */
@@ -110,10 +111,10 @@ export function renderNextSteps(
     `  ${files.config}`,
     `  ${files.authkey} (secret)`,
     "Next:",
-    `  on ${local}: "lbctl cluster token" prints one secret line`,
-    `  on ${peer}: "lbctl cluster join -" reads it`,
-    `  on ${isStarted ? peer : "both"}: "lbctl cluster start"`,
-    `  on ${isEnabled ? peer : "both"}: "lbctl cluster enable" starts it at each boot, too`,
+    `  on ${local}: "${PROGRAM} cluster token" prints one secret line`,
+    `  on ${peer}: "${PROGRAM} cluster join -" reads it`,
+    `  on ${isStarted ? peer : "both"}: "${PROGRAM} cluster start"`,
+    `  on ${isEnabled ? peer : "both"}: "${PROGRAM} cluster enable" starts it at each boot, too`,
     `Timing (profile ${config.profile}):`,
     `  ${renderTiming(config.tokenTimeoutMs)}`,
     `  ${renderAlone(config)}`,
@@ -131,7 +132,7 @@ function coverageOf({ tokenTimeoutMs, quorum }: ClusterConfig): readonly Coverag
 
 function renderAlone({ quorum }: ClusterConfig): string {
   if (quorum.aloneAfterMs === null) {
-    return 'node that starts alone: waits for its peer, or for "lbctl quorum unblock"';
+    return `node that starts alone: waits for its peer, or for "${PROGRAM} quorum unblock"`;
   }
   if (quorum.aloneAfterMs === 0) return "node that starts alone: starts resources at once";
   const { aloneAfterMs } = quorum;
@@ -141,7 +142,7 @@ function renderAlone({ quorum }: ClusterConfig): string {
 /** The cluster files in the token on standard input; throws if the input is not a token. */
 export async function readToken({ terminal }: Session): Promise<ClusterTexts> {
   if (process.stdin.isTTY) {
-    terminal.err('The line that "lbctl cluster token" printed (it is not shown here):');
+    terminal.err(`The line that "${PROGRAM} cluster token" printed (it is not shown here):`);
   }
   const texts = parseJoinToken(await readSecretLine(process.stdin));
   if ("code" in texts) throw refusedBy([texts]);

@@ -13,6 +13,7 @@ import {
   requireAuthkeys,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
+import { PROGRAM } from "../../program-name.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
 import { saveBackup } from "../configuration/backup.ts";
@@ -35,7 +36,7 @@ export async function join(call: Call, words: readonly string[]): Promise<void> 
   if (words.length > 1 || (words[0] !== undefined && words[0] !== "-")) {
     throw refused(
       "a token on the command line is visible to every user on this host: give it on standard " +
-        'input, "lbctl cluster join -"',
+        `input, "${PROGRAM} cluster join -"`,
     );
   }
   const texts = await readToken(call);
@@ -59,8 +60,8 @@ export async function join(call: Call, words: readonly string[]): Promise<void> 
   writeTexts(paths.etc, texts);
   terminal.out(`This host has joined cluster '${config.clusterName}' as node ${local.name}`);
   const left = [
-    ...(call.has("start") ? [] : ['"lbctl cluster start"']),
-    ...(call.has("enable") ? [] : ['"lbctl cluster enable" (starts it at each boot)']),
+    ...(call.has("start") ? [] : [`"${PROGRAM} cluster start"`]),
+    ...(call.has("enable") ? [] : [`"${PROGRAM} cluster enable" (starts it at each boot)`]),
   ];
   if (left.length > 0) terminal.out(`Next: ${left.join(" and ")}`);
 }
@@ -87,7 +88,7 @@ function leaveState({ paths, terminal }: Session, texts: ClusterTexts): void {
     const file = pathOf(paths.lib, `replaced-${time}${BACKUP_ENDING}`);
     saveBackup(file, texts, kept.cib);
     terminal.out(`Previous configuration: ${file}`);
-    terminal.out('  "lbctl config restore FILE" brings that cluster back');
+    terminal.out(`  "${PROGRAM} config restore FILE" brings that cluster back`);
   }
   removeState(paths.lib, (name) => name.endsWith(BACKUP_ENDING));
 }

@@ -13,6 +13,7 @@ import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refused, refusedBy } from "../../ctl-error.ts";
 import { nodesOf, resourcesOf } from "../../named-resources.ts";
 import { parsePlacement } from "../../parse/parse-resource.ts";
+import { PROGRAM } from "../../program-name.ts";
 import { areExpired } from "../../render/configuration/render-constraints.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
@@ -166,7 +167,7 @@ function checkArrival(
   const away = nodes.find(({ name, isOnline }) => !isOnline && targets.includes(name));
   const why =
     away === undefined
-      ? `; "lbctl explain ${id}" says why`
+      ? `; "${PROGRAM} explain ${id}" says why`
       : `, because node '${away.name}' is offline; start the cluster there first`;
   throw refused(`cannot move resource '${id}': it would not run ${where}${why}, or use --force`);
 }
@@ -199,7 +200,7 @@ function move(call: Call, words: readonly string[]): Promise<void> {
       agent,
       limitMs,
       `the constraint that moves '${id}' is still in place; remove it once the resource has ` +
-        `moved, with "lbctl resource clear ${id}"`,
+        `moved, with "${PROGRAM} resource clear ${id}"`,
     );
     const nodes = nodesOf(after, id);
     const hasLeft = nodes.length > 0 && !nodes.some((each) => activeOn.includes(each));
@@ -210,7 +211,7 @@ function move(call: Call, words: readonly string[]): Promise<void> {
     if (late !== null) {
       throw failed(
         `resource '${id}' runs on ${nodes.join(", ")}, but ${late.message}; ` +
-          `the constraint is still in place, remove it with "lbctl resource clear ${id}"`,
+          `the constraint is still in place, remove it with "${PROGRAM} resource clear ${id}"`,
       );
     }
     await removeConstraint(call, agent, made, limitMs);
@@ -266,7 +267,7 @@ async function undoMove(agent: AgentClient, made: MadeMove, why: string): Promis
     agent.apply([...(await removalOf(agent, made)), ...bans], { isUndo: true });
   const end = await undo().then(
     () => "its constraint has been removed again",
-    () => `its constraint is still in place, remove it with "lbctl resource clear ${id}"`,
+    () => `its constraint is still in place, remove it with "${PROGRAM} resource clear ${id}"`,
   );
   throw failed(`resource '${id}' has not moved: ${why}; ${end}`);
 }
@@ -285,7 +286,7 @@ async function removeConstraint(
   if (plan.decisions.some(({ what }) => what !== "leave")) {
     terminal.err(
       `Warning: resource '${id}' would not stay there without the constraint, so it is left in ` +
-        `place; "lbctl resource clear ${id}" removes it`,
+        `place; "${PROGRAM} resource clear ${id}" removes it`,
     );
     return;
   }

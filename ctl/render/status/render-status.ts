@@ -45,9 +45,11 @@ export function renderStatus(
     readonly isFull: boolean;
     readonly daemon: DaemonState;
     readonly hidesInactive?: boolean;
+    /** Scripts expect the first line of pcs, so the verdict follows the sections. */
+    readonly isPcs?: boolean;
   },
 ): readonly ShownLine[] {
-  const { isFull, daemon, hidesInactive = false } = options;
+  const { isFull, daemon, hidesInactive = false, isPcs = false } = options;
   const sections = joinSections([
     [`Cluster name: ${status.clusterName}`, ...clusterSummary(status, isFull)],
     nodeList(status, isFull),
@@ -61,10 +63,10 @@ export function renderStatus(
     ...(isFull ? fullSections(status) : []),
     ["Daemon Status:", `  lb-agent: ${renderDaemon(daemon)}`],
   ]);
-  const warnings = listWarnings(status);
+  const warnings = listWarnings(status, isPcs ? "pcs" : "lbctl");
+  const [verdict, page] = [renderVerdict(status), sections.split("\n").map((text) => ({ text }))];
   return [
-    ...renderVerdict(status),
-    ...["", ...sections.split("\n")].map((text) => ({ text })),
+    ...(isPcs ? [...page, { text: "" }, ...verdict] : [...verdict, { text: "" }, ...page]),
     ...(warnings.length === 0 ? [] : [{ text: "" }, { text: "WARNINGS:" }, ...warnings]),
   ];
 }
@@ -107,16 +109,18 @@ export function renderStatusNodes(status: ClusterStatus): string {
  * The warnings: one for each finding, and before them any that no finding covers, as an agent of an
  * older release may send. They are printed last, where people look first.
  */
-export function listWarnings(status: ClusterStatus): readonly ShownLine[] {
+export function listWarnings(status: ClusterStatus, program = "lbctl"): readonly ShownLine[] {
   const findings = findingsOf(status);
   return [
     ...listOtherWarnings(status, findings).map((text) => ({ text })),
     ...findings.map((finding): ShownLine => {
       const [{ text }, tone, found] = [finding, TONES[finding.affects], commandOf(finding)];
+      // Only the first word of the command is ours for certain: the others may be a user's.
+      const command = found?.command.replace(/^lbctl(?= )/, program);
       return {
         text,
         ...(tone === undefined ? {} : { tone }),
-        ...(found === null ? {} : { command: `${found.label}: ${found.command}` }),
+        ...(found === null ? {} : { command: `${found.label}: ${command}` }),
       };
     }),
   ];
