@@ -3,6 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PROBLEM_CODES } from "../packaging/generate/problem-codes.ts";
 
+// These refuse no input: their codes are those of findings, of obstacles, and of a failed call.
+const OTHER_CODES = ["agent/core/agent/status/", "agent/shell/inspector/", "base/command-error.ts"];
+
 function sourceFiles(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts") && !name.endsWith(".test.ts"))
@@ -12,8 +15,7 @@ function sourceFiles(folder: string): readonly string[] {
 test("every code of refused input is explained, and no other", () => {
   const used = ["agent", "base", "ctl"]
     .flatMap(sourceFiles)
-    // The status refuses nothing: its codes are those of findings.
-    .filter((file) => !file.startsWith("agent/core/agent/status/"))
+    .filter((file) => !OTHER_CODES.some((start) => file.startsWith(start)))
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/\bcode: "([a-z]+(?:-[a-z]+)+)"/g)])
     .map((match) => match[1]);
   assert.deepEqual([...new Set(used)].sort(), Object.keys(PROBLEM_CODES).sort());

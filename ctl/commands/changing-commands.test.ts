@@ -18,6 +18,7 @@ const SHOWING = [
   "list",
   "mon",
   "ref",
+  "revisions",
   "show",
 ];
 const ASKING = [
@@ -38,7 +39,8 @@ const ASKING = [
 // it has been done.
 const APART = new RegExp(
   [
-    "^lbctl (?:resource (?:check|reload|debug-\\w+)|config (?:backup|confirm|conflicts discard)",
+    "^lbctl (?:resource (?:check|reload|deploy|rollback|debug-\\w+)",
+    "|config (?:backup|confirm|conflicts discard)",
     "|stonith (?:fence|confirm|(?:history|watchdog) \\w+)|quorum device \\w+|alert .+|drill .+)$",
   ].join(""),
 );

@@ -76,10 +76,8 @@ suite("lbctl quorum device", () => {
     ["add model gateway host=https://192.0.2.1", /must be an IPv4 or IPv6 address/],
     ["add model gateway host=192.0.2.1 cafile=/b", /is only for model etcd/],
     ["add", /usage: lbctl quorum device add model etcd host=https:/],
-    [
-      "add model net host=https://192.0.2.30",
-      /quorum\.device\.model: "?net"?.* one of etcd, gateway/,
-    ],
+    ["add model net host=https://192.0.2.30", /model net: .* use model etcd or model gateway/],
+    ["add model disk host=https://192.0.2.30", /model: "?disk"?.* one of etcd, gateway/],
     ["add model etcd", /quorum\.device\.host: "?nothing"?.* must name 1 to 9 addresses/],
     ["add model etcd host=http://192.0.2.30", /"?http:\/\/192.*must be an address such as https:/],
     ["add model etcd host=https://web:word@192.0.2.30", /an address with a user/],

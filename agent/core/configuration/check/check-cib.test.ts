@@ -243,7 +243,8 @@ suite("order loops", () => {
 
 suite("tables of names", () => {
   test("every default is a value of its type, and every name is described", () => {
-    const free = ["requires", "on-fail"];
+    // These defaults depend on other settings, and say on which.
+    const free = ["requires", "on-fail", "server-unit"];
     const all = [...PROPERTIES, ...META_ATTRIBUTES, ...OPERATION_DEFAULTS];
     for (const { name, type, default: value, description } of all) {
       assert.ok(description.length > 0, name);
