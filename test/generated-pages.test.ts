@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { suite, test } from "mocha";
-import { renderProtoFiles } from "../packaging/generate/message-fields.ts";
-import { renderPcsPage } from "../packaging/generate/pcs-page.ts";
+import { renderProtoFiles } from "./pages/message-fields.ts";
+import { renderPcsPage } from "./pages/pcs-page.ts";
 import {
   renderCodesPage,
   renderJsonPage,
   renderSettingsPage,
-} from "../packaging/generate/reference-pages.ts";
-import { renderToolsPage } from "../packaging/generate/tools-page.ts";
+} from "./pages/reference-pages.ts";
+import { renderToolsPage } from "./pages/tools-page.ts";
 
 suite("generated pages", () => {
   for (const [path, text] of [

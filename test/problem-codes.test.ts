@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { PROBLEM_CODES } from "../packaging/generate/problem-codes.ts";
+import { PROBLEM_CODES } from "./pages/problem-codes.ts";
 
 // These refuse no input: their codes are those of findings, of obstacles, and of a failed call.
 const OTHER_CODES = ["agent/core/agent/status/", "agent/shell/inspector/", "base/command-error.ts"];

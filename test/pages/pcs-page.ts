@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { findElsewhere } from "../../ctl/commands/known-elsewhere.ts";
 import { modernWords } from "../../ctl/parse/old-words.ts";
-import { readCommandTree, type TreeCommand } from "./command-tree.ts";
+import { readCommandTree, type TreeCommand } from "../../packaging/generate/command-tree.ts";
 import { codeList, page, table } from "./markdown.ts";
 
 /** Every command in the help of pcs 0.9, 0.10.8, 0.11.5, 0.12.0 and 0.12.3, a line each. */
