@@ -3,51 +3,12 @@
  * Synchronous: an adapter may be asynchronous inside, and ends every path in `post`.
  */
 
-import { assert, assertNever, type Instant, type Step } from "../../base/index.ts";
+import { assert, type Instant, type Step } from "../../base/index.ts";
 import { type AgentState, agentDeadline, stepAgent } from "../core/agent/index.ts";
-import type { AgentEffect, AgentEvent } from "../core/model/index.ts";
-import type {
-  AddressProber,
-  Clock,
-  ConnectionCounter,
-  DeepLooks,
-  Disk,
-  DrillFaults,
-  FenceDevices,
-  FileReader,
-  Heartbeat,
-  InspectorPort,
-  Lifecycle,
-  LogSink,
-  MonitorTrials,
-  OperationRunner,
-  Replies,
-  ServiceQuestions,
-  StrayRemover,
-  Transport,
-  WitnessStore,
-} from "../ports/index.ts";
+import type { AgentEffect, AgentEvent, HeartbeatCommand } from "../core/model/index.ts";
+import type { OutsidePorts } from "../ports/index.ts";
 
-export interface DriverPorts {
-  readonly clock: Clock;
-  readonly heartbeat: Heartbeat;
-  readonly transport: Transport;
-  readonly runner: OperationRunner;
-  readonly disk: Disk;
-  readonly prober: AddressProber;
-  readonly strays: StrayRemover;
-  readonly files: FileReader;
-  readonly deepLooks: DeepLooks;
-  readonly serviceQuestions: ServiceQuestions;
-  readonly monitorTrials: MonitorTrials;
-  readonly fenceDevices: FenceDevices;
-  readonly drillFaults: DrillFaults;
-  readonly connections: ConnectionCounter;
-  readonly inspector: InspectorPort;
-  readonly witness: WitnessStore;
-  readonly replies: Replies;
-  readonly log: LogSink;
-  readonly lifecycle: Lifecycle;
+interface DriverPorts extends OutsidePorts {
   readonly recorder: StepRecorder;
 }
 
@@ -90,7 +51,7 @@ export function openDriver(initial: AgentState, ports: DriverPorts): Driver {
       const step = stepAgent(state, next, now);
       ports.recorder.end(step);
       state = step.state;
-      for (const effect of step.effects) performEffect(effect, { ports, post });
+      for (const effect of step.effects) performerOf(effect.kind)(effect, ports, post);
     }
     isStepping = false;
     ports.clock.wakeAt(agentDeadline(state, ports.clock.now()));
@@ -99,147 +60,65 @@ export function openDriver(initial: AgentState, ports: DriverPorts): Driver {
   return { post, state: () => state };
 }
 
-interface EffectContext {
-  readonly ports: DriverPorts;
-  readonly post: (event: AgentEvent) => void;
-}
+type EffectKind = AgentEffect["kind"];
 
-function performEffect(effect: AgentEffect, context: EffectContext): void {
-  const { ports } = context;
-  switch (effect.kind) {
-    case "sendPacket":
-      ports.transport.send(effect.packet);
-      break;
-    case "advertise":
-    case "peerSilent":
-    case "keepAddresses":
-    case "boundLeases":
-    case "watchdog":
-    case "leave":
-    case "muteTokens":
-      ports.heartbeat.send(effect);
-      break;
-    case "writeCib":
-    case "writeUnshared":
-    case "setAsideCib":
-    case "dropSetAside":
-    case "writeRingSeq":
-      write(effect, context);
-      break;
-    case "runOperation":
-    case "cancelOperation":
-    case "monitorNow":
-    case "announceAgain":
-      operate(effect, ports.runner);
-      break;
-    case "removeStray":
-      ports.strays.removeStray(effect);
-      break;
-    case "probeAddresses":
-      ports.prober.probe(effect);
-      break;
-    case "askWitness":
-      ports.witness.ask(effect);
-      break;
-    case "readFiles":
-      ports.files.read(effect.askId, effect.names);
-      break;
-    case "focusWatch":
-      ports.serviceQuestions.focus(effect.focus);
-      break;
-    case "fence":
-      ports.fenceDevices.fence(effect.callId, effect.order);
-      break;
-    case "strike":
-      ports.drillFaults.strike(effect);
-      break;
-    case "countConnections":
-    case "inspectNow":
-    case "lookDeep":
-    case "tryMonitor":
-      check(effect, ports);
-      break;
-    case "reply":
-      ports.replies.reply(effect.requestId, effect.reply);
-      break;
-    case "log":
-      ports.log.write(effect);
-      break;
-    case "useClusterFile":
-      ports.lifecycle.useClusterFile(effect);
-      break;
-    case "exit":
-      ports.lifecycle.exit();
-      break;
-    default:
-      assertNever(effect);
-  }
-}
+type Perform<Kind extends EffectKind> = (
+  effect: AgentEffect & { readonly kind: Kind },
+  ports: DriverPorts,
+  post: Driver["post"],
+) => void;
 
-type CheckEffect = AgentEffect & {
-  readonly kind: "countConnections" | "inspectNow" | "lookDeep" | "tryMonitor";
+const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
+  sendPacket: ({ packet }, { transport }) => transport.send(packet),
+  advertise: tellHeartbeat,
+  peerSilent: tellHeartbeat,
+  keepAddresses: tellHeartbeat,
+  boundLeases: tellHeartbeat,
+  watchdog: tellHeartbeat,
+  leave: tellHeartbeat,
+  muteTokens: tellHeartbeat,
+  writeCib: (effect, { disk }, post) =>
+    disk.writeCib(effect, (problem) =>
+      post({ kind: "cibWritten", writeId: effect.writeId, problem }),
+    ),
+  writeUnshared: ({ changes }, { disk, log }) => disk.writeUnshared(changes, logFailure(log)),
+  setAsideCib: (effect, { disk, log }) => disk.setAside(effect, effect.label, logFailure(log)),
+  dropSetAside: ({ name }, { disk, log }) => disk.dropSetAside(name, logFailure(log)),
+  writeRingSeq: ({ seq }, { disk, log }) => disk.writeRingSeq(seq, logFailure(log)),
+  runOperation: ({ orderId, order }, { runner }) => runner.run(orderId, order),
+  cancelOperation: ({ resource, operation, intervalMs }, { runner }) =>
+    runner.cancel(resource, operation, intervalMs),
+  monitorNow: ({ resource }, { runner }) => runner.monitorNow(resource),
+  announceAgain: ({ resources, isRepeat }, { runner }) => runner.announceAgain(resources, isRepeat),
+  removeStray: (effect, { strays }) => strays.removeStray(effect),
+  probeAddresses: (effect, { prober }) => prober.probe(effect),
+  askWitness: (effect, { witness }) => witness.ask(effect),
+  readFiles: ({ askId, names }, { files }) => files.read(askId, names),
+  focusWatch: ({ focus }, { serviceQuestions }) => serviceQuestions.focus(focus),
+  fence: ({ callId, order }, { fenceDevices }) => fenceDevices.fence(callId, order),
+  strike: (effect, { drillFaults }) => drillFaults.strike(effect),
+  countConnections: ({ ips }, { connections }) => connections.count(ips),
+  inspectNow: ({ askId }, { inspector }) => inspector.inspectNow(askId),
+  lookDeep: ({ lookId, order }, { deepLooks }) => deepLooks.look(lookId, order),
+  tryMonitor: ({ askId, order }, { monitorTrials }) => monitorTrials.tryOnce(askId, order),
+  reply: ({ requestId, reply }, { replies }) => replies.reply(requestId, reply),
+  log: (effect, { log }) => log.write(effect),
+  useClusterFile: (effect, { lifecycle }) => lifecycle.useClusterFile(effect),
+  exit: (_effect, { lifecycle }) => lifecycle.exit(),
 };
 
-function check(effect: CheckEffect, ports: DriverPorts): void {
-  if (effect.kind === "countConnections") ports.connections.count(effect.ips);
-  else if (effect.kind === "inspectNow") ports.inspector.inspectNow(effect.askId);
-  else if (effect.kind === "lookDeep") ports.deepLooks.look(effect.lookId, effect.order);
-  else ports.monitorTrials.tryOnce(effect.askId, effect.order);
+function performerOf<Kind extends EffectKind>(kind: Kind): Perform<Kind> {
+  return PERFORM[kind];
 }
 
-type RunnerEffect = AgentEffect & {
-  readonly kind: "runOperation" | "cancelOperation" | "monitorNow" | "announceAgain";
-};
-
-function operate(effect: RunnerEffect, runner: OperationRunner): void {
-  switch (effect.kind) {
-    case "runOperation":
-      runner.run(effect.orderId, effect.order);
-      break;
-    case "cancelOperation":
-      runner.cancel(effect.resource, effect.operation, effect.intervalMs);
-      break;
-    case "monitorNow":
-      runner.monitorNow(effect.resource);
-      break;
-    case "announceAgain":
-      runner.announceAgain(effect.resources, effect.isRepeat);
-      break;
-    default:
-      assertNever(effect);
-  }
+function tellHeartbeat(command: HeartbeatCommand, { heartbeat }: DriverPorts): void {
+  heartbeat.send(command);
 }
 
-type DiskEffect = AgentEffect & {
-  readonly kind: "writeCib" | "writeUnshared" | "setAsideCib" | "dropSetAside" | "writeRingSeq";
-};
-
-function write(effect: DiskEffect, { ports, post }: EffectContext): void {
-  const note = (problem: string | null): void => noteDisk(ports, problem);
-  switch (effect.kind) {
-    case "writeCib": {
-      const { writeId } = effect;
-      ports.disk.writeCib(effect, (problem) => post({ kind: "cibWritten", writeId, problem }));
-      break;
-    }
-    case "writeUnshared":
-      ports.disk.writeUnshared(effect.changes, note);
-      break;
-    case "setAsideCib":
-      ports.disk.setAside(effect, effect.label, note);
-      break;
-    case "dropSetAside":
-      ports.disk.dropSetAside(effect.name, note);
-      break;
-    case "writeRingSeq":
-      ports.disk.writeRingSeq(effect.seq, note);
-      break;
-    default:
-      assertNever(effect);
-  }
-}
-
-function noteDisk(ports: DriverPorts, problem: string | null): void {
-  if (problem === null) return;
-  ports.log.write({ kind: "log", level: "error", event: "cibWriteFailed", fields: { problem } });
+/** The end of a write that the core does not wait for. */
+function logFailure(log: DriverPorts["log"]): (problem: string | null) => void {
+  return (problem) => {
+    if (problem === null) return;
+    log.write({ kind: "log", level: "error", event: "cibWriteFailed", fields: { problem } });
+  };
 }

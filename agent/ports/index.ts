@@ -4,19 +4,14 @@ export type { KernelAddresses, KernelTalk, Watchdog } from "./kernel.ts";
 export type { OperationReport, OperationRunner } from "./operation-runner.ts";
 export type {
   AddressProber,
-  ConnectionCounter,
   DeepLooks,
   DrillFaults,
   FenceDevices,
   FileReader,
-  Heartbeat,
-  InspectorPort,
-  Lifecycle,
-  LogSink,
   MonitorTrials,
+  OutsidePorts,
   Replies,
   ServiceQuestions,
-  StrayRemover,
   Transport,
   WitnessStore,
 } from "./outside.ts";

@@ -7,10 +7,36 @@ import type {
   OperationRequest,
   WatchFocus,
 } from "../core/model/index.ts";
+import type { Clock } from "./clock.ts";
+import type { Disk } from "./disk.ts";
+import type { OperationRunner } from "./operation-runner.ts";
 
-/** The heartbeat process: takes commands; its reports come back as events. */
-export interface Heartbeat {
-  send(command: HeartbeatCommand): void;
+/** The ports on which the driver performs the effects of the core. */
+export interface OutsidePorts {
+  readonly clock: Clock;
+  /** The heartbeat process: takes commands; its reports come back as events. */
+  readonly heartbeat: { send(command: HeartbeatCommand): void };
+  readonly transport: Transport;
+  readonly runner: OperationRunner;
+  readonly disk: Disk;
+  readonly prober: AddressProber;
+  /** Removes an address that somebody else has added to this host; no event follows. */
+  readonly strays: { removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void };
+  readonly files: FileReader;
+  readonly deepLooks: DeepLooks;
+  readonly serviceQuestions: ServiceQuestions;
+  readonly monitorTrials: MonitorTrials;
+  readonly fenceDevices: FenceDevices;
+  readonly drillFaults: DrillFaults;
+  /** Counts open connections. Each call ends in one `connectionsCounted` event. */
+  readonly connections: { count(ips: readonly string[]): void };
+  /** Inspects what resources need. Each run ends in one `inspected` event with the last `askId`. */
+  readonly inspector: { inspectNow(askId: number): void };
+  readonly witness: WitnessStore;
+  readonly replies: Replies;
+  /** Writes one line of the log; never blocks, never throws. */
+  readonly log: { write(line: AgentEffect & { readonly kind: "log" }): void };
+  readonly lifecycle: Lifecycle;
 }
 
 /**
@@ -23,11 +49,6 @@ export interface Transport {
 /** Asks the service network who has an address. Each probe ends in one `addressesProbed` event. */
 export interface AddressProber {
   probe(order: AgentEffect & { readonly kind: "probeAddresses" }): void;
-}
-
-/** Removes an address that somebody else has added to this host; no event follows. */
-export interface StrayRemover {
-  removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void;
 }
 
 /** Reads text files of this host. Each call ends in one `filesRead` event. */
@@ -66,28 +87,13 @@ export interface DrillFaults {
   strike(order: AgentEffect & { readonly kind: "strike" }): void;
 }
 
-/** Inspects what resources need. Each run ends in one `inspected` event with the last `askId`. */
-export interface InspectorPort {
-  inspectNow(askId: number): void;
-}
-
-/** Counts open connections. Each call ends in one `connectionsCounted` event. */
-export interface ConnectionCounter {
-  count(ips: readonly string[]): void;
-}
-
 /** Answers clients of the API. An answer to a client that has gone is dropped. */
 export interface Replies {
   reply(requestId: number, reply: ApiReply): void;
 }
 
-/** Writes one line of the log; never blocks, never throws. */
-export interface LogSink {
-  write(line: Extract<AgentEffect, { readonly kind: "log" }>): void;
-}
-
 /** Ends the process cleanly, once everything that was sent has left. */
-export interface Lifecycle {
+interface Lifecycle {
   exit(): void;
   /** Ends in one `clusterFileUsed` event. Then the agent restarts, if the file is a new one. */
   useClusterFile(order: AgentEffect & { readonly kind: "useClusterFile" }): void;
