@@ -38,6 +38,7 @@ export {
   messageOf,
   oneLine,
   quote,
+  shellWord,
   sortedText,
 } from "./text.ts";
 export { asList, asObject, codeOf, isObject, parseJson } from "./unknown-values.ts";

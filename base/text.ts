@@ -81,3 +81,8 @@ export function groupBy<Item>(
   }
   return groups;
 }
+
+/** A word as a person types it in a shell: quoted only when it has to be. */
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

@@ -2,8 +2,7 @@
 
 import { join } from "node:path";
 import { PATH_DEFAULT } from "./child-process.ts";
-import type { CommandResult, ResourceAgentContext } from "./contract.ts";
-import { isDone } from "./contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "./contract.ts";
 
 /** The tool that keeps attributes of a node. */
 const TOOL = "attrd_updater";

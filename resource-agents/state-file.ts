@@ -15,7 +15,6 @@ import {
 } from "./contract.ts";
 
 export interface StateFile {
-  readonly path: string;
   /** Its text, or a monitor's result when the file is missing or unreadable. */
   readonly read: () => Promise<string | ResourceAgentResult>;
   /** Makes or replaces it. */
@@ -44,7 +43,6 @@ export function stateFile(
     }
   };
   return {
-    path,
     read: async () => {
       try {
         return await readFile(path, "utf8");

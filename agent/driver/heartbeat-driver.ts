@@ -65,7 +65,6 @@ export interface HeartbeatPorts {
   readonly finish: () => void;
 }
 
-/** Settings that a process is started with. */
 export type HeartbeatSettings = MembershipSettings & GuardSettings;
 
 type Posted =

@@ -1,4 +1,5 @@
 /** Calls alert agents for events, independently of the cluster's own work. */
+
 import { join } from "node:path";
 import { messageOf, shownValue } from "../../base/index.ts";
 import {
@@ -10,9 +11,9 @@ import {
   stepAlerts,
 } from "../core/agent/index.ts";
 import { readDurationMs, readText } from "../core/configuration/index.ts";
-import type { AlertCall, Finding } from "../core/model/index.ts";
+import type { AlertCall, AlertTest, Finding } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
-import type { AlertTest } from "../shell/api/index.ts";
+
 import { type AlertPorts, runAlert } from "../shell/run-alert.ts";
 import type { NodeSettings } from "./node-parts.ts";
 

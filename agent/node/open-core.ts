@@ -1,21 +1,26 @@
 /** Opens the core of a node and the ports that it acts through. */
 
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { AddressTable } from "../../resource-agents/contract.ts";
 import { countConnections, runCommand } from "../../resource-agents/index.ts";
 import {
   type AgentState,
   belongsInUnit,
   describeNode,
+  describeWatched,
   hasSameStrayGrounds,
+  hasSameWatchGrounds,
   initialAgent,
+  isPeerSteady,
   isSettled,
+  isTakeoverNear,
   mayRepairHere,
   planUnitStop,
   restingResources,
 } from "../core/agent/index.ts";
 import { listPrimitives } from "../core/model/index.ts";
-import { openDriver } from "../driver/index.ts";
+import { type Driver, openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
 import { openProber } from "../shell/address-prober.ts";
 import {
@@ -28,20 +33,20 @@ import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
 import { openClock } from "../shell/clock/index.ts";
 import { openDeepLooks } from "../shell/deep-looks.ts";
 import { openDrillFaults } from "../shell/drill-faults.ts";
-import { Executor } from "../shell/executor/index.ts";
+import { type ActionPorts, Executor } from "../shell/executor/index.ts";
 import { openFenceDevices } from "../shell/fence-devices.ts";
 import { Hints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials.ts";
 import { openAttributeWriter } from "../shell/open-requests.ts";
 import { openReportParts } from "../shell/report-parts.ts";
+import { RunningQuestions, type ServiceQuestionPorts } from "../shell/service-questions/index.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
-import { openQuestions } from "./open-questions.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
 import { useClusterFile } from "./use-cluster-file.ts";
@@ -287,4 +292,33 @@ function noteTurn(parts: NodeParts, now: number): void {
   if (text === parts.statusSeen) supervisor.status(text);
   parts.lookedAt = now;
   parts.statusSeen = text;
+}
+
+interface QuestionParts {
+  readonly driver: Driver;
+  readonly given: Pick<ServiceQuestionPorts, keyof ActionPorts | "findResourceAgent" | "peerMacs">;
+  readonly link: LinkQuestions;
+}
+
+/** Starts the questions of the service watch. They follow the core, and cost its steps nothing. */
+function openQuestions(parts: NodeParts, { driver, given, link }: QuestionParts) {
+  let grounds = driver.state();
+  let service = describeWatched(grounds, Date.now());
+  return new RunningQuestions({
+    ...given,
+    service: () => {
+      const state = driver.state();
+      const next = hasSameWatchGrounds(grounds, state)
+        ? service
+        : describeWatched(state, Date.now());
+      grounds = state;
+      if (!isDeepStrictEqual(next, service)) service = next;
+      return service;
+    },
+    resources: () => restingResources(driver.state(), Date.now()),
+    isPeerSteady: () => isPeerSteady(driver.state()),
+    isTakeoverNear: () => isTakeoverNear(driver.state()),
+    neighbours: link,
+    onAnswers: (answers) => post(parts, { kind: "serviceAnswered", answers }),
+  });
 }

@@ -56,7 +56,6 @@ export class ShownDigests {
     }
   }
 
-  /** Learns the digests in the histories of the nodes. */
   learnHistories(histories: readonly NodeHistory[]): void {
     for (const history of histories.filter((each) => this.#isNew(each))) {
       for (const each of history.resources) if (this.#isNew(each)) this.#learnHistory(each);

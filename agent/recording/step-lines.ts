@@ -20,7 +20,6 @@ type PacketEnds = Pick<MessagePacket, "ring" | "fromIncarnation" | "toIncarnatio
 
 type Inspected = AgentEvent & { readonly kind: "inspected" };
 
-/** An event as it is written. */
 export type WrittenEvent =
   | Exclude<AgentEvent, { readonly kind: "packetReceived" | "inspected" }>
   | { readonly kind: "packetReceived"; readonly packet: WrittenPacket }

@@ -1,6 +1,7 @@
 /** Asks the service network who has the addresses that the peer may still hold. */
-import { BlockList, isIPv6 } from "node:net";
+
 import type { AddressTable, CommandResult } from "../../resource-agents/contract.ts";
+import { isInSubnet } from "../../resource-agents/host-checks/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import type { ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
@@ -52,15 +53,8 @@ async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promis
 }
 
 async function findNic(ports: ProberPorts, ip: string): Promise<string | null> {
-  const family = isIPv6(ip) ? "ipv6" : "ipv4";
   const addresses = await ports.addresses.list();
-  const near = addresses.find((address) => {
-    if (isIPv6(address.ip) !== isIPv6(ip)) return false;
-    const subnet = new BlockList();
-    subnet.addSubnet(address.ip, address.prefixLength, family);
-    return subnet.check(ip, family);
-  });
-  return near?.nic ?? null;
+  return addresses.find((own) => isInSubnet(ip, `${own.ip}/${own.prefixLength}`))?.nic ?? null;
 }
 
 /**

@@ -9,21 +9,22 @@ import {
   type MethodDefinition,
   type ServiceError,
 } from "@grpc/grpc-js";
-import type {
-  AsideOrder,
-  AsideProgress,
-  Change,
-  Cib,
-  ClusterEvent,
-  ClusterStatus,
-  Command,
-  Decision,
-  DrillOrder,
-  FencingRequest,
-  SchedulerInput,
-  ShownFile,
+import {
+  type AlertTest,
+  type AsideOrder,
+  type AsideProgress,
+  type Change,
+  type Cib,
+  type ClusterEvent,
+  type ClusterStatus,
+  type Command,
+  type Decision,
+  type DrillOrder,
+  type FencingRequest,
+  isReleasedWord,
+  type SchedulerInput,
+  type ShownFile,
 } from "../../agent/core/model/index.ts";
-import { isReleasedWord } from "../../agent/core/model/index.ts";
 import {
   type ApiMessage,
   decodeAsideProgress,
@@ -130,13 +131,6 @@ export interface Person {
   readonly command: string;
   /** `pts/0`; "": none, as in a script. */
   readonly terminal: string;
-}
-
-/** The result of testing one recipient, with the output of the alert agent. */
-export interface AlertTest {
-  readonly to: string;
-  readonly isOk: boolean;
-  readonly said: string;
 }
 
 /** Events of one node, oldest first; `hasMore`: more follow the last one. */

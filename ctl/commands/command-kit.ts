@@ -10,7 +10,6 @@ import type { Place } from "../parse/parse-resource.ts";
 import { PROGRAM } from "../program-name.ts";
 import type { Call, Options } from "./call.ts";
 
-/** The action of a command. */
 export type Run = (call: Call, words: readonly string[]) => Promise<void> | void;
 
 /** One command: its name and words for the help, its options, and what it does. */

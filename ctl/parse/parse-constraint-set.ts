@@ -9,7 +9,6 @@ import { badUsage, refused } from "../ctl-error.ts";
 import { parseNamed, parseStrength } from "./parse-constraint.ts";
 import { onlyKnown, parseFilledValues } from "./parse-values.ts";
 
-/** `constraint colocation set …`. */
 export function parseColocationSets(words: readonly string[]): Change {
   const { sets, setOptions } = parseSets("colocation", words);
   const options = onlyKnown(setOptions, ["id", "score", ...optionNames("colocationSets")]);
@@ -22,7 +21,6 @@ export function parseColocationSets(words: readonly string[]): Change {
   };
 }
 
-/** `constraint order set …`. */
 export function parseOrderSets(words: readonly string[]): Change {
   const { sets, setOptions } = parseSets("order", words);
   const options = onlyKnown(setOptions, ["id", "kind", "symmetrical"]);

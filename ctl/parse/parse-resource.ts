@@ -70,7 +70,6 @@ export function parseClone(verb: "clone" | "promotable", words: readonly string[
   return { kind: "cloneResource", id, clone: parseCloneInput(verb, rest) };
 }
 
-/** `resource unclone ID`. */
 export function parseUnclone(words: readonly string[]): Change {
   return { kind: "uncloneResource", id: oneWord(words, "resource unclone ID") };
 }
@@ -87,7 +86,6 @@ function parseCloneInput(verb: "clone" | "promotable", words: readonly string[])
   };
 }
 
-/** `resource update`. */
 export function parseUpdate(words: readonly string[]): Change {
   const [id, ...rest] = words;
   if (id === undefined || rest.length === 0) {

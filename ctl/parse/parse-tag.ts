@@ -6,7 +6,6 @@ import type { Place } from "./parse-resource.ts";
 
 const UPDATE = "tag update TAG [add ID... [--before ID | --after ID]] [remove ID...]";
 
-/** `tag create TAG ID...`. */
 export function parseTagCreate(words: readonly string[]): Change {
   const [id, ...members] = words;
   if (id === undefined || members.length === 0) throw badUsage("tag create TAG ID...");

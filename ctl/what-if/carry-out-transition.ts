@@ -54,7 +54,6 @@ export interface Course {
 export interface CarriedOut {
   readonly input: SchedulerInput;
   readonly happenings: readonly Happening[];
-  /** Faults that occurred. */
   readonly faults: ReadonlySet<Fault>;
 }
 

@@ -8,8 +8,7 @@ import {
   type ServerProcesses,
   sortOut,
 } from "../server-process/processes/find-processes.ts";
-import type { ApacheSettings } from "./settings.ts";
-import { CONFIG_FILES_DEFAULT } from "./settings.ts";
+import { type ApacheSettings, CONFIG_FILES_DEFAULT } from "./settings.ts";
 
 const LETTERS_WITH_VALUE = "CcDdEefk";
 /** Options with which httpd prints or tests something and ends: `-T` is not one of them. */

@@ -1,6 +1,5 @@
 import { dirname } from "node:path";
-import type { CommandResult, ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import {
   areUnchanged,
   type FileStamps,

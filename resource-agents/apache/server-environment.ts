@@ -1,5 +1,4 @@
-import type { ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { isDone, type ResourceAgentContext } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { realPath } from "../server-process/processes/find-processes.ts";
 import { splitWords } from "../server-process/read-parameters.ts";

@@ -49,7 +49,7 @@ export function readApacheSettings(context: ParameterSource): SettingsResult<Apa
   const settings: ApacheSettings = {
     configFile: readPath(reading, "configfile", CONFIG_FILES_DEFAULT),
     binary: readPath(reading, "httpd", BINARIES_DEFAULT),
-    port: readPort(reading, "port"),
+    port: readPort(reading),
     statusUrl: readUrl(reading, "statusurl"),
     testRegex: readRegex(reading, "testregex"),
     deepChecks: readDeepChecks(reading),

@@ -1,7 +1,6 @@
 import { dirname, isAbsolute } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
-import type { CommandResult, ResourceAgentResult } from "../contract.ts";
-import { failed, isDone } from "../contract.ts";
+import { type CommandResult, failed, isDone, type ResourceAgentResult } from "../contract.ts";
 import { withFile } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { makeFolder, removeForeignPidFile } from "../server-process/processes/run-files.ts";

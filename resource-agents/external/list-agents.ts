@@ -2,8 +2,7 @@
 
 import { type Dirent, existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { ResourceAgentStandard } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { isDone, type ResourceAgentStandard } from "../contract.ts";
 import { FENCE_FOLDER_DEFAULT } from "./fence/describe-agent.ts";
 import {
   OCF_ROOT_DEFAULT,

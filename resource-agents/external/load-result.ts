@@ -1,11 +1,6 @@
-import type { CommandResult, ResourceAgent, RunOptions } from "../contract.ts";
+import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
 
-/** Runs a command, as `ResourceAgentContext.run` does. */
-export type RunResourceAgentCommand = (
-  command: string,
-  args: readonly string[],
-  options?: RunOptions,
-) => Promise<CommandResult>;
+export type RunResourceAgentCommand = ResourceAgentContext["run"];
 
 /** A loaded agent, or a one-line reason why this host has none of that name (OCF status 5). */
 export type ExternalResourceAgent =

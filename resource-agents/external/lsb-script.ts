@@ -25,8 +25,9 @@ const POLL_MS = 200;
 /** Longest wait after a start that has ended: its daemon may not have written its pid file yet. */
 const START_SETTLES_MS = 5000;
 
-/** Exit statuses of the action `status`. */
-const STATUS = { running: 0, deadWithPidFile: 1, deadWithLock: 2, notRunning: 3 } as const;
+/** Exit statuses of the action `status`. A dead daemon has left its PID file (1) or lock (2). */
+const RUNNING = 0;
+const NOT_RUNNING: readonly number[] = [1, 2, 3];
 
 export function isScriptName(name: string): boolean {
   return /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/.test(name);
@@ -49,16 +50,9 @@ export async function loadLsbScript(
 
 /** Exit status of an LSB `status` as the OCF status of a monitor. */
 export function monitorStatusOf(status: number): number {
-  switch (status) {
-    case STATUS.running:
-      return OCF_STATUS.ok;
-    case STATUS.deadWithPidFile:
-    case STATUS.deadWithLock:
-    case STATUS.notRunning:
-      return OCF_STATUS.notRunning;
-    default: // 4 means that the status is unknown; the rest is reserved.
-      return OCF_STATUS.error;
-  }
+  if (status === RUNNING) return OCF_STATUS.ok;
+  // 4 means that the status is unknown; the rest is reserved.
+  return NOT_RUNNING.includes(status) ? OCF_STATUS.notRunning : OCF_STATUS.error;
 }
 
 /**

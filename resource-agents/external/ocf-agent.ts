@@ -2,19 +2,25 @@ import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
-import type {
-  CommandResult,
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentMetadata,
-  ResourceAgentParameter,
-  ResourceAgentResult,
+import {
+  type CommandResult,
+  describeParameter,
+  failed,
+  isDone,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentMetadata,
+  type ResourceAgentParameter,
+  type ResourceAgentResult,
+  SUCCEEDED,
 } from "../contract.ts";
-import { describeParameter, failed, isDone, SUCCEEDED } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
-import type { ExternalResourceAgent, RunResourceAgentCommand } from "./load-result.ts";
-import { unavailable } from "./load-result.ts";
+import {
+  type ExternalResourceAgent,
+  type RunResourceAgentCommand,
+  unavailable,
+} from "./load-result.ts";
 
 const METADATA_TIMEOUT_MS = 30_000;
 const KNOWN_MAX = 256;
@@ -234,12 +240,6 @@ function intervalOf(action: string, { isProbe, intervalMs }: ResourceAgentContex
 }
 
 function describe(result: CommandResult): string {
-  switch (result.kind) {
-    case "exited":
-      return readReason(result.stderr, result.status);
-    case "timedOut":
-      return "did not finish within its timeout";
-    case "notSpawned":
-      return result.reason;
-  }
+  if (result.kind === "exited") return readReason(result.stderr, result.status);
+  return result.kind === "timedOut" ? "did not finish within its timeout" : result.reason;
 }

@@ -1,8 +1,7 @@
 /** Questions about units and commands to systemd, through `systemctl`. */
 
 import { OCF_STATUS } from "../../base/index.ts";
-import type { ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { isDone, type ResourceAgentContext } from "../contract.ts";
 
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";

@@ -10,7 +10,7 @@ const ASK_AGAIN_MS = 5;
 
 export interface ProcessList {
   readonly workers: readonly number[];
-  readonly oldWorkers: readonly number[];
+
   readonly failedReloads: number;
 }
 
@@ -54,17 +54,15 @@ export async function readAlerts(server: HaproxyServer): Promise<string> {
 
 export function parseProcesses(text: string): ProcessList {
   const workers: number[] = [];
-  const oldWorkers: number[] = [];
-  let list: number[] | null = null;
+  let isCurrent = false;
   for (const line of text.split("\n")) {
-    if (line.startsWith("#")) {
-      list = /^# workers/.test(line) ? workers : /^# old workers/.test(line) ? oldWorkers : null;
-    }
+    // Old workers follow under a heading of their own.
+    if (line.startsWith("#")) isCurrent = line.startsWith("# workers");
     const pid = /^([0-9]+)\s+worker\s/.exec(line)?.[1];
-    if (pid !== undefined) list?.push(Number(pid));
+    if (isCurrent && pid !== undefined) workers.push(Number(pid));
   }
   const failedReloads = Number(/\[failed: ([0-9]+)\]/.exec(text)?.[1] ?? 0);
-  return { workers, oldWorkers, failedReloads };
+  return { workers, failedReloads };
 }
 
 /** Progress of a worker in learning from its peers; see README.md. */

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { shellWord } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -15,7 +16,6 @@ import {
   checkUnitDisabled,
   readSysctl,
   readText,
-  shellWord,
 } from "../host-checks/index.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
 import { compareHost, comparePairs } from "../server-process/compared-items.ts";

@@ -175,7 +175,7 @@ defaults\n errorfile 503 /e/503.http\n load-server-state-from-file global`,
   test("the master's list tells workers from those of before a reload", () => {
     const text = `#<PID> <type> <reloads>\n7 master 2 [failed: 1] 0d\n# workers\n9 worker 0 0d
 # old workers\n8 worker 1 0d\n# programs\n`;
-    const expected = { workers: [9], oldWorkers: [8], failedReloads: 1 };
+    const expected = { workers: [9], failedReloads: 1 };
     assert.deepEqual(parseProcesses(text), expected);
   });
 

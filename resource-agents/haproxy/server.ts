@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import type { CommandResult, ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import { readText } from "../host-checks/index.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst } from "../server-process/config-complaint.ts";

@@ -1,9 +1,8 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { codeOf, messageOf } from "../../base/index.ts";
+import { codeOf, messageOf, shellWord } from "../../base/index.ts";
 import { blocks, type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
 import { stampFile } from "./file-stamps.ts";
-import { shellWord } from "./shell-word.ts";
 
 const EXPIRY_WARNED_DAYS = 14;
 const DAY_MS = 86_400_000;

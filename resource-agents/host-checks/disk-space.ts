@@ -1,9 +1,8 @@
 import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { codeOf } from "../../base/index.ts";
+import { codeOf, shellWord } from "../../base/index.ts";
 import { type Obstacle, ONLY_SHOWS } from "../contract.ts";
-import { shellWord } from "./shell-word.ts";
 
 /** Free space below which a disk is full: a PID file has to fit. */
 const FREE_MIN_BYTES = 1024 * 1024;

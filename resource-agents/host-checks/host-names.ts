@@ -1,10 +1,9 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { Obstacle } from "../contract.ts";
-import { ONLY_SHOWS, warns } from "../contract.ts";
+import { shellWord } from "../../base/index.ts";
+import { type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
 import { withoutBrackets } from "./plain-address.ts";
 import { readText } from "./read-files.ts";
-import { shellWord } from "./shell-word.ts";
 
 const HOSTS_FILE = "/etc/hosts";
 /** Time for which a resolved name is cached. Failures are not cached. */

@@ -35,9 +35,9 @@ export {
   readSysctl,
 } from "./local-addresses.ts";
 export { readMemory } from "./memory.ts";
-export { plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
+export { isInSubnet, plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
 export { listFolder, readLink, readText, statOf } from "./read-files.ts";
-export { shellWord } from "./shell-word.ts";
+
 export {
   activeLinkOf,
   checkUnitDisabled,

@@ -9,11 +9,10 @@ import {
   readSync,
 } from "node:fs";
 import { endianness } from "node:os";
-import { codeOf } from "../../base/index.ts";
+import { codeOf, shellWord } from "../../base/index.ts";
 import { blocks, type Obstacle, warns } from "../contract.ts";
 import { plainAddress, showHostPort } from "./plain-address.ts";
 import { readLink, readText } from "./read-files.ts";
-import { shellWord } from "./shell-word.ts";
 import { handoverUnitOf, isUnitActive, overridePath, unitOfProcess } from "./systemd-units.ts";
 
 const STATE_LISTEN = "0A";

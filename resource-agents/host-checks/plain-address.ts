@@ -1,4 +1,4 @@
-import { isIPv6, SocketAddress } from "node:net";
+import { BlockList, isIPv6, SocketAddress } from "node:net";
 
 /**
  * An IP address in the one form that can be compared: no zone, IPv6 shortened in lower case, an
@@ -19,4 +19,14 @@ export function withoutBrackets(host: string): string {
 /** `host:port`, with brackets around an IPv6 address. */
 export function showHostPort(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** True when the address lies in a network such as `10.0.0.5/24`, of its own family. */
+export function isInSubnet(ip: string, cidr: string | null): boolean {
+  const [network = "", length] = cidr?.split("/") ?? [];
+  if (length === undefined || isIPv6(network) !== isIPv6(ip)) return false;
+  const family = isIPv6(ip) ? "ipv6" : "ipv4";
+  const subnet = new BlockList();
+  subnet.addSubnet(network, Number(length), family);
+  return subnet.check(ip, family);
 }

@@ -1,4 +1,4 @@
-import { BlockList, isIPv6 } from "node:net";
+import { isIPv6 } from "node:net";
 import {
   type AddressRequest,
   type KernelAddress,
@@ -6,6 +6,7 @@ import {
   parseJsonRecords,
   type ResourceAgentContext,
 } from "../contract.ts";
+import { isInSubnet } from "../host-checks/index.ts";
 import type { IpSettings } from "./settings.ts";
 
 /** The facts of the host that decide where the address goes. */
@@ -126,14 +127,11 @@ function edgesOf(ip: string, prefixLength: number) {
 /** The subnets that contain the address, each once: hundreds of addresses may share one. */
 function findSubnets(ip: string, addresses: readonly KernelAddress[]): readonly Subnet[] {
   const isV6 = isIPv6(ip);
-  const family = isV6 ? "ipv6" : "ipv4";
   const found: Subnet[] = [];
   for (const { ip: other, nic, prefixLength } of addresses) {
     if (prefixLength >= (isV6 ? 128 : 32) || other === ip || other.includes(":") !== isV6) continue;
     if (found.some((each) => each.nic === nic && each.prefixLength === prefixLength)) continue;
-    const subnet = new BlockList();
-    subnet.addSubnet(other, prefixLength, family);
-    if (subnet.check(ip, family)) found.push({ nic, prefixLength });
+    if (isInSubnet(ip, `${other}/${prefixLength}`)) found.push({ nic, prefixLength });
   }
   return found;
 }

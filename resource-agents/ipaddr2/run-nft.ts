@@ -1,7 +1,6 @@
 /** Changes of the packet filter; those that come together are one command. */
 
-import type { CommandResult, ResourceAgentContext } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import { inRounds } from "./in-rounds.ts";
 
 type Runner = Pick<ResourceAgentContext, "run" | "timeoutMs">;

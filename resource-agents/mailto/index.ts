@@ -2,17 +2,15 @@
 
 import { hostname } from "node:os";
 import { OCF_STATUS } from "../../base/index.ts";
-import type {
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentMetadata,
-  ResourceAgentResult,
-} from "../contract.ts";
 import {
   blocks,
   describeParameter,
   failed,
   isDone,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentMetadata,
+  type ResourceAgentResult,
   SUCCEEDED,
   textParameter,
   warns,
@@ -143,11 +141,7 @@ async function send(context: ResourceAgentContext, what: string): Promise<void> 
 }
 
 function findMailer(): string | null {
-  for (const name of MAILERS) {
-    const path = findProgram(name);
-    if (path !== null) return path;
-  }
-  return null;
+  return MAILERS.map(findProgram).find((path) => path !== null) ?? null;
 }
 
 function explainNoMailer(): string {

@@ -8,8 +8,7 @@ import { isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import { messageOf } from "../../base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
-import type { AddressRequest } from "../contract.ts";
-import { isDone } from "../contract.ts";
+import { type AddressRequest, isDone } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import {

@@ -61,7 +61,6 @@ while sent=$((sent + 1)) && [ "$sent" -lt "$count" ]; do
   sendAll "$kind" "$nic" "$ip"
 done`;
 
-/** The program that sends packets of this kind. */
 export function announcerProgram(kind: PacketKind): string {
   return kind === "advertisement" ? "ndptool" : "arping";
 }

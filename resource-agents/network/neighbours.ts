@@ -2,10 +2,11 @@
  * Finds out who on the link answers for an address. Without raw sockets: the kernel is made to ask.
  */
 
-import { BlockList, isIPv6, SocketAddress } from "node:net";
+import { isIPv6, SocketAddress } from "node:net";
 import { waitMs } from "../child-process.ts";
 import { parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
+import { isInSubnet } from "../host-checks/index.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 import { askByArping, solicit } from "./ask-outside.ts";
@@ -93,7 +94,7 @@ export async function whoHas(
   const question = isIPv6(asked.ip) ? { ...asked, ip: shownIpv6(asked.ip) } : asked;
   const { ip, nic } = question;
   const { macs: own, nics } = readOwnLinks();
-  const isInside = nic === "lo" || (nics[nic] ?? []).some(({ cidr }) => contains(cidr ?? "", ip));
+  const isInside = nic === "lo" || (nics[nic] ?? []).some(({ cidr }) => isInSubnet(ip, cidr));
   if (!isInside && !isIPv6(ip) && findProgram("arping") !== null) {
     return askByArping(ip, nic, question.waitMs);
   }
@@ -222,13 +223,4 @@ function readOwnLinks(): OwnLinks {
     ownLinks = { readAt, macs, nics };
   }
   return ownLinks;
-}
-
-function contains(cidr: string, ip: string): boolean {
-  const [network = "", length] = cidr.split("/");
-  if (length === undefined || isIPv6(network) !== isIPv6(ip)) return false;
-  const family = isIPv6(ip) ? "ipv6" : "ipv4";
-  const subnet = new BlockList();
-  subnet.addSubnet(network, Number(length), family);
-  return subnet.check(ip, family);
 }

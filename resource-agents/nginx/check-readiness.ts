@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { shellWord } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -8,12 +9,7 @@ import {
   type ResourceAgentContext,
   warns,
 } from "../contract.ts";
-import {
-  checkFolders,
-  checkLoadedPairs,
-  checkUnitDisabled,
-  shellWord,
-} from "../host-checks/index.ts";
+import { checkFolders, checkLoadedPairs, checkUnitDisabled } from "../host-checks/index.ts";
 import { checkLogs } from "../server-process/check-logs.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
 import { compareFiles, compareHost, comparePairs } from "../server-process/compared-items.ts";

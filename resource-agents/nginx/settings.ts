@@ -1,5 +1,4 @@
-import type { ResourceAgentContext } from "../contract.ts";
-import { textParameter } from "../contract.ts";
+import { type ResourceAgentContext, textParameter } from "../contract.ts";
 import type { NeededFiles } from "../server-process/installed.ts";
 import {
   type Reading,
@@ -65,7 +64,7 @@ export function readNginxSettings(context: ResourceAgentContext): SettingsResult
     binary,
     configFile,
     isDefaultConfig,
-    port: readPort(reading, "port"),
+    port: readPort(reading),
     statusUrl: readUrl(reading, "status10url"),
     statusRegex: readRegex(reading, "status10regex") ?? STATUS_REGEX_DEFAULT,
     deepChecks: readDeepChecks(reading),

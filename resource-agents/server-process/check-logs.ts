@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
-import type { Obstacle, ResourceAgentContext } from "../contract.ts";
-import { warns } from "../contract.ts";
+import { type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
 import type { ServerProcess } from "./processes/find-processes.ts";
 
 /** Flags of an open file in /proc, in octal: logs are opened for writing and for appending. */

@@ -41,7 +41,6 @@ export interface Refusal {
 /** One look at a reload that is under way: its result, or the problem if the time ends now. */
 export type ReloadLook = () => Promise<ResourceAgentResult | string>;
 
-/** One kind of such a server. */
 export interface MasterKind<Settings extends StopSettings, Server>
   extends Omit<ServerKind<Settings, Server>, "start" | "stop" | "validate" | "reload"> {
   readonly neededFiles: (settings: Settings) => NeededFiles;

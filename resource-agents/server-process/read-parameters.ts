@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
-import type { ResourceAgentContext } from "../contract.ts";
 import {
   failed,
   parseInteger,
   parseOcfBoolean,
   type ResourceAgentAction,
+  type ResourceAgentContext,
   type ResourceAgentResult,
   textParameter,
 } from "../contract.ts";
@@ -98,8 +98,8 @@ export function readInteger(
 }
 
 /** A TCP port, or null when it is not given. */
-export function readPort(reading: Reading, name: string): number | null {
-  return readInteger(reading, name, { min: 1, max: 65_535 });
+export function readPort(reading: Reading): number | null {
+  return readInteger(reading, "port", { min: 1, max: 65_535 });
 }
 
 /** An absolute http or https URL, or null when it is not given. */

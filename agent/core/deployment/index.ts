@@ -2,7 +2,6 @@ export {
   type AskedPage,
   isAnswer,
   joinPages,
-  type Listener,
   listPages,
   listWorse,
   type PageAnswer,
@@ -23,7 +22,6 @@ export {
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
 export {
   byPath,
-  type FileChange,
   type FileEntry,
   type FileScope,
   findForbidden,

@@ -107,7 +107,6 @@ export type GuardEffect =
       readonly holds: readonly string[];
     };
 
-/** An active lease. */
 export interface Lease {
   readonly request: LeaseRequest;
   /** Time at which the last renewal that worked was written, plus its extra lifetime. */

@@ -1,17 +1,15 @@
 import type { Instant, Step } from "../../../base/index.ts";
-import type {
-  ClusterNode,
-  HeartbeatReport,
-  PeerVoice,
-  RingId,
-  Token,
-  TokenFacts,
-} from "../model/index.ts";
 import {
+  type ClusterNode,
   compareCibVersion,
+  type HeartbeatReport,
   isQuick,
+  type PeerVoice,
+  type RingId,
   TOKEN_TIMEOUT_MIN_MS,
   TOKENS_PER_TIMEOUT,
+  type Token,
+  type TokenFacts,
 } from "../model/index.ts";
 
 /** Shortest time between two rounds of tokens, however much changes. */

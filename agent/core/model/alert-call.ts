@@ -38,3 +38,12 @@ export interface NewsLetter {
   readonly to: string;
   readonly options: NameValues;
 }
+
+/** The result of the test of one recipient. */
+export interface AlertTest {
+  /** `ops@example.com (mail)`. */
+  readonly to: string;
+  readonly isOk: boolean;
+  /** The agent's output, in one line. */
+  readonly said: string;
+}

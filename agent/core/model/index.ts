@@ -1,5 +1,5 @@
 export { isAddressAgent, isBuiltInAddressAgent, listAddresses } from "./address-agent.ts";
-export type { AlertCall, AlertMessage, News, NewsLetter } from "./alert-call.ts";
+export type { AlertCall, AlertMessage, AlertTest, News, NewsLetter } from "./alert-call.ts";
 export {
   ASIDE_MAX_MS,
   ASIDE_ORDER,

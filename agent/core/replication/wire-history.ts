@@ -11,10 +11,8 @@ import type {
 /** A record in messages: an age instead of an instant, because clocks are not shared. */
 export type WireRecord = Omit<OperationRecord, "changedAt"> & { readonly ageMs: number };
 
-/** A failcount in messages. */
 export type WireFailcount = Omit<Failcount, "lastFailureAt"> & { readonly ageMs: number };
 
-/** The history of one resource in messages. */
 export type WireResourceHistory = Omit<ResourceHistory, "records"> & {
   readonly records: readonly WireRecord[];
 };

@@ -159,7 +159,7 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   // The files may name a port that the server opens only at its next reload.
   if (outcome === "refused" && pages.length === 0 && !standing.wasBetter) return [];
   const isCutOff = [...other.values()].some(
-    (one) => isOfNetwork(one) && judgeOwn(one, other, own).some(isOwnFault),
+    (one) => isOfNetwork(one) && judgeOwn(one, other, own).some(({ isShared }) => !isShared),
   );
   if (isCutOff) return [];
   const back = own.get(subjectKey(counterpartOf(subject)));
@@ -187,10 +187,6 @@ function explainsWay(page: Standing): boolean {
 /** Faults of the network also break questions between the hosts, in both directions. */
 function isOfNetwork({ subject, outcome }: Standing): boolean {
   return subject.kind === "gateway" || subject.kind === "largePackets" || outcome === "lossy";
-}
-
-function isOwnFault({ isShared }: Fault): boolean {
-  return !isShared;
 }
 
 function isProvenGood(standing: Standing): boolean {

@@ -1,5 +1,5 @@
 /** Answers one question: would clients be served better by the other host? docs/decisions/0033. */
-export { type Fault, isWay, listBlindSpots, listFaults, type View } from "./compare-hosts.ts";
+export { type Fault, isWay, listBlindSpots, listFaults } from "./compare-hosts.ts";
 export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
 export { gradeOf } from "./tracks.ts";
 export {

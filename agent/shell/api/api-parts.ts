@@ -1,17 +1,8 @@
-import type { ApiReply, ApiRequest, NodeName } from "../../core/model/index.ts";
+import type { AlertTest, ApiReply, ApiRequest, NodeName } from "../../core/model/index.ts";
 import type { EventPage, EventQuery } from "../journal/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
 import type { StatusWatch } from "./status-watch.ts";
-
-/** The result of the test of one recipient. */
-export interface AlertTest {
-  /** `ops@example.com (mail)`. */
-  readonly to: string;
-  readonly isOk: boolean;
-  /** The agent's output, in one line. */
-  readonly said: string;
-}
 
 export interface ReaderParts {
   /** Like the server's `handle`, with secrets removed. */

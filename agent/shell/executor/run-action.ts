@@ -6,16 +6,16 @@ import {
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
-import type {
-  AddressTable,
-  CommandResult,
-  ResourceAgent,
-  ResourceAgentContext,
-  ResourceAgentMetadata,
-  ResourceAgentResult,
-  RunOptions,
+import {
+  type AddressTable,
+  type CommandResult,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentMetadata,
+  type ResourceAgentResult,
+  type RunOptions,
+  SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
 import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
@@ -42,7 +42,6 @@ export interface ActionPorts {
   readonly log: WriteLog;
   /** A folder for the agents' own state files that does not survive a boot. */
   readonly runFolder: string;
-  /** The name of this node. */
   readonly node?: string;
   /** The name of the other node. */
   readonly peer?: string;

@@ -1,9 +1,13 @@
 import { readFile } from "node:fs/promises";
-import { BlockList, isIP, isIPv6 } from "node:net";
+import { isIP } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import { compareText } from "../../../base/index.ts";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
-import { readInterfaces, readMemory } from "../../../resource-agents/host-checks/index.ts";
+import {
+  isInSubnet,
+  readInterfaces,
+  readMemory,
+} from "../../../resource-agents/host-checks/index.ts";
 import type { DiskFacts, HostFacts, NicFacts } from "../../core/model/index.ts";
 
 /** The facts that are asked for, with the disks, which were just checked. */
@@ -36,30 +40,17 @@ export async function readHostFacts(
 function findNics(addresses: readonly string[]): readonly string[] {
   const ips = addresses.flatMap((address) => address.split("%", 1)).filter((ip) => isIP(ip) !== 0);
   return Object.entries(readInterfaces()).flatMap(([name, found = []]) => {
-    const subnets = { ipv4: new BlockList(), ipv6: new BlockList() };
-    for (const { cidr, internal } of found) {
-      const [network = "", length = ""] = cidr?.split("/") ?? [];
-      if (internal || network === "") continue;
-      subnets[familyOf(network)].addSubnet(network, Number(length), familyOf(network));
-    }
-    return ips.some((ip) => subnets[familyOf(ip)].check(ip, familyOf(ip))) ? [name] : [];
+    const networks = found.filter(({ internal }) => !internal);
+    return networks.some(({ cidr }) => ips.some((ip) => isInSubnet(ip, cidr))) ? [name] : [];
   });
-}
-
-function familyOf(ip: string): "ipv4" | "ipv6" {
-  return isIPv6(ip) ? "ipv6" : "ipv4";
 }
 
 async function readNics(
   names: ReadonlySet<string>,
   table: Pick<AddressTable, "nics">,
 ): Promise<readonly NicFacts[]> {
-  let known: Awaited<ReturnType<typeof table.nics>>;
-  try {
-    known = await table.nics();
-  } catch {
-    return []; // The `ip` that is kept running has ended: facts are for people, and can wait.
-  }
+  // The `ip` that is kept running may have ended: facts are for people, and can wait.
+  const known = await table.nics().catch(() => []);
   const wanted = known
     .filter(({ name }) => names.has(name))
     .toSorted((a, b) => compareText(a.name, b.name));

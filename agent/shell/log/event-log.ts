@@ -58,7 +58,6 @@ const LINES_OF_EVENT_MAX: Partial<Record<EventName, number>> = {
   operationFinished: 1000,
   addressAnnounced: 500,
 };
-/** Length of the window. */
 export const WINDOW_MS = 10_000;
 
 interface Window {

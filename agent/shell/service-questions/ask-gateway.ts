@@ -25,7 +25,6 @@ const HEADER_BYTES = { 4: 28, 6: 48 } as const;
 const ROUTE_REJECTS = 0x200;
 const LINES = Buffer.allocUnsafe(4096);
 
-/** An address family. */
 export type Family = 4 | 6;
 
 /** A default route. `ip` "": it has no router, as on a tunnel. */

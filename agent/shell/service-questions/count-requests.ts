@@ -27,7 +27,6 @@ export type Counted = "arrived" | "answered" | "sent";
 /** Counts by `countKey`; a missing key counts 0. */
 export type Counts = ReadonlyMap<string, number>;
 
-/** The key of one count. */
 export function countKey(what: Counted, ip: string, port: number): string {
   return `${what} ${ip} ${port}`;
 }

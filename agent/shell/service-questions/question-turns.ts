@@ -71,7 +71,6 @@ export class QuestionTurns {
     }
   }
 
-  /** Asks everything that is due. */
   askDue(): void {
     const nowMs = performance.now();
     for (const [key, turn] of this.#turns) {

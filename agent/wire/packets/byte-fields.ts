@@ -71,7 +71,7 @@ export interface FieldReader {
   u48(): number;
   hex(digits: number): string;
   text(): string;
-  bytes(count: number): Uint8Array;
+
   rest(): Uint8Array;
   /** Throws `MalformedError` when something is left. */
   finish(): void;
@@ -95,7 +95,6 @@ export function createFieldReader(packet: Uint8Array): FieldReader {
     u48: () => all.readUIntBE(take(6), 6),
     hex: (digits) => bytes(digits / 2).toString("hex"),
     text: () => bytes(all.readUInt8(take(1))).toString("utf8"),
-    bytes,
     rest: () => bytes(all.length - offset),
     finish: () => {
       if (offset !== all.length) throw new MalformedError(`${all.length - offset} bytes left`);

@@ -101,7 +101,7 @@ async function typesOf(agents: KnownResourceAgents, asked = ""): Promise<readonl
   const { isResourceAgentStandard } = await import("../../local-agents/index.ts");
   const [standard = "", provider] = asked.split(":");
   if (asked !== "" && !isResourceAgentStandard(standard)) {
-    const known = [...(await agents.standards())];
+    const known = await agents.standards();
     throw refused(`no agents found for ${asked}; standards are ${known.join(", ")}`);
   }
   const names = await agents.names({

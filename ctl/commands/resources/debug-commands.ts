@@ -37,19 +37,17 @@ const STATES: ReadonlySet<number> = new Set([
 /** Last lines of an operation's output that are shown: they hold the cause of a failure. */
 const LINES_SHOWN = 10;
 
-export const DEBUG_COMMANDS: readonly CommandSpec[] = [
-  ...OPERATIONS.map(
-    ([operation, summary]): CommandSpec => ({
-      name: `debug-${operation} ID`,
-      summary,
-      options: [
-        ["--full", "show all output, every command the agent runs, and a shell agent's trace"],
-        ["--force", "even if the cluster is running it somewhere"],
-      ],
-      run: (call, words) => debug(call, operation, words),
-    }),
-  ),
-];
+export const DEBUG_COMMANDS: readonly CommandSpec[] = OPERATIONS.map(
+  ([operation, summary]): CommandSpec => ({
+    name: `debug-${operation} ID`,
+    summary,
+    options: [
+      ["--full", "show all output, every command the agent runs, and a shell agent's trace"],
+      ["--force", "even if the cluster is running it somewhere"],
+    ],
+    run: (call, words) => debug(call, operation, words),
+  }),
+);
 
 /** The cluster's state before the operation runs. */
 interface Facts {

@@ -1,5 +1,4 @@
-import type { NameValues, ValueSet } from "../../../agent/core/model/index.ts";
-import { renderScore } from "../../../agent/core/model/index.ts";
+import { type NameValues, renderScore, type ValueSet } from "../../../agent/core/model/index.ts";
 import { titled } from "../listing.ts";
 import { renderRuleLines } from "./render-rule.ts";
 

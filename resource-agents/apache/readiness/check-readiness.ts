@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute } from "node:path";
-import type { Obstacle, ResourceAgentContext } from "../../contract.ts";
-import { blocks, warns } from "../../contract.ts";
-import { checkFolders, checkNames, checkUnitDisabled, shellWord } from "../../host-checks/index.ts";
+import { shellWord } from "../../../base/index.ts";
+import { blocks, type Obstacle, type ResourceAgentContext, warns } from "../../contract.ts";
+import { checkFolders, checkNames, checkUnitDisabled } from "../../host-checks/index.ts";
 import { checkLogs } from "../../server-process/check-logs.ts";
 import { verifyWith } from "../../server-process/config-complaint.ts";
 import { readEnvironmentFile } from "../../server-process/environment-file.ts";

@@ -4,8 +4,7 @@
  */
 
 import { isIP } from "node:net";
-import type { Obstacle } from "../../contract.ts";
-import { blocks } from "../../contract.ts";
+import { blocks, type Obstacle } from "../../contract.ts";
 import {
   type CertificatePair,
   checkCertificatePair,

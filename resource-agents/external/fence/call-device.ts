@@ -2,8 +2,7 @@
  * One action of one fence device. Parameters go to standard input, so that no process list shows
  * them.
  */
-import type { CommandResult } from "../../contract.ts";
-import { parseDurationMs } from "../../contract.ts";
+import { type CommandResult, parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
 import { type DeviceAction, isClusterParameter } from "./cluster-parameters.ts";
 import { type FenceAgent, parameterOf } from "./describe-agent.ts";

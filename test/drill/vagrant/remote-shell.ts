@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { shellWord } from "../../../resource-agents/host-checks/index.ts";
+import { shellWord } from "../../../base/index.ts";
 import { type RunOptions, type RunResult, runCommand, startCommand } from "../../lab/index.ts";
 
 /** A connection without a sign of life for so long, so many times, has ended. */

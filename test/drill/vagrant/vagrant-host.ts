@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { shellWord } from "../../../resource-agents/host-checks/index.ts";
+import { shellWord } from "../../../base/index.ts";
 import {
   monotonicMs,
   pause,

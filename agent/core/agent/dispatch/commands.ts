@@ -25,27 +25,26 @@ export function runCommand(
     (notes: readonly string[]) =>
     (next: AgentState): AgentStep =>
       answer(next, asker, { kind: "done", notes }, now);
-  const wanted = command;
-  switch (wanted.kind) {
+  switch (command.kind) {
     case "cleanup":
     case "refresh":
-      return forgetOn(state, { asker, what: wanted.kind, ...wanted }, now);
+      return forgetOn(state, { asker, what: command.kind, ...command }, now);
     case "failcountReset":
-      return forgetOn(state, { ...wanted, asker, what: "failures" }, now);
+      return forgetOn(state, { ...command, asker, what: "failures" }, now);
     case "restartResource":
-      return forgetOn(state, { node: null, ...wanted, asker, what: "restart" }, now);
+      return forgetOn(state, { node: null, ...command, asker, what: "restart" }, now);
     case "reloadResource":
-      return beginReload(state, asker, wanted, now);
+      return beginReload(state, asker, command, now);
     case "setTransientAttributes":
-      return setTransient(state, { asker, ...wanted }, now);
+      return setTransient(state, { asker, ...command }, now);
     case "useClusterFile":
-      return beginFileChange(state, asker, wanted);
+      return beginFileChange(state, asker, command);
     case "unblockQuorum":
       return inTurn(unblockQuorum(state), [planAgain, done([])]);
     case "stopNode":
       return inTurn(state, [
         (next) =>
-          wanted.isWholeCluster ? send(next, { kind: "stopNode" }, now) : withoutEffects(next),
+          command.isWholeCluster ? send(next, { kind: "stopNode" }, now) : withoutEffects(next),
         (next) => beginStopping(next, asker, now),
       ]);
   }

@@ -1,12 +1,12 @@
 import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
-import type {
-  Cib,
-  NodeHistory,
-  OperationRecord,
-  ResourceHistory,
-  ResourceId,
+import {
+  type Cib,
+  isAddressAgent,
+  type NodeHistory,
+  type OperationRecord,
+  type ResourceHistory,
+  type ResourceId,
 } from "../../model/index.ts";
-import { isAddressAgent } from "../../model/index.ts";
 import type { ActiveResource } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { cloneOf, findPrimitive, isAnonymousInstance, isForEveryNode } from "./clone-instances.ts";

@@ -27,7 +27,6 @@ export function listSlow(
     });
 }
 
-/** One finding for each slow server. */
 export function explainSlow(state: AgentState, now: Instant): readonly Finding[] {
   return listSlow(state, now).map(({ resource, node, forMs }) => {
     const history = historyOf(state, node === state.identity.local.name);

@@ -1,6 +1,6 @@
 /** The cluster as this node sees it, for people and programs. */
 
-import { compareText, type Instant, sortedText } from "../../../../base/index.ts";
+import { compareText, groupBy, type Instant, sortedText } from "../../../../base/index.ts";
 import { decidePresence, describeCoverage, isUndecided } from "../../arbitration/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
 import { EARLY_LEVEL_MS } from "../../fencing/index.ts";
@@ -114,7 +114,9 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     }),
     watchdogs: describeWatchdogs(state),
     certificates: listCertificates(state),
-    oldCertificates: listOldCertificates(state),
+    oldCertificates: (state.inspections.here?.inspection.resources ?? []).flatMap(
+      ({ servedUntil = [] }) => servedUntil,
+    ),
     watched: listWatched(state),
   };
   const troubles = [
@@ -135,10 +137,6 @@ function listCertificates({ inspections }: AgentState): readonly string[] {
   const facts = (inspections.here?.inspection.resources ?? []).flatMap((one) => one.facts);
   const files = facts.filter(({ kind }) => kind === "certificate").map(({ name }) => name);
   return sortedText(new Set(files));
-}
-
-function listOldCertificates({ inspections: { here } }: AgentState) {
-  return (here?.inspection.resources ?? []).flatMap(({ servedUntil = [] }) => servedUntil);
 }
 
 function withSlow(state: AgentState, resource: ResourceStatus, now: Instant): ResourceStatus {
@@ -240,10 +238,7 @@ function isGone({ isOrphan, activeOn, failedOn }: ResourceState): boolean {
 function byResource<Entry extends { readonly resource: string | null }>(
   entries: readonly Entry[],
 ): (id: string) => readonly Entry[] {
-  const lists = new Map<string | null, readonly Entry[]>();
-  for (const entry of entries) {
-    lists.set(entry.resource, [...(lists.get(entry.resource) ?? []), entry]);
-  }
+  const lists = groupBy(entries, ({ resource }) => resource ?? "");
   return (id) => lists.get(id) ?? [];
 }
 

@@ -47,12 +47,7 @@ function checkUpdate(
   { add, remove, before, after }: ChangeOf<"updateTag">,
 ): readonly Problem[] {
   const path = `tag ${quote(id)}`;
-  const problem = (code: string, expected: string): Problem => ({
-    code,
-    path,
-    found: "",
-    expected,
-  });
+  const problem = (code: string, expected: string) => ({ code, path, found: "", expected });
   const anchor = before ?? after;
   const isPlaced = anchor !== null;
   return [

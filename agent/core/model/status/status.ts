@@ -246,18 +246,8 @@ export interface ResourceStatus {
 }
 
 /** A failed operation, as `Failed Resource Actions` lists it. */
-export interface FailureStatus {
-  readonly resource: string;
-  readonly node: string;
-  readonly operation: string;
-  readonly intervalMs: number;
-  /** `not running`, `error`, `Timed Out` and so on: the words of the OCF exit statuses. */
-  readonly outcome: string;
-  readonly status: number;
-  readonly callId: number;
+export interface FailureStatus extends OperationStatus {
   readonly reason: string;
-  readonly atWallMs: number;
-  readonly ranForMs: number;
 }
 
 /** One record of the operation history. */
@@ -266,6 +256,7 @@ export interface OperationStatus {
   readonly node: string;
   readonly operation: string;
   readonly intervalMs: number;
+  /** `not running`, `error`, `Timed Out` and so on: the words of the OCF exit statuses. */
   readonly outcome: string;
   readonly status: number;
   readonly callId: number;

@@ -14,7 +14,6 @@ interface Effect {
   readonly first: Action;
   readonly next: Action;
   readonly binding: Binding;
-  /** The standing of `first` for this edge. */
   readonly standing: Standing;
   /** Looks at an action again, with all that comes before it. */
   readonly revisit: (ordering: Ordering, action: Action) => void;

@@ -203,7 +203,6 @@ function bindingOf(strictness: Strictness, action: OrderAction): Binding {
   return goesUp(action) ? DEPENDS : { requires: "next" };
 }
 
-/** The meaning of the inverse of an order. */
 function inverseOf(strength: Strictness["strength"]): Binding {
   return strength === "Mandatory" ? { requires: "realStop" } : ORDER;
 }

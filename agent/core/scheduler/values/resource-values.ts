@@ -1,11 +1,11 @@
-import type {
-  Cib,
-  NameValues,
-  OperationDefinition,
-  Primitive,
-  ResourceTemplate,
+import {
+  type Cib,
+  type NameValues,
+  type OperationDefinition,
+  type Primitive,
+  primitivesOf,
+  type ResourceTemplate,
 } from "../../model/index.ts";
-import { primitivesOf } from "../../model/index.ts";
 import { withParents } from "../fact-questions.ts";
 import type { Definition, Facts, Node, Resource } from "../facts.ts";
 import type { RuleContext } from "./rules.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { shellWord } from "./shell-word.ts";
+import { shellWord } from "./text.ts";
 
 suite("words for a shell", () => {
   const words = ["lbctl", "a b", "it's", "$HOME", "", "*", 'say "x"', "a\nb", "~", "-n", "a;b"];
