@@ -4,11 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { renderProtoFiles } from "./pages/message-fields.ts";
 import { renderPcsPage } from "./pages/pcs-page.ts";
-import {
-  renderCodesPage,
-  renderJsonPage,
-  renderSettingsPage,
-} from "./pages/reference-pages.ts";
+import { renderCodesPage, renderJsonPage, renderSettingsPage } from "./pages/reference-pages.ts";
 import { renderToolsPage } from "./pages/tools-page.ts";
 
 suite("generated pages", () => {

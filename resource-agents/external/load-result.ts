@@ -1,5 +1,6 @@
 import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
 
+/** Runs a command without a shell. */
 export type RunResourceAgentCommand = ResourceAgentContext["run"];
 
 /** A loaded agent, or a one-line reason why this host has none of that name (OCF status 5). */

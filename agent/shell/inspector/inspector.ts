@@ -48,6 +48,7 @@ const HANGING_MAX = 2;
 /** Most facts that are compared in all: no configuration that is maintained by hand has more. */
 const FACTS_MAX = 3000;
 
+/** Ports that the inspector needs. */
 export interface InspectorPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   /** A probe of each resource; null while this node is busy. */
