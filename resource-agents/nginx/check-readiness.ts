@@ -53,13 +53,9 @@ export async function checkNginxReadiness(
 }
 
 async function checkConfig(server: NginxServer): Promise<Obstacle[]> {
-  const { settings, config } = server;
+  const { settings } = server;
   const words = ["nginx", "-t", "-c", settings.configFile, ...settings.options];
   const remedy = verifyWith(words.map(shellWord));
-  if (!config.isDaemon) {
-    const problem = `${settings.configFile}: "daemon off", expected "daemon on" or nothing`;
-    return [blocks(problem, remedy)];
-  }
   const refusal = await testNginxConfig(server);
   // A missing address may come with the service; `checkPlaces` reports it.
   if (refusal === null || refusal.isAddressMissing) return [];

@@ -43,6 +43,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   findUnit: findFittingUnit,
   filesOf: ({ config }) => config,
   prepareStart,
+  staysInForeground: ({ config }) => config.daemon === "off",
   testConfig: testNginxConfig,
   explainOutput,
   explainListening,
@@ -53,6 +54,8 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   gracefulSignal: "SIGQUIT",
   reloadSignal: "SIGHUP",
   reloadPollMs: 5,
+  whyNoReload: ({ config }) =>
+    config.masterProcess === "off" ? 'nginx with "master_process off" needs a restart' : null,
   prepareReload,
   checkReadiness: checkNginxReadiness,
   findDeep: async (context, settings) => findNginxDeep(await describeNginx(context, settings)),

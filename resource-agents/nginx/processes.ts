@@ -1,3 +1,5 @@
+import { readlinkSync } from "node:fs";
+import { listFolder } from "../host-checks/index.ts";
 import {
   allOf,
   listProcesses,
@@ -27,7 +29,7 @@ export function findMasterOrLeft(identity: NginxIdentity, pidFile: string | null
   return findKnownParent({
     key: serverKey(identity),
     binary: identity.binary,
-    isOwn: ({ args }) => isMasterOf(args, identity),
+    isOwn: (known) => isMasterOf(withTitle(known).args, identity),
     search: () => findNginxProcesses(identity, pidFile),
   });
 }
@@ -41,7 +43,7 @@ export function findNginxProcesses(
   identity: NginxIdentity,
   pidFile: string | null,
 ): ServerProcesses {
-  const all = listProcesses(identity.binary).filter(({ args }) => args[0]?.startsWith("nginx: "));
+  const all = listProcesses(identity.binary).map(withTitle).filter(hasTitle);
   const masters = all.filter(({ args }) => isMasterOf(args, identity));
   const masterIds = new Set(masters.map(({ pid }) => pid));
   const byId = new Map(all.map((each) => [each.pid, each]));
@@ -88,6 +90,29 @@ export function isConfigTest(pid: number, binary: string): boolean {
 
 function serverKey({ binary, configFile }: NginxIdentity): string {
   return JSON.stringify(["nginx", binary, configFile]);
+}
+
+function hasTitle({ args }: RunningProcess): boolean {
+  return args[0]?.startsWith("nginx: ") ?? false;
+}
+
+/**
+ * With `master_process off` one process serves, and takes no title. It gets that of a master here.
+ * A test, a signal and a start that has not opened its ports look the same, but wait for no events.
+ */
+function withTitle(found: RunningProcess): RunningProcess {
+  if (hasTitle(found) || !waitsForEvents(found.pid)) return found;
+  return { ...found, args: [`${MASTER_TITLE}${found.args.join(" ")}`] };
+}
+
+function waitsForEvents(pid: number): boolean {
+  return listFolder(`/proc/${pid}/fd`).some((name) => {
+    try {
+      return readlinkSync(`/proc/${pid}/fd/${name}`) === "anon_inode:[eventpoll]";
+    } catch {
+      return false; // Closed meanwhile.
+    }
+  });
 }
 
 function isMaster(args: readonly string[]): boolean {

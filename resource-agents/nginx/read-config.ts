@@ -55,7 +55,9 @@ export interface NginxConfig {
   readonly pidFile: string;
   /** Null when it goes to standard error or to a log service. */
   readonly errorLog: string | null;
-  readonly isDaemon: boolean;
+  /** The values of `daemon` and `master_process`; null: not set. */
+  readonly daemon: string | null;
+  readonly masterProcess: string | null;
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
@@ -177,7 +179,8 @@ function summarize(
     files: reader.files,
     pidFile: pidFile === null ? build.pidFile : ofPrefix(pidFile),
     errorLog: /^(?:stderr|syslog:|memory:)/.test(errorLog) ? null : ofPrefix(errorLog),
-    isDaemon: main("daemon") !== "off",
+    daemon: main("daemon"),
+    masterProcess: main("master_process"),
     listens: findListens(directives),
     served: findServed(directives),
     statusPage: findStatusPage(directives),

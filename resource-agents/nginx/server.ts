@@ -1,12 +1,5 @@
 import { dirname } from "node:path";
-import { OCF_STATUS } from "../../base/index.ts";
-import {
-  type CommandResult,
-  failed,
-  isDone,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-} from "../contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import { explainPlaces } from "../server-process/check-places.ts";
 import { placeFirst, withFile } from "../server-process/config-complaint.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
@@ -49,13 +42,8 @@ function serverWords({ configFile, options }: NginxSettings): string[] {
   return ["-c", configFile, ...options];
 }
 
-/** Makes the folder of the PID file. Gives the arguments of a start, or the reason against it. */
-export async function prepareStart(server: NginxServer): Promise<string[] | ResourceAgentResult> {
-  const { context, settings, config } = server;
-  if (!config.isDaemon) {
-    const reason = `${settings.configFile}: "daemon off", expected a server in the background`;
-    return failed(OCF_STATUS.notInstalled, reason);
-  }
+/** Makes the folder of the PID file. Gives the arguments of a start. */
+export async function prepareStart({ context, settings, config }: NginxServer): Promise<string[]> {
   makeFolder(context, dirname(config.pidFile));
   return serverWords(settings);
 }
@@ -63,8 +51,14 @@ export async function prepareStart(server: NginxServer): Promise<string[] | Reso
 /** The distribution's unit, if it starts this program on this configuration and nothing else. */
 export function findFittingUnit({ settings, config }: NginxServer): string | null {
   const command = settings.options.length === 0 ? readUnitCommand(NGINX_UNIT) : null;
-  if (command === null) return null;
+  if (command === null || config.daemon === "off") return null;
   const { words, pidFile } = command;
+  // Debian's unit sets both with -g, and nginx refuses a directive that is set twice.
+  const isTwice = (name: string, value: string | null): boolean =>
+    value !== null && words.some((word) => word.includes(`${name} `));
+  if (isTwice("daemon", config.daemon) || isTwice("master_process", config.masterProcess)) {
+    return null;
+  }
   const plain = (path: string): string => path.replace(/^\/var\/run\//, "/run/");
   // systemd would wait in vain for a PID file that the server writes elsewhere.
   const fits =

@@ -19,6 +19,14 @@ import { type ServerKind, type StopSettings, serverAgent } from "./server-agent.
 import { askToReload, launchServer, stopUnits } from "./server-unit.ts";
 import { startUntilServing } from "./start-until-serving.ts";
 
+/**
+ * Starts a program as if it were a daemon: ends with 0 once the PID file names it, or with its
+ * status if it ends first. Arguments: the PID file, the program, its words.
+ */
+const INTO_BACKGROUND =
+  'setsid "$@" & until grep -qsx $! "$0"; ' +
+  "do kill -0 $! 2>&- || { wait $!; exit; }; sleep 0.01; done";
+
 interface MasterSettings extends StopSettings {
   readonly binary: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -51,6 +59,8 @@ export interface MasterKind<Settings extends StopSettings, Server>
   readonly filesOf: (server: Server) => { pidFile: string; errorLog: string | null };
   /** Makes the folders that a start needs. Gives the arguments, or the reason not to start. */
   readonly prepareStart: (server: Server) => Promise<string[] | ResourceAgentResult>;
+  /** True when the program does not go into the background by itself. */
+  readonly staysInForeground?: (server: Server) => boolean;
   /** Null when the server accepts its configuration. */
   readonly testConfig: (server: Server) => Promise<Refusal | null>;
   /** The server's complaints in one line. */
@@ -61,6 +71,8 @@ export interface MasterKind<Settings extends StopSettings, Server>
   readonly gracefulSignal: NodeJS.Signals;
   readonly reloadSignal: NodeJS.Signals;
   readonly reloadPollMs: number;
+  /** Null when it can be reloaded. */
+  readonly whyNoReload?: (server: Server) => string | null;
   /** Does what must come before the signal of a reload, and notes the old workers. */
   readonly prepareReload: (
     server: Server,
@@ -110,9 +122,13 @@ async function launch<Settings extends StopSettings, Server extends MasterServer
   const { context, settings } = server;
   const words = await kind.prepareStart(server);
   if ("status" in words) return words;
-  removeForeignPidFile(context, kind.filesOf(server).pidFile);
+  const { pidFile } = kind.filesOf(server);
+  removeForeignPidFile(context, pidFile);
   const { binary, environment } = settings;
-  const how = { binary, args: words, environment, reloadSignal: kind.reloadSignal };
+  const command = kind.staysInForeground?.(server)
+    ? { binary: "/bin/sh", args: ["-c", INTO_BACKGROUND, pidFile, binary, ...words] }
+    : { binary, args: words };
+  const how = { ...command, environment, reloadSignal: kind.reloadSignal };
   const result = await launchServer(context, how, kind.findUnit(server));
   if (isDone(result)) return null;
   // The test runs only after a failed start; it distinguishes a broken file from a port in use.
@@ -162,6 +178,8 @@ async function reload<Settings extends StopSettings, Server extends MasterServer
   if (master === null) {
     return failed(OCF_STATUS.notRunning, `${kind.name}: not running, nothing to reload`);
   }
+  const obstacle = kind.whyNoReload?.(server) ?? null;
+  if (obstacle !== null) return failed(OCF_STATUS.error, `not reloaded: ${obstacle}`);
   const explain = (problem: string): string => kind.explainListening(server, problem);
   const refusal = await kind.testConfig(server);
   if (refusal?.isAddressMissing) {

@@ -210,13 +210,27 @@ suite("nginx with a real server", function () {
     }
   });
 
-  test("daemon off is refused: nobody would wait for such a start", async () => {
-    const main = "daemon off;";
-    web = writeNginxConfig(join(host.folder, `front${number}`), { port: PORT, main });
-    const { status, reason } = await act("start");
-    assert.equal(status, 5);
-    assert.match(reason, /"daemon off", expected a server in the background/);
-  });
+  for (const [main, reloaded] of [
+    ["daemon off;", 0],
+    ["master_process off;", 1],
+    ["daemon off; master_process off;", 1],
+  ] as const) {
+    test(`with ${main} it is started, found and stopped`, async () => {
+      web = writeNginxConfig(join(host.folder, `front${number}`), { port: PORT, main });
+      const { findings } = await act("readiness");
+      assert.ok(findings.every(({ severity }) => severity !== "blocks"));
+      await succeeds("start");
+      const pid = pidOf(web);
+      assert.equal((await act("reload")).status, reloaded);
+      await succeeds("monitor");
+      assert.deepEqual((await act("watches")).watches, [{ kind: "process", pid }]);
+      await succeeds("stop");
+      assert.deepEqual(processes(), []);
+      writeFileSync(web.siteFile, "no_such_directive;");
+      const { status, reason } = await act("start");
+      assert.deepEqual([status, /no_such_directive/.test(reason)], [5, true]);
+    });
+  }
 
   test("a status10url that was given must be right; one that was found may be denied", async () => {
     await succeeds("start");
