@@ -73,7 +73,7 @@ const FIRST_ROUND: readonly Fault[] = [
   {
     name: "a ban that was forgotten",
     plant: ({ active, standby }) => must(active, `lbctl resource ban webserver ${standby.name}`),
-    says: /could not start webserver: .*cli-ban-webserver/,
+    says: /cannot start webserver: .*cli-ban-webserver/,
   },
   {
     name: "httpd started by hand on the standby",
@@ -165,7 +165,7 @@ export const ALONE: readonly Fault[] = [
   {
     name: "a configuration of httpd that is cut off",
     plant: ({ standby }) => must(standby, cut(CONF)),
-    says: /could not start webserver: .*httpd\.conf/,
+    says: /cannot start webserver: .*httpd\.conf/,
   },
   {
     name: "a failure that excludes the node, though its cause has gone",
@@ -175,7 +175,7 @@ export const ALONE: readonly Fault[] = [
       await must(standby, `cat /tmp/good.conf >${CONF}`);
       await must(active, "lbctl resource clear webserver");
     },
-    says: /could not start webserver: may not run there: start ended/,
+    says: /cannot start webserver: may not run there: start ended/,
   },
   {
     name: "a fail count at its limit",
@@ -184,7 +184,7 @@ export const ALONE: readonly Fault[] = [
       for (const pid of httpdPids(active)) killQuietly(pid);
       await untilRuns(standby, "webserver", standby.name);
     },
-    says: /could not start webserver: .*1 failure on ip\d \(migration-threshold is 1\)/,
+    says: /cannot start webserver: .*1 failure on ip\d \(migration-threshold is 1\)/,
   },
   {
     name: "another key of the cluster",

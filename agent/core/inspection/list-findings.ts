@@ -203,6 +203,7 @@ function tellFailed(
   const how = last === undefined ? "" : ` on ${last.node}: ${last.reason || last.outcome}`;
   const isBusy = pending.length > 0 && !isBlocked;
   return findingOf("failed-resource", {
+    node: last?.node ?? "",
     resource: id,
     summary: `failed resource: ${id}`,
     text: inSentences(`${id} failed${how}`, isBusy ? "The cluster is recovering it" : ""),
@@ -257,7 +258,7 @@ function tellReadiness(
     const remedy = mode === null ? { lookAt } : { fix: `lbctl node un${mode} ${node}` };
     const words = {
       summary: notReady(node, reason),
-      text: `${node} could not take over: ${reason}`,
+      text: `${node} cannot take over: ${reason}`,
     };
     return [
       findingOf("standby-not-ready", { node, severity: "blocks", ...words, ...remedy }),
@@ -314,7 +315,7 @@ function tellProblem(
     findingOf(isRunning ? "cannot-restart" : "standby-not-ready", {
       ...{ node, resource, severity },
       summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
-      text: `${node} could not ${cannot}: ${problem}`,
+      text: `${node} cannot ${cannot}: ${problem}`,
       fix,
       lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
     }),

@@ -5,7 +5,7 @@ const SHOWN_FOR_MS = 3_600_000;
 
 /** Causes for refusing a call on the agent's socket, with the words for people. */
 const CAUSES = {
-  wrongVersion: "of an lbctl that speaks another protocol",
+  wrongVersion: "from an lbctl that speaks another protocol",
   notGrpc: "not in the format of lbctl",
 } as const;
 

@@ -181,7 +181,7 @@ suite("the verdict of lbctl status", () => {
         lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
       },
       "warning",
-      "Clients are without webserver.\n" +
+      "Clients are without webserver. The rest is on p1.\n" +
         "Clients have been without webserver since 2026-11-17 20:24: " +
         'root typed "lbctl resource disable webserver".',
     ],
@@ -256,6 +256,20 @@ test("an earlier interruption is left out during a move, whose own is not known 
   const status = { ...EXAMPLE_STATUS, lastInterruption: INTERRUPTION };
   const countLines = (pending: readonly string[]) => renderVerdict({ ...status, pending }).length;
   assert.deepEqual([countLines([]), countLines(["stop of virtual_ip on p1"])], [2, 1]);
+});
+
+test("a node that has lost contact says with whom, also while a resource is disabled", () => {
+  const { state } = judgeStatus({
+    ...EXAMPLE_STATUS,
+    resources: [ADDRESS, { ...STOPPED, isDisabled: true }],
+    readiness: [READY],
+    findings: [findingOf("peer-away", { node: "p1", text: "lost" })],
+    lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
+  });
+  assert.equal(
+    state,
+    "Clients are without webserver. The rest is on p1. p2 has lost contact with p1.",
+  );
 });
 
 test("a lost node whose addresses are silent is not said to serve", () => {

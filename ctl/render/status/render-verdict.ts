@@ -100,18 +100,25 @@ function toneOf(seen: Seen): Tone {
 function fitLine(seen: Seen): string {
   const whole = (clause: Clause | null) => clause && `${clause.state}${clause.detail ?? ""}.`;
   const bare = (clause: Clause | null) => clause && `${clause.state}.`;
-  const forms = [false, true].flatMap((isTight) => {
+  const hinted = (clause: Clause | null) => clause && `${clause.state}${clause.hint ?? ""}.`;
+  const [wide = [], tight = []] = [false, true].map((isTight) => {
     const trouble = describeTrouble({ ...seen, isTight });
     const service = trouble ?? describeServing({ ...seen, isTight });
     const standby = describeStandby({ ...seen, isTight });
     const causes =
       trouble === null
-        ? [[bare(service), whole(standby)]]
+        ? [whole, hinted].map((form) => [bare(service), form(standby)])
         : [[whole(service), bare(standby)], ...(trouble.detail ? [[whole(service)]] : [])];
-    const hinted = standby && `${standby.state}${standby.hint ?? ""}.`;
-    const states = [hinted, bare(standby)].map((last) => [bare(service), last]);
-    return [[whole(service), whole(standby)], ...causes, ...states];
+    const hints = [[hinted(service), hinted(standby)]];
+    return [[whole(service), whole(standby)], ...causes, ...hints, [bare(service), bare(standby)]];
   });
+  // Short names come before a line without its cause.
+  const forms = [
+    ...wide.slice(0, -1),
+    ...tight.slice(0, -1),
+    ...wide.slice(-1),
+    ...tight.slice(-1),
+  ];
   const lines = forms.map((form) => visibleLine(form.filter((one) => one !== null).join(" ")));
   const fitted = lines.map((line) => fitText(line, COLUMNS_MAX));
   return fitted.find((line, at) => line === lines[at]) ?? fitted.at(-1) ?? "";
@@ -125,8 +132,15 @@ function describeTrouble(seen: Seen): Clause | null {
     describeStopped(seen) ??
     describeExpired(seen) ??
     describeAiling(seen) ??
-    (seen.open && { state: `Clients are without ${nameSome(seen, seen.open.resources)}` })
+    describeMissed(seen)
   );
+}
+
+/** An interruption that goes on although all that should run does: somebody has stopped a part. */
+function describeMissed(seen: Seen): Clause | null {
+  if (seen.open === null) return null;
+  const state = `Clients are without ${nameSome(seen, seen.open.resources)}`;
+  return { state, detail: seen.wanted.length === 0 ? "" : `. The rest is on ${nameServing(seen)}` };
 }
 
 /** The verdict of the service watch. */
@@ -196,7 +210,13 @@ function describeStopped(seen: Seen): Clause | null {
   if (work !== undefined && cause?.code !== "witness-withholds")
     return { state: `${names} ${is} not running yet`, detail: `: ${work}` };
   const why = cause?.summary ?? (first.why || first.reason);
-  return { state: `${names} ${is} STOPPED`, detail: why === "" ? "" : `: ${why}` };
+  const isForbidden =
+    status.readiness.length > 0 &&
+    status.readiness.every(({ findings }) =>
+      findings.some(({ code, resource }) => code === "forbidden" && resource === first.id),
+    );
+  const hint = STOP_HINTS[cause?.code ?? (isForbidden ? "forbidden" : "")] ?? "";
+  return { state: `${names} ${is} STOPPED`, detail: why === "" ? "" : `: ${why}`, hint };
 }
 
 /** Findings that explain better than a resource's own reason why it is stopped; the best first. */
@@ -208,6 +228,18 @@ const WHY_NOTHING_RUNS: readonly string[] = [
   "switched-on",
   "no-fence-device",
 ];
+
+const STOP_HINTS: Readonly<Record<string, string>> = {
+  forbidden: ": not allowed on either host",
+  "witness-withholds": ": the witness forbids a start",
+  "no-fence-device": ": there is no fence device",
+};
+
+/** States of a host, by the code of their finding. */
+const HOST_AILMENTS: Readonly<Record<string, string>> = {
+  "host-resets": "is being RESET by its watchdog",
+  "own-link-down": "is CUT OFF from clients: its link is down",
+};
 
 /** States of a resource that runs, by the code of their finding. */
 const AILMENTS: Readonly<Record<string, string>> = {
@@ -225,6 +257,8 @@ function describeAiling(seen: Seen): Clause | null {
   );
   if (found === undefined || seen.wanted.length === 0) return null;
   const { code, resource, node, summary } = found;
+  const ofHost = node === "" ? undefined : HOST_AILMENTS[code];
+  if (ofHost !== undefined) return { state: `${nameOf(seen, node)} ${ofHost}` };
   const ailment = AILMENTS[code];
   // Older releases do not name the resource.
   if (ailment === undefined || resource === "")
@@ -241,7 +275,7 @@ function describeServing(seen: Seen): Clause {
       state: off.length > 0 ? "Every resource is disabled" : "Nothing is configured to run",
     };
   }
-  const state = `Serving on ${listWords(listServing(seen).map((node) => nameOf(seen, node)))}`;
+  const state = `Serving on ${nameServing(seen)}`;
   if (off.length > 0) return { state, detail: `, with ${nameSome(seen, off)} disabled` };
   const starts = listSingles(seen).map(({ id, nodes }) => startedAtMs(status, id, nodes));
   // A node whose clock is ahead reports a start in the future.
@@ -259,6 +293,10 @@ function listServing(seen: Seen): readonly string[] {
   return [...new Set(listSingles(seen).flatMap(({ nodes }) => nodes))].sort();
 }
 
+function nameServing(seen: Seen): string {
+  return listWords(listServing(seen).map((node) => nameOf(seen, node)));
+}
+
 /** The node that would have to take over; of two, the one that could not. Null: there is none. */
 function describeStandby(seen: Seen): Clause | null {
   const standbys = seen.status.readiness.filter(
@@ -266,6 +304,9 @@ function describeStandby(seen: Seen): Clause | null {
   );
   const worst = standbys.find(({ state }) => state !== "ready") ?? standbys[0];
   if (worst === undefined) return null;
+  if (seen.findings.some(({ code, node }) => code === "host-resets" && node === worst.node)) {
+    return { state: "NO FAILOVER" };
+  }
   const name = nameOf(seen, worst.node);
   const own = seen.status.nodes.find((one) => one.name === worst.node);
   if (own?.state === "held")
@@ -283,16 +324,35 @@ function describeReadiness(seen: Seen, { node, state, reason, findings }: Readin
   const blocker = findings.find(({ severity }) => severity === "blocks");
   const why = reason || (blocker === undefined ? "" : `${blocker.resource}: ${blocker.summary}`);
   const detail = why === "" ? "" : `: ${why}`;
-  const hint = blocker === undefined ? "" : `, because of ${blocker.resource}`;
+  const hint = blocker === undefined ? "" : hintAt(seen, blocker);
   if (state === "notReady") return { state: `${name} is NOT READY`, detail, hint };
   if (describeLost(seen) !== null) return { state: `${name} has not taken over` };
   if (state !== "ready") return { state: `${name} may not be ready`, detail };
   const dangers = seen.findings.filter(({ affects }) => affects === "failover");
   if (dangers.some(({ code }) => code === "peer-away")) {
-    return { state: `${name} has lost contact`, detail: " with it" };
+    return { state: `${name} has lost contact`, detail: ` with ${nameServing(seen)}` };
   }
+  const slow = dangers.find((one) => one.code === "slow-start" && one.node === node);
+  if (slow !== undefined)
+    return { state: `${name} is still starting`, detail: ` ${slow.resource}` };
   const warned = dangers.length === 0 ? "" : `, with ${counted(dangers.length, "warning")}`;
   return { state: `${name} is ready${warned}` };
+}
+
+/** What keeps a standby from being ready, in few words. */
+function hintAt(seen: Seen, { code, resource }: Finding): string {
+  const name = nameOf(seen, resource);
+  const hints: Readonly<Record<string, string>> = {
+    forbidden: `${name} may not run there`,
+    "unmanaged-resource": `${name} is not managed`,
+    "blocked-resource": `${name} is blocked`,
+    "port-closed": "a port is closed",
+    "standby-cannot-serve": `${name} would not serve clients`,
+    "witness-silent": "the witness does not answer",
+    "witness-withholds": "the witness would not allow it",
+    "watchdog-trouble": "a watchdog does not work",
+  };
+  return `: ${hints[code] ?? `${name} fails its check`}`;
 }
 
 /**

@@ -230,7 +230,7 @@ suite("readiness in the status", () => {
   test("what was said long ago counts no more", () => {
     const { state } = inspected(member(), inspection([]), WALL_MS - 121_000);
     const found = readinessOf(state, "ip1");
-    assert.deepEqual([found.state, found.reason], ["unknown", "last checked 121 s ago"]);
+    assert.deepEqual([found.state, found.reason], ["unknown", "last checked 2 min ago"]);
   });
 
   for (const [name, findings, lookedAt, remedy] of [

@@ -21,7 +21,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
 import { whyNotFenced, whyNothingStarts } from "./describe-fencing.ts";
 import { findWatchdogTrouble } from "./describe-self-fencing.ts";
-import { findServiceObstacle } from "./describe-service.ts";
+import { findServiceObstacle, renderAge } from "./describe-service.ts";
 import { listSlow } from "./describe-slow.ts";
 import { findWitnessTrouble } from "./describe-witness.ts";
 import { findForbidden } from "./find-forbidden.ts";
@@ -165,7 +165,7 @@ function listObstacles(
 function whyUnknown(known: KnownInspection | null, wallMs: number): string | null {
   if (known === null) return "not checked yet";
   const ageMs = wallMs - known.atWallMs;
-  return ageMs > STALE_AFTER_MS ? `last checked ${Math.round(ageMs / 1000)} s ago` : null;
+  return ageMs > STALE_AFTER_MS ? `last checked ${renderAge(ageMs)} ago` : null;
 }
 
 export function describeDrift(state: AgentState): DriftStatus {

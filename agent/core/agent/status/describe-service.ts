@@ -119,7 +119,7 @@ function nameOf({ identity }: AgentState, isHere: boolean): NodeName {
   return (isHere ? identity.local : identity.peer).name;
 }
 
-function renderAge(ms: number): string {
+export function renderAge(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

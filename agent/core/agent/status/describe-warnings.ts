@@ -187,7 +187,8 @@ function explainMeeting(state: AgentState, now: Instant): readonly Finding[] {
   if (problem === null) return [];
   const peer = state.identity.peer.name;
   const text = `No agreement with ${peer}, although it is heard: ${problem}`;
-  return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text })];
+  const lookAt = `on ${peer}: journalctl -u lb-agent`;
+  return [findingOf("no-agreement", { summary: `no agreement with ${peer}`, text, lookAt })];
 }
 
 const WAITS = "Changes and moves have to wait";
