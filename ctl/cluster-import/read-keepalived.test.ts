@@ -113,6 +113,15 @@ suite("keepalived.conf", () => {
       [["192.0.2.1"], ["192.0.2.2"]],
     );
     assert.deepEqual(plan(peer("192.0.2.1"), peer("192.0.2.2")).nodes, one.nodes);
+    assert.deepEqual(plan(peer("192.0.2.1/24"), peer("192.0.2.2/24")).nodes, one.nodes);
+  });
+
+  test("an address that is listed twice becomes one resource", () => {
+    const twice = PLAIN.replace("192.0.2.20/24", "$&\n192.0.2.20/24 label eth0:1");
+    for (const text of [twice, PLAIN + INSTANCE.replace("web", "again")]) {
+      const { cib, problems } = plan(text);
+      assert.deepEqual([cib, problems], [plan(PLAIN).cib, []]);
+    }
   });
 
   const [master, higher] = [PLAIN.replace("BACKUP", "MASTER"), PLAIN.replace("110", "120")];

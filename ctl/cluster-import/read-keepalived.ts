@@ -23,6 +23,7 @@ interface Reading extends FileReading, KeepalivedFiles {
   /** This host first; empty while the nodes are unknown. */
   readonly nodes: readonly NodeName[];
   readonly takeId: (...parts: readonly string[]) => string;
+  readonly addresses: Set<string | undefined>;
   readonly resources: Resource[];
   readonly constraints: Constraint[];
 }
@@ -51,7 +52,13 @@ export function readKeepalived(given: FileReading & KeepalivedFiles & Pick<Readi
   const { own, lines, problems, nodes } = given;
   const first = firstCib(nodes.toSorted());
   const takeId = idPool(first).take;
-  const reading: Reading = { ...given, takeId, resources: [], constraints: [] };
+  const reading: Reading = {
+    ...given,
+    takeId,
+    addresses: new Set(),
+    resources: [],
+    constraints: [],
+  };
   dropOthers(lines, own, ["global_defs", "vrrp_instance", "vrrp_sync_group", ...CHECKS]);
   for (const block of allOf(own, "global_defs")) dropOthers(lines, block, []);
   const left = new Set(allOf(own, "vrrp_instance"));
@@ -80,7 +87,8 @@ export function readKeepalived(given: FileReading & KeepalivedFiles & Pick<Readi
 
 function unicastOf(instance: Statement | undefined): readonly string[] {
   const peers = entriesOf(instance, "unicast_peer").map(({ keyword }) => keyword);
-  return [...allOf(instance, "unicast_src_ip").flatMap(({ values }) => values), ...peers];
+  const own = allOf(instance, "unicast_src_ip").flatMap(({ values }) => values);
+  return [...own, ...peers].map((each) => each.replace(/\/\d+$/, ""));
 }
 
 /** The same instance in the file of the other host, where its name may differ. */
@@ -99,8 +107,7 @@ function readService(reading: Reading, head: Statement, instances: readonly Stat
     for (const { keyword, line } of UNICAST.flatMap((each) => allOf(instance, each))) {
       lines.change(keyword, "the hosts use the addresses of the nodes in cluster.yaml", line);
     }
-    const own = ADDRESSES.flatMap((each) => entriesOf(instance, each));
-    return own.map((entry) => ({ entry, parameters: readAddress(reading, instance, entry) }));
+    return readAddresses(reading, instance);
   });
   const id = takeId(head.values[0] ?? "address");
   const members = entries.map(({ entry, parameters }) => {
@@ -111,7 +118,7 @@ function readService(reading: Reading, head: Statement, instances: readonly Stat
   });
   const [only, second] = members;
   if (only === undefined) {
-    lines.drop(subject, "has no address", head.line);
+    lines.drop(subject, "has no address of its own", head.line);
     return;
   }
   resources.push(second === undefined ? only : { kind: "group", id, meta: {}, members });
@@ -126,6 +133,20 @@ function readService(reading: Reading, head: Statement, instances: readonly Stat
   );
   const clones = new Set(tracks.flatMap((track) => readTrack(reading, track)));
   for (const clone of clones) constraints.push(...tieTo(reading, id, clone));
+}
+
+/** Two resources for one address would take it from each other. */
+function readAddresses(reading: Reading, instance: Statement) {
+  const entries = ADDRESSES.flatMap((each) => entriesOf(instance, each));
+  return entries.flatMap((entry) => {
+    const parameters = readAddress(reading, instance, entry);
+    if (reading.addresses.has(parameters["ip"])) {
+      reading.lines.drop(`address ${entry.keyword}`, "is listed twice", entry.line);
+      return [];
+    }
+    reading.addresses.add(parameters["ip"]);
+    return [{ entry, parameters }];
+  });
 }
 
 /** The node that the instance goes back to, if there is one and it is known. */
