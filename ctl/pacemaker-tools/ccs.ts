@@ -21,7 +21,7 @@ export const CCS: Tool = {
     { flags: "--createcluster <name>", means: "begin the file" },
     { flags: "-i, --ignore", means: "with --createcluster: replace the file" },
     { flags: "--addnode <node>", means: "add one of the two nodes" },
-    { flags: "--setcman <options...>", means: "set NAME=VALUE, such as transport=udpu" },
+    { flags: "--setcman <options...>", means: "set NAME=VALUE, such as two_node=1" },
     { flags: "--addfencedev <words...>", means: `${FOR_PACEMAKER}; only with agent=fence_pcmk` },
     { flags: "--addmethod <words...>", means: FOR_PACEMAKER },
     { flags: "--addfenceinst <words...>", means: FOR_PACEMAKER },
@@ -70,7 +70,9 @@ async function editFile(session: Session, file: string, given: Given): Promise<u
     nodes.push(xml("clusternode", { name: node, nodeid: nodes.length + 1 }));
   }
   const old = childNamed("cman");
-  const cman = given.has("setcman") ? { ...old, attributes: readPairs(given) } : old;
+  // The file is read only once, so it is too late to switch to unicast when multicast has failed.
+  const settings = given.has("setcman") ? readPairs(given) : old.attributes;
+  const cman = { ...old, attributes: { transport: "udpu", ...settings } };
   const others = root.children.filter((each) => !["clusternodes", "cman"].includes(each.name));
   const written = renderXml({
     ...root,

@@ -47,3 +47,16 @@ export function warmCommands(server: ServerName): readonly string[] {
     "lbctl constraint order webserver-clone then virtual_ip",
   ];
 }
+
+/** The first lines of the guide, for each host. */
+export const CCS_LINES = [
+  "--createcluster webcluster",
+  "--addnode ip1",
+  "--addnode ip2",
+  "--addfencedev pcmk agent=fence_pcmk",
+  "--addmethod pcmk-redirect ip1",
+  "--addmethod pcmk-redirect ip2",
+  "--addfenceinst pcmk ip1 pcmk-redirect port=ip1",
+  "--addfenceinst pcmk ip2 pcmk-redirect port=ip2",
+  "--setcman two_node=1 expected_votes=1",
+].map((words) => `ccs -f /etc/cluster/cluster.conf ${words}`);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { CCS_LINES } from "../lab/guide-commands.ts";
 import { GUIDE_COMMANDS, type Host } from "../lab/index.ts";
 import { repositoryRoot } from "../lab/repository-root.ts";
 import { must, openPair, type Pair, run, untilQuiet, untilServing } from "./pair.ts";
@@ -9,17 +10,6 @@ import { must, openPair, type Pair, run, untilQuiet, untilServing } from "./pair
 const TOOLS = join(repositoryRoot(), "packaging/pacemaker-tools");
 const INIT_SCRIPT = join(repositoryRoot(), "packaging/old-services/init-script");
 const KEY_STEP = /ssh ip1 pcs cluster token \| pcs cluster join -/;
-const CCS_LINES = [
-  "--createcluster webcluster",
-  "--addnode ip1",
-  "--addnode ip2",
-  "--addfencedev pcmk agent=fence_pcmk",
-  "--addmethod pcmk-redirect ip1",
-  "--addmethod pcmk-redirect ip2",
-  "--addfenceinst pcmk ip1 pcmk-redirect port=ip1",
-  "--addfenceinst pcmk ip2 pcmk-redirect port=ip2",
-  "--setcman two_node=1 expected_votes=1",
-];
 
 suite("pair: tools of Pacemaker by their names", function () {
   this.timeout(300_000);
@@ -39,8 +29,7 @@ suite("pair: tools of Pacemaker by their names", function () {
     const { first, second, lab } = pair;
     const start = call(`${INIT_SCRIPT} start`);
     for (const host of lab.hosts) {
-      const lines = CCS_LINES.map((line) => `ccs -f /etc/cluster/cluster.conf ${line}`);
-      assert.match(await must(host, call(lines.join(" && "))), KEY_STEP);
+      assert.match(await must(host, call(CCS_LINES.join(" && "))), KEY_STEP);
     }
     const early = await run(second, start);
     assert.equal(early.status, 1);
@@ -50,7 +39,10 @@ suite("pair: tools of Pacemaker by their names", function () {
     await must(second, call("pcs cluster join -"), await must(first, call("pcs cluster token")));
     await must(second, start);
     await untilQuiet(pair);
-    assert.match(first.readFile("/etc/lb-cluster/cluster.yaml") ?? "", /two_node: 1/);
+    assert.match(
+      first.readFile("/etc/lb-cluster/cluster.yaml") ?? "",
+      /transport: udpu.*two_node: 1/s,
+    );
   });
 
   test("pcs begins its status as pcs does, advises pcs, and leaves a user's words", async () => {

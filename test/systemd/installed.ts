@@ -8,6 +8,7 @@ import { monotonicMs, pause } from "../lab/clock.ts";
 import { CASES, complainOfJoin } from "./cases/all-cases.ts";
 import { AFTERWARDS_MS, complain, isOnly } from "./judge.ts";
 import type { Machine } from "./machine.ts";
+import { followOldGuide } from "./old-guide.ts";
 import type { Outcome } from "./outcome.ts";
 import {
   guideCommands,
@@ -103,6 +104,11 @@ export function stepsWith(
       name: "provision",
       promise: "the script of Vagrant's hosts makes these, and may be run again",
       run: (pair) => provisionBoth(pair),
+    },
+    {
+      name: "old-guide",
+      promise: "with the tools' package, the guide's ccs, service and pcs lines make a pair",
+      run: followOldGuide,
     },
   ];
 }
