@@ -5,4 +5,7 @@ export interface LoadedServer {
   readonly atWallMs: number;
   /** Files whose changes need no reload. */
   readonly readAtOnce: readonly string[];
+  /** Files that only a start reads (its environment), and the time of that start. */
+  readonly readAtStart: readonly string[];
+  readonly startedAtWallMs: number;
 }

@@ -45,6 +45,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   findProcesses: ({ settings }) => findServerProcesses(settings),
   findUnit: ({ settings }) => findFittingUnit(settings),
   stampOfLoad: ({ config }) => config?.pidFile ?? null,
+  listReadAtStart: ({ environmentFiles }) => environmentFiles,
   listReadAtOnce: ({ settings: { deepChecks } }) =>
     deepChecks.file === null ? [] : [deepChecks.file],
   explainServing: explainStatus,

@@ -29,6 +29,7 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   findParent: findMaster,
   findMasterOrLeft: ({ settings }) => findMasterOrLeft(settings),
   findProcesses: ({ settings }) => findHaproxyProcesses(settings),
+  listReadAtStart: ({ environmentFiles }) => environmentFiles,
   findUnit: findFittingUnit,
   filesOf: ({ settings }) => ({ pidFile: settings.pidFile, errorLog: null }), // It logs to syslog.
   prepareStart,

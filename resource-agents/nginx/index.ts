@@ -38,6 +38,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   describeToMonitor: describeKnownNginx,
   findParent: findMaster,
   findMasterOrLeft: ({ settings, config }) => findMasterOrLeft(settings, config.pidFile),
+  listReadAtStart: ({ unitFiles }) => unitFiles,
   listReadAtOnce: ({ config }) => config.userFiles,
   findProcesses: processesOf,
   findUnit: findFittingUnit,

@@ -70,6 +70,8 @@ export interface ServerKind<Settings extends StopSettings, Server> {
   readonly stampOfLoad?: (server: Server) => string | null;
   /** Compared files whose changes need no reload. */
   readonly listReadAtOnce?: (server: Server) => readonly string[];
+  /** Compared files whose changes need a restart. */
+  readonly listReadAtStart: (settings: Settings) => readonly string[];
   /** The distribution's unit that starts the same program on the same files; null: none does. */
   readonly findUnit: (server: Server) => string | null;
   /** Asks the server. Null when it serves, else what came instead. */
@@ -170,7 +172,12 @@ async function describeLoaded<Settings extends StopSettings, Server>(
   const { pid } = kind.findParent(settings) ?? {};
   if (pid === undefined) return null;
   const server = await kind.describeToMonitor(context, settings);
-  const about = { pid, readAtOnce: kind.listReadAtOnce?.(server) ?? [] };
+  const about = {
+    pid,
+    readAtOnce: kind.listReadAtOnce?.(server) ?? [],
+    readAtStart: kind.listReadAtStart(settings),
+    startedAtWallMs: Date.now() - (findProcessAge(pid) ?? 0),
+  };
   if (kind.stampOfLoad !== undefined) {
     const atWallMs = statSync(kind.stampOfLoad(server) ?? "", { throwIfNoEntry: false })?.mtimeMs;
     return atWallMs === undefined ? null : { ...about, generation: `${pid} ${atWallMs}`, atWallMs };

@@ -20,7 +20,15 @@ suite("a server that is older than", () => {
 
   /** `value`: the digest of the file; null: the server's files no longer name it. */
   async function codes(value: string | null, server: object = {}) {
-    const loaded = { pid: 0, generation: "1", atWallMs: 1, readAtOnce: [], ...server };
+    const loaded = {
+      pid: 0,
+      generation: "1",
+      atWallMs: 1,
+      readAtOnce: [],
+      readAtStart: [],
+      startedAtWallMs: 1,
+      ...server,
+    };
     const facts = value === null ? [] : [{ kind: "file", name, value } as const];
     const running = { resource: "web", loaded, facts, listListeners: async () => [] };
     return (await unread.find(running)).findings.map(({ code }) => code);
@@ -37,6 +45,14 @@ suite("a server that is older than", () => {
     assert.deepEqual(await codes("b"), ["files-unread"]);
     assert.deepEqual(await codes(null), ["files-unread"]);
     assert.deepEqual(await codes("b", { generation: "2", atWallMs: Date.now() }), []);
+  });
+
+  test("a file of its environment is named until a restart, whatever is reloaded", async () => {
+    const started = { readAtStart: [name], startedAtWallMs: Date.now() };
+    const reloaded = { readAtStart: [name], generation: "2", atWallMs: Date.now() };
+    assert.deepEqual([await codes("a", started), await codes("a", reloaded)], [[], []]);
+    assert.deepEqual(await codes("b", { ...reloaded, generation: "3" }), ["files-unread"]);
+    assert.deepEqual(await codes("b", { ...started, pid: -1, generation: "4" }), []);
   });
 
   test("its program is named", async () => {

@@ -27,9 +27,15 @@ export interface Running {
 
 type Found = Pick<ResourceInspection, "findings" | "servedUntil">;
 
+/** The digests of what a server has read, by kind and name. */
+interface Read {
+  readonly loaded: LoadedServer;
+  readonly values: Map<string, string>;
+}
+
 /** Remembers what each server has read, so that a file that was only touched does not count. */
 export class UnreadFiles {
-  readonly #read = new Map<string, { generation: string; values: Map<string, string> }>();
+  readonly #read = new Map<string, Read>();
 
   async find(running: Running): Promise<Found> {
     const { resource, loaded } = running;
@@ -43,8 +49,7 @@ export class UnreadFiles {
         remedy: `lbctl resource reload ${resource}`,
       })),
     );
-    if (unread[0] !== undefined)
-      findings.push(await tellUnread(resource, unread[0], unread.length));
+    if (unread.length > 0) findings.push(await tellUnread(running, unread));
     if (program !== undefined) {
       const problem = `runs the old ${program}, which was replaced since its start`;
       const remedy = `lbctl resource restart ${resource}`;
@@ -54,29 +59,42 @@ export class UnreadFiles {
   }
 
   async #listUnread({ resource, loaded, facts }: Running): Promise<readonly string[]> {
-    const known = this.#read.get(resource);
-    const values = known?.generation === loaded.generation ? known.values : new Map();
-    this.#read.set(resource, { generation: loaded.generation, values });
+    const values = keepValues(this.#read.get(resource), loaded);
+    this.#read.set(resource, { loaded, values });
     const unread = new Set<string>();
     const gone = new Set<string>(values.keys());
     for (const { kind, name, value } of facts) {
       if (!READ_KINDS.includes(kind) || loaded.readAtOnce.includes(name)) continue;
       const key = `${kind} ${name}`;
       gone.delete(key);
-      if (!values.has(key) && (await changedAt(name)) <= loaded.atWallMs + AGE_ERROR_MS) {
+      const readAtMs = loaded.readAtStart.includes(name) ? loaded.startedAtWallMs : loaded.atWallMs;
+      if (!values.has(key) && (await changedAt(name)) <= readAtMs + AGE_ERROR_MS) {
         values.set(key, value);
       }
       if (values.get(key) !== value) unread.add(name);
     }
-    return [...unread, ...[...gone].map((key) => key.slice(key.indexOf(" ") + 1))];
+    return [...unread, ...[...gone].map(nameIn)];
   }
 }
 
-async function tellUnread(resource: string, first: string, count: number): Promise<Obstacle> {
+/** After a reload only the files of the start are still known. */
+function keepValues(known: Read | undefined, loaded: LoadedServer): Read["values"] {
+  if (known?.loaded.generation === loaded.generation) return known.values;
+  const ofStart = known?.loaded.pid === loaded.pid ? loaded.readAtStart : [];
+  return new Map([...(known?.values ?? [])].filter(([key]) => ofStart.includes(nameIn(key))));
+}
+
+function nameIn(key: string): string {
+  return key.slice(key.indexOf(" ") + 1);
+}
+
+async function tellUnread(running: Running, unread: readonly string[]): Promise<Obstacle> {
+  const ofStart = unread.find((name) => running.loaded.readAtStart.includes(name));
+  const [first, count] = [ofStart ?? unread[0] ?? "", unread.length];
   const atMs = await changedAt(first);
   const when = atMs === 0 ? "removed" : `changed ${renderLocalTime(atMs).slice(0, -":ss".length)}`;
   const problem = `has not read ${first}, ${when}${count > 1 ? `, and ${count - 1} more` : ""}`;
-  const remedy = `lbctl resource reload ${resource}`;
+  const remedy = `lbctl resource ${ofStart === undefined ? "reload" : "restart"} ${running.resource}`;
   return { severity: "warns", code: "files-unread", problem, remedy };
 }
 
