@@ -104,6 +104,11 @@ suite("short words", () => {
     ]);
   });
 
+  test("a host whose cable is out does not send people to check the other one", () => {
+    const texts = statuses.get("the cable is out")?.findings.map(({ text }) => text);
+    assert.doesNotMatch(texts?.join() ?? "Check", /Check/);
+  });
+
   test("a node that could not take over is not ready, wherever that is shown", () => {
     for (const name of ["cluster.yaml differs", "no agreement"]) {
       assert.deepEqual(

@@ -304,7 +304,7 @@ function describeStandby(seen: Seen): Clause | null {
   );
   const worst = standbys.find(({ state }) => state !== "ready") ?? standbys[0];
   if (worst === undefined) return null;
-  if (seen.findings.some(({ code, node }) => code === "host-resets" && node === worst.node)) {
+  if (seen.findings.some(({ code, node }) => code in HOST_AILMENTS && node === worst.node)) {
     return { state: "NO FAILOVER" };
   }
   const name = nameOf(seen, worst.node);

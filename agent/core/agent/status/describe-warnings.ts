@@ -64,21 +64,23 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
   const { reason } = state.ring;
   const unseen = explainUnseen(state, now);
   const hold = unseen.length > 0 ? null : explainTakeoverHold(state, now);
+  const ownLinks = explainOwnLink(state, now);
   const { loss, check = "" } = explainLoss(state);
+  const advice = hold?.advice ?? (ownLinks.length > 0 ? "" : check);
   const isDeaf = state.arbitration.peerVoice === "deaf";
   // A node that is heard again is running, even if it said goodbye.
   const hasLeft = reason === "goodbye" && !isPeerRefused(state) && !isDeaf;
   const away = {
     node: peer,
     summary: `offline node: ${peer}`,
-    text: inSentences(loss, explainProspect(state, hold), hold?.advice ?? check),
+    text: inSentences(loss, explainProspect(state, hold), advice),
     ...(isServiceSilent(state) ? ({ affects: "service" } as const) : {}),
     ...(hasLeft
       ? { fix: `on ${peer}: lbctl cluster start` }
       : { lookAt: `on ${peer}: ${isDeaf ? "nft list ruleset" : "lbctl status"}` }),
   };
   return [
-    ...explainOwnLink(state, now),
+    ...ownLinks,
     ...unseen,
     findingOf("peer-away", away),
     ...explainLeft(state),
