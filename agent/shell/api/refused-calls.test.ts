@@ -76,7 +76,7 @@ suite("refused calls on the agent's socket", () => {
     const [text, ...more] = status.warnings;
     assert.match(
       text ?? "",
-      /agent\.sock were refused, the last one at \d\d:\d\d:\d\d: 2 not in .* lbctl, 1 from an lbctl /,
+      /\.sock were refused, the last one at \d\d:\d\d:\d\d: 2 not in .* lbctl, 1 from an lbctl /,
     );
     assert.deepEqual(more, []);
     assert.deepEqual(

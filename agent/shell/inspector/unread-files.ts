@@ -94,7 +94,8 @@ async function tellUnread(running: Running, unread: readonly string[]): Promise<
   const atMs = await changedAt(first);
   const when = atMs === 0 ? "removed" : `changed ${renderLocalTime(atMs).slice(0, -":ss".length)}`;
   const problem = `has not read ${first}, ${when}${count > 1 ? `, and ${count - 1} more` : ""}`;
-  const remedy = `lbctl resource ${ofStart === undefined ? "reload" : "restart"} ${running.resource}`;
+  const verb = ofStart === undefined ? "reload" : "restart";
+  const remedy = `lbctl resource ${verb} ${running.resource}`;
   return { severity: "warns", code: "files-unread", problem, remedy };
 }
 
