@@ -5,6 +5,7 @@
 #   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
 #                         released packages where ../shared/released has them
 #   debian-testing        the package on two hosts of Debian testing
+#   el                    the installation page and the doctor on hosts like Enterprise Linux
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   rolling               rolling restart and change of the timing, for all three servers
 #   selinux               an emulated host that enforces Debian's policy
@@ -15,7 +16,8 @@
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm rolling debian-11 debian-12 debian-testing deploy ansible selinux watchdogs vagrant)
+all=(sim sim-calm rolling debian-11 debian-12 debian-testing el deploy ansible selinux watchdogs
+  vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -33,6 +35,7 @@ for name in "$@"; do
     sim) words=(sim -- --hours 100) ;;
     sim-calm) words=(sim -- --seeds 1-60) ;;
     debian-testing) words=(test:systemd -- --release testing) ;;
+    el) words=(test:systemd -- --release el) ;;
     ansible) words=(test:systemd -- --playbook) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
     rolling) words=(test:rolling) ;;

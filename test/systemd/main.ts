@@ -35,7 +35,8 @@ interface Options {
   readonly form: Form;
   readonly work: string;
   readonly group: string;
-  readonly cases: readonly Case[];
+  /** The cases to run or, with packages, the steps; none: all. */
+  readonly names: readonly string[];
   readonly runs: number | null;
   /** Shows status and logs after every run, not only after one that was not as promised. */
   readonly isVerbose: boolean;
@@ -58,12 +59,6 @@ function readOptions(): Options {
       verbose: { type: "boolean", default: false },
     },
   });
-  const unknown = positionals.filter((name) => CASES.every((each) => each.name !== name));
-  if (unknown.length > 0) {
-    const known = CASES.map(({ name }) => name).join(" ");
-    throw new Error(`no case "${unknown.join(" ")}"; there are: ${known}`);
-  }
-  const cases = CASES.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
   const { base, programs, packages, playbook, work, group, verbose: isVerbose } = values;
   const form = values.form === "warm" ? "warm" : "ordered";
   if (values.form !== form) throw new Error(`--form "${values.form}": expected ordered or warm`);
@@ -78,7 +73,17 @@ function readOptions(): Options {
     isOnlyOlder: values["only-older"],
     isEl: values.el,
   };
-  return { ...room, ...steps, form, cases, runs, isVerbose };
+  return { ...room, ...steps, form, names: positionals, runs, isVerbose };
+}
+
+function choose<One extends { readonly name: string }>(
+  all: readonly One[],
+  names: readonly string[],
+): readonly One[] {
+  const known = all.map(({ name }) => name);
+  const unknown = names.filter((name) => !known.includes(name)).join(" ");
+  if (unknown !== "") throw new Error(`no case "${unknown}"; there are: ${known.join(" ")}`);
+  return all.filter(({ name }) => names.length === 0 || names.includes(name));
 }
 
 async function main(): Promise<void> {
@@ -116,7 +121,7 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
   const { packages, isOnlyOlder, isVerbose } = options;
   const ofDebian = () => (isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options));
-  const steps = options.isEl ? EL_STEPS : ofDebian();
+  const steps = choose(options.isEl ? EL_STEPS : ofDebian(), options.names);
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;
@@ -144,13 +149,14 @@ async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
 }
 
 async function drill(pair: Pair, options: Options): Promise<boolean> {
+  const cases = choose(CASES, options.names);
   await foundCluster(pair);
   await untilReady(pair);
   for (const machine of pair.machines) await show(pair, machine, SHOW_UNIT);
   await show(pair, pair.machines[0], "lbctl status");
   const lines: string[] = [];
   let isGood = true;
-  for (const each of options.cases) {
+  for (const each of cases) {
     for (let run = 1; run <= (options.runs ?? each.runsDefault); run += 1) {
       const outcome = await runOnce(pair, each);
       const line = renderOutcome(`${each.name} ${run}`, outcome);

@@ -38,6 +38,12 @@ const SERVERS: readonly Server[] = [
 const STOCK_LOG =
   "sed -i 's#^error_log [^ ]*#error_log /var/log/nginx/error.log#' /etc/nginx/nginx.conf";
 const APT = "DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 install --reinstall";
+/** What the two forms set besides the server. With the threshold a kill would ban the host. */
+const TO_WARM =
+  "lbctl resource meta virtual_ip allow-migrate=true &&" +
+  " lbctl resource defaults migration-threshold=";
+const TO_ORDERED =
+  "lbctl resource meta virtual_ip allow-migrate= && lbctl resource defaults migration-threshold=1";
 
 type Found = Pick<Outcome, "notes" | "complaints">;
 
@@ -46,7 +52,7 @@ export async function tryServers(pair: Pair): Promise<Outcome> {
   const at = monotonicMs();
   const found: Found[] = [];
   for (const machine of pair.machines) await machine.must(["sh", "-c", STOCK_LOG]);
-  await show(pair, pair.machines[0], "lbctl resource meta virtual_ip allow-migrate=true");
+  await show(pair, pair.machines[0], TO_WARM);
   for (const one of SERVERS) {
     await replaceServer(pair, guideCommands("warm", one.server));
     found.push(await tryHabits(pair, one), await killServer(pair, one.name));
@@ -54,9 +60,7 @@ export async function tryServers(pair: Pair): Promise<Outcome> {
   }
   found.push(await tryUnitResource(pair));
   await replaceServer(pair, guideCommands(pair.form));
-  if (pair.form === "ordered") {
-    await show(pair, pair.machines[0], "lbctl resource meta virtual_ip allow-migrate=");
-  }
+  if (pair.form === "ordered") await show(pair, pair.machines[0], TO_ORDERED);
   await untilReady(pair);
   return {
     figures: pair.recorder.figures(at),
