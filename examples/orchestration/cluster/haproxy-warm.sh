@@ -16,8 +16,7 @@ if [ -n "$present" ]; then
 fi
 
 lbctl resource defaults migration-threshold=1
-lbctl resource create webserver ocf:lb:haproxy \
-  conffile=/etc/haproxy/haproxy.cfg statusurl="http://127.0.0.1:8009/alive" \
+lbctl resource create webserver ocf:lb:haproxy statusurl="http://127.0.0.1:8009/alive" \
   op monitor interval=10s clone interleave=true
 lbctl resource meta webserver migration-threshold=10
 lbctl resource create virtual_ip ocf:heartbeat:IPaddr2 \

@@ -42,7 +42,7 @@
 - name: Give the resources their parameters
   ansible.builtin.command:
     argv: "{{ ['lbctl', 'resource', 'update', item.id, lb_cluster_how] + item.parameters }}"
-  when: lb_cluster_agents[item.id] | default('') == item.agent
+  when: lb_cluster_agents[item.id] | default('') == item.agent and item.parameters | length > 0
   loop: "{{ lb_cluster_resources }}"
   loop_control:
     label: "{{ item.id }}"

@@ -25,8 +25,8 @@ lb_cluster_servers:
     units: [haproxy.service]
     sebool: haproxy_connect_any
     agent: ocf:lb:haproxy
-    parameters:
-      - conffile=/etc/haproxy/haproxy.cfg
+    # With conffile it would not fit the unit of Enterprise Linux, which also reads conf.d.
+    parameters: []
 
 lb_cluster_chosen: "{{ lb_cluster_servers[lb_cluster_server] }}"
 
