@@ -267,6 +267,15 @@ suite("haproxy with a real server", function () {
     assert.deepEqual(await client.stop(), []);
   });
 
+  test("a monitor that meets somebody else's reload succeeds", async () => {
+    await succeeds("start");
+    const master = pidOf(web);
+    for (let delayMs = 0; delayMs < 12; delayMs += 1) {
+      setTimeout(() => signal(master, "SIGUSR2"), delayMs);
+      for (let again = 0; again < 10; again += 1) await succeeds("monitor");
+    }
+  });
+
   test("a reload makes the folder of a new stats socket", async () => {
     await succeeds("start");
     appendFileSync(web.siteFile, `global\n  stats socket ${join(host.folder, "new/admin.sock")}\n`);
