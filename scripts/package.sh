@@ -92,6 +92,9 @@ build_deb() {
   packaging/old-services/stage deb "$tools"
   install -D -m 644 packaging/deb/tools-overrides \
     "$tools/usr/share/lintian/overrides/lb-cluster-pacemaker-tools"
+  for name in postinst postrm; do
+    install -D -m 755 packaging/deb/tools-reload "$tools/DEBIAN/$name"
+  done
   pack_part "$tools" pacemaker-tools packaging/deb/tools-control
   install -D -m 644 -t "$page/usr/share/cockpit/lb-cluster" dist/cockpit/*
   install -D -m 644 packaging/deb/cockpit-overrides \
