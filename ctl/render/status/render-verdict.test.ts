@@ -181,7 +181,7 @@ suite("the verdict of lbctl status", () => {
         lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
       },
       "warning",
-      "Clients are without webserver. The rest is on p1.\n" +
+      "webserver is DISABLED. The rest runs on p1.\n" +
         "Clients have been without webserver since 2026-11-17 20:24: " +
         'root typed "lbctl resource disable webserver".',
     ],
@@ -266,10 +266,7 @@ test("a node that has lost contact says with whom, also while a resource is disa
     findings: [findingOf("peer-away", { node: "p1", text: "lost" })],
     lastInterruption: { ...INTERRUPTION, untilWallMs: 0, cause: DISABLED },
   });
-  assert.equal(
-    state,
-    "Clients are without webserver. The rest is on p1. p2 has lost contact with p1.",
-  );
+  assert.equal(state, "webserver is DISABLED. The rest runs on p1. p2 has lost contact with p1.");
 });
 
 test("a lost node whose addresses are silent is not said to serve", () => {

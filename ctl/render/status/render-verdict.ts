@@ -139,8 +139,13 @@ function describeTrouble(seen: Seen): Clause | null {
 /** An interruption that goes on although all that should run does: somebody has stopped a part. */
 function describeMissed(seen: Seen): Clause | null {
   if (seen.open === null) return null;
-  const state = `Clients are without ${nameSome(seen, seen.open.resources)}`;
-  return { state, detail: seen.wanted.length === 0 ? "" : `. The rest is on ${nameServing(seen)}` };
+  const { resources: ids } = seen.open;
+  const off = seen.status.resources.filter(({ isDisabled }) => isDisabled).map(({ id }) => id);
+  const state = ids.every((id) => off.includes(id))
+    ? `${nameSome(seen, ids)} ${ids.length === 1 ? "is" : "are"} DISABLED`
+    : `Clients are without ${nameSome(seen, ids)}`;
+  const detail = seen.wanted.length === 0 ? "" : `. The rest runs on ${nameServing(seen)}`;
+  return { state, detail };
 }
 
 /** The verdict of the service watch. */
