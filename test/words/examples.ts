@@ -1,5 +1,6 @@
 /** An example of every finding, verdict and event, made by the code that makes the real ones. */
 import { describeStatus, listSilent, NO_ALERTS } from "../../agent/core/agent/index.ts";
+import { wordsOf } from "../../agent/core/journal/index.ts";
 import type {
   ClusterEvent,
   ClusterStatus,
@@ -155,4 +156,11 @@ export function listEvents(): readonly ClusterEvent[] {
 export function listSilentEvents(): readonly ClusterEvent[] {
   const codes = Object.entries(EVENT_FIELDS).filter(([, forms]) => forms.length === 0);
   return exampleEvents(...codes.map(([code]) => `0 ip1 ${code} `));
+}
+
+/** Only a full stop ends a sentence: clauses after a colon or a semicolon count towards it. */
+export function listSentences(): readonly string[] {
+  const ofStatus = [...listStatuses().values()].flatMap(({ findings }) => findings);
+  const texts = [...ofStatus, ...listDoctorFindings()].map(({ text }) => text);
+  return [...texts, ...listEvents().map(wordsOf)].flatMap((text) => text?.split(". ") ?? []);
 }

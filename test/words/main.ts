@@ -2,7 +2,7 @@
 import { wordsOf } from "../../agent/core/journal/index.ts";
 import { renderFinding } from "../../agent/core/model/index.ts";
 import { judgeStatus } from "../../ctl/render/status/render-verdict.ts";
-import { listDoctorFindings, listEvents, listStatuses } from "./examples.ts";
+import { listDoctorFindings, listEvents, listSentences, listStatuses } from "./examples.ts";
 
 const printed = new Set<string>();
 const lines: string[] = [];
@@ -16,4 +16,8 @@ for (const [name, status] of listStatuses()) {
 }
 lines.push("", "# doctor", ...listDoctorFindings().map((one) => `  ${one.code}: ${one.text}`));
 lines.push("", "# events of ip1", ...listEvents().map((one) => `  ${one.code}: ${wordsOf(one)}`));
+const firstLines = [...listStatuses().values()].map((status) => judgeStatus(status).state);
+const columns = Math.max(...firstLines.map((line) => line.length));
+const words = Math.max(...listSentences().map((sentence) => sentence.split(" ").length));
+lines.push("", `Longest first line: ${columns} columns. Longest sentence: ${words} words.`);
 process.stdout.write(`${lines.slice(1).join("\n")}\n`);

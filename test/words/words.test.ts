@@ -3,15 +3,10 @@ import { suite, suiteSetup, test } from "mocha";
 import { wordsOf } from "../../agent/core/journal/index.ts";
 import { type ClusterStatus, FINDING_CODES } from "../../agent/core/model/index.ts";
 import { judgeStatus } from "../../ctl/render/status/render-verdict.ts";
-import { listDoctorFindings, listEvents, listSilentEvents, listStatuses } from "./examples.ts";
+import { listEvents, listSentences, listSilentEvents, listStatuses } from "./examples.ts";
 
 const COLUMNS_MAX = 80;
 const WORDS_MAX = 30;
-
-/** Only a full stop ends a sentence: clauses after a colon or a semicolon count towards it. */
-function listLong(text: string): readonly string[] {
-  return text.split(". ").filter((sentence) => sentence.split(" ").length > WORDS_MAX);
-}
 
 /** The same status with other names of nodes and resources. */
 function renamed(status: ClusterStatus, rename: (name: string) => string): ClusterStatus {
@@ -42,10 +37,8 @@ suite("short words", () => {
   });
 
   test(`no sentence of a finding or an event has more than ${WORDS_MAX} words`, () => {
-    const findings = [...allFindings(), ...listDoctorFindings()];
-    const texts = [...findings.map(({ text }) => text), ...listEvents().map(wordsOf)];
     assert.deepEqual(
-      texts.flatMap((text) => listLong(text ?? "")),
+      listSentences().filter((sentence) => sentence.split(" ").length > WORDS_MAX),
       [],
     );
   });
