@@ -1,16 +1,17 @@
 /**
  * lb-deploy: all work of deployments, in a process that lives only while there is some. `serve` is
  * for the agent. `save` and `restore` are for backups, as JSON on standard output and input.
+ * A failure is a `DeployStop` on standard error.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, visibleLine } from "../base/index.ts";
 import { REVISIONS_FOLDER } from "./core/deployment/index.ts";
 import {
   RevisionStore,
   restoreRevisions,
   saveRevisions,
   serveDeployments,
+  toStop,
 } from "./shell/deployment/index.ts";
 
 const STANDARD_INPUT = 0;
@@ -25,6 +26,6 @@ try {
   else if (mode === "save") process.stdout.write(saveRevisions(store));
   else process.stdout.write(restoreRevisions(store, readFileSync(STANDARD_INPUT, "utf8")));
 } catch (error) {
-  process.stderr.write(`${visibleLine(messageOf(error))}\n`);
+  process.stderr.write(`${JSON.stringify(toStop(error, node || "this host"))}\n`);
   process.exitCode = 1;
 }

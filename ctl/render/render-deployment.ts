@@ -37,7 +37,8 @@ const ANSWERS: Readonly<Record<string, string>> = {
 };
 
 const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
-const FORCE = "To overrule, add --force.";
+/** Stops that `--force` overrules. */
+const DOUBTFUL: readonly StopCode[] = ["cannotLeave", "memberDown", "pageBroken", "pageGone"];
 
 /** The cause, and what to do. */
 const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonly string[]>> = {
@@ -50,7 +51,7 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   ],
   badFolder: ({ subject }) => [
     `"${subject}" cannot be deployed.`,
-    "Expected the full path of a file or folder that belongs to the server.",
+    "Expected the full path of the server's own file or folder, and no link of another user.",
   ],
   badCheck: ({ subject }) => [`--check: the server has no HTTP listener on port ${subject}.`],
   tooLarge: ({ node, subject }) => [
@@ -86,9 +87,12 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   loadFailed: ({ node, subject }) => [
     subject === "" ? `The server on ${node} did not start.` : `${subject}.`,
   ],
-  memberDown: (stop) => [renderWorse(stop), FORCE],
-  pageBroken: (stop) => [renderWorse(stop), FORCE],
-  pageGone: (stop) => [renderWorse(stop), FORCE],
+  cannotLeave: ({ node, subject }) => [
+    `${node} cannot give its clients to the other host: ${subject}.`,
+  ],
+  memberDown: (stop) => [renderWorse(stop)],
+  pageBroken: (stop) => [renderWorse(stop)],
+  pageGone: (stop) => [renderWorse(stop)],
   peerLost: ({ node }) => [`Contact with ${node} was lost.`],
   interrupted: ({ node }) => [`The deployment was interrupted on ${node}.`],
   cancelled: () => ["The command was ended."],
@@ -114,12 +118,21 @@ export function isInputStop({ code }: DeployStop): boolean {
   return INPUT_STOPS.includes(code);
 }
 
-/** One line: the cause, the state of the hosts, and what to do. */
-export function renderStop(stop: DeployStop, resource: string, state = ""): string {
+/** One line: the cause, the state of the hosts, and what to do. `undone` was taken back; 0: none. */
+export function renderStop(stop: DeployStop, id: string, undone?: number): string {
   // A server's own words may end with a full stop.
   const subject = stop.code === "testFailed" ? stop.subject.replace(/\.+$/, "") : stop.subject;
-  const [cause, ...advice] = STOPS[stop.code]({ ...stop, subject }, resource);
-  return visibleLine([cause, state, ...advice].filter(Boolean).join(" "));
+  const [cause = "", ...advice] = STOPS[stop.code]({ ...stop, subject }, id);
+  if (undone === undefined) return visibleLine(cause);
+  const mayForce = DOUBTFUL.includes(stop.code);
+  // The edits are no longer on this host's disk, so the same command would deploy the old files.
+  const again = `lbctl resource rollback ${id} ${undone}`;
+  const next = mayForce ? `To overrule: ${again} --force` : `To try it again: ${again}`;
+  const end =
+    undone === 0
+      ? ["Nothing was changed.", ...(mayForce ? ["To overrule, add --force."] : advice)]
+      : [`Revision ${undone} was taken back.`, next];
+  return visibleLine([cause, ...end].join(" "));
 }
 
 /** A page or a member that answers worse than before. */
@@ -154,7 +167,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
     ...plan.replaced.map(
       ({ node, path }) => `Changed by hand on ${node}, and replaced now: ${path}`,
     ),
-    ...plan.outside.map((path) => `Differs, and is left out unless deploy_include has it: ${path}`),
+    ...plan.outside.map(renderOutside),
     ...(plan.needsRestart
       ? ["A reload is not enough for this change: the server is restarted."]
       : []),
@@ -165,6 +178,11 @@ export function renderDeployPlan(plan: ShownPlan): string {
           `Pages are compared on ${second}, after its clients have met the change.`,
         ]),
   ].join("\n");
+}
+
+/** A file that the server reads, and that no deployment copies. */
+export function renderOutside(path: string): string {
+  return `Differs, and is left out unless deploy_include has it: ${path}`;
 }
 
 /** The revisions, newest first. */

@@ -7,7 +7,7 @@ import { type Host, VIRTUAL_IP } from "../lab/index.ts";
 import { repositoryRoot } from "../lab/repository-root.ts";
 import { endChild } from "../lab/run-command.ts";
 import { MEMBER, openSite, type Site } from "./deploy-site.ts";
-import { holds, must, refused, statusOf, untilTrue } from "./pair.ts";
+import { holds, must, refused, run, statusOf, untilQuiet, untilTrue } from "./pair.ts";
 
 const DEPLOY = "lbctl resource deploy webserver --yes";
 const NAME = "www.example.com";
@@ -105,6 +105,15 @@ suite("pair: certbot, and large deployments", function () {
         }
       });
       assert.deepEqual([failed, certificates.size, renewers.size], [[], 3, 2]);
+      // A renewal that could not be deployed fails, and the next run makes up for it.
+      const active = await holder();
+      const renew = `${trust}; sh /tmp/renew --no-random-sleep-on-renew`;
+      await must(lab.peerOf(active), "lbctl cluster stop");
+      assert.equal((await run(active, `${renew} --force-renewal`)).status, 1);
+      await must(lab.peerOf(active), "lbctl cluster start");
+      await untilQuiet(site);
+      await must(active, renew);
+      assert.ok(!certificates.has(await served()));
     } finally {
       await endChild(authority);
     }

@@ -219,7 +219,12 @@ for (const server of SERVERS) {
         `mount -t tmpfs -o size=4k full ${store}; head -c 4096 /dev/zero >${store}/x`,
       );
       await refused(active, DEPLOY, { status: 1, says: [`${standby.name} is full`] });
-      await must(standby, `umount ${store}; lbctl cluster stop`);
+      const small = `${site.folder}/small`;
+      await must(standby, `umount ${store}; mkdir ${small}; mount -t tmpfs -o size=4k x ${small}`);
+      await must(active, `mkdir ${small}; seq 9999 >${small}/large`);
+      await refused(active, DEPLOY, { status: 1, says: [`${standby.name} is full`] });
+      await must(active, `rm ${small}/large && rmdir ${small}`);
+      await must(standby, `umount ${small}; rmdir ${small}; lbctl cluster stop`);
       await refused(active, DEPLOY, { status: 1, says: ["offline"] });
       await must(standby, "lbctl cluster start");
       assert.deepEqual(await filesOf(site), before);
@@ -258,6 +263,43 @@ for (const server of SERVERS) {
     });
 
     if (server !== "apache") return;
+
+    test("the command that a stop names deploys the edit that was taken back", async () => {
+      const [active] = await byRole(site);
+      const slip = `echo 'ProxyPass /t9/ http://${MEMBER}:8089/' >>${t1}`;
+      const line = await refused(active, `${slip}; ${DEPLOY}`, { status: 1, says: [":8089"] });
+      await change(0, `${/lbctl .*--force$/.exec(line)} --yes`);
+      assert.match(site.second.readFile(t1) ?? "", /t9/);
+      await change(1, "lbctl resource rollback webserver --yes");
+    });
+
+    test("files that are left out are not removed, and are named if they differ", async () => {
+      const [active] = await byRole(site);
+      await change(
+        0,
+        `touch /var/www/more; echo 'IncludeOptional /var/www/more*' >>${t1}
+        touch ${site.folder}/own; ${DEPLOY}`,
+      );
+      await must(
+        active,
+        `lbctl resource update webserver deploy_exclude=${site.folder}/own --wait`,
+      );
+      const plan = await must(active, `${DEPLOY} --plan --output-format json`);
+      const { changes, outside } = JSON.parse(plan);
+      assert.deepEqual([changes, outside], [[], ["/var/www/more"]]);
+      await must(active, "rm /var/www/more; lbctl resource reload webserver");
+    });
+
+    test("a server is not restarted under clients that could not be handed over", async () => {
+      const [active] = await byRole(site);
+      await must(active, "lbctl resource meta virtual_ip allow-migrate=false --wait");
+      const line = `sed -i 's/ServerLimit 2/ServerLimit 3/' ${site.main}; ${DEPLOY} --drain 5s`;
+      const failed = await site.failedDuring(() =>
+        refused(active, line, { status: 1, says: ["allow-migrate"] }),
+      );
+      assert.deepEqual(failed, []);
+      await must(active, "lbctl resource meta virtual_ip allow-migrate=true --wait");
+    });
 
     test("a limit that only a start reads restarts both servers", async () => {
       const said = await change(

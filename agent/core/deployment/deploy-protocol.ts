@@ -91,7 +91,7 @@ export interface StepNote {
 /** Lines to a client. It answers `plan` and `doubt` with a line `true` or `false`. */
 export type DeployNews =
   | { readonly kind: "list"; readonly resource: ResourceId; readonly list: RevisionList }
-  | { readonly kind: "same"; readonly revision: number }
+  | { readonly kind: "same"; readonly revision: number; readonly outside: ShownPlan["outside"] }
   | { readonly kind: "plan"; readonly plan: ShownPlan }
   | { readonly kind: "note"; readonly note: StepNote }
   | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }

@@ -19,6 +19,7 @@ export type StopCode =
   | "failed"
   | "testFailed"
   | "loadFailed"
+  | "cannotLeave"
   | "memberDown"
   | "pageBroken"
   | "pageGone"

@@ -27,6 +27,7 @@ export {
   findForbidden,
   findTop,
   isExcluded,
+  isInTree,
   isWithin,
   joinRevisions,
   listChanges,

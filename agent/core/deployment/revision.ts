@@ -74,6 +74,11 @@ export function isWithin(path: string, folder: string): boolean {
   return path === folder || path.startsWith(`${folder}/`);
 }
 
+/** True for a path in a folder that is taken as a whole. */
+export function isInTree({ trees }: FileScope, path: string): boolean {
+  return trees.some((tree) => isWithin(path, tree));
+}
+
 /** The outermost allowed folder that has the path. Only these folders may be links themselves. */
 export function findTop({ trees, shared }: FileScope, path: string): string | undefined {
   const around = [...trees, ...shared].filter((folder) => isWithin(path, folder));
@@ -99,7 +104,7 @@ export function findForbidden(scope: FileScope, files: readonly FileEntry[]): st
     const top = findTop(scope, path);
     const isPlain = !/\/\.{0,2}(?:\/|$)|\0/.test(path) && !kinds.has(path);
     const isPlaced = path === top ? kind !== "link" : kinds.get(parentOf(path)) === "folder";
-    const isOwn = isSingle === true || scope.trees.some((tree) => isWithin(path, tree));
+    const isOwn = isSingle === true || isInTree(scope, path);
     kinds.set(path, kind);
     return top === undefined || !isPlain || !isPlaced || !isOwn;
   })?.path;

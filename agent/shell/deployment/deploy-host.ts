@@ -12,9 +12,10 @@ import {
   type StepNote,
 } from "../../core/deployment/index.ts";
 import type { AgentLink } from "./agent-link.ts";
+import { withOpen } from "./held-folders.ts";
 import { askMembers, askPages, type HostPlaces, type Member, openServer } from "./local-server.ts";
 import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
-import { scanFiles } from "./scan-files.ts";
+import { findFiles, scanFiles } from "./scan-files.ts";
 
 /** Bytes and objects in one answer. */
 const READ_BYTES_MAX = 256 * 1024;
@@ -81,9 +82,9 @@ const ANSWERS: {
     const parts: string[] = [];
     let room = READ_BYTES_MAX;
     for (const digest of digests) {
-      const file = fs.openSync(store.pathOf(digest), "r");
-      const size = fs.readSync(file, bytes, 0, room, parts.length === 0 ? from : 0);
-      fs.closeSync(file);
+      const at = parts.length === 0 ? from : 0;
+      const read = (file: number): number => fs.readSync(file, bytes, 0, room, at);
+      const size = withOpen(store.pathOf(digest), "r", read);
       parts.push(bytes.toString("base64", 0, size));
       room -= size;
       if (room === 0) break;
@@ -147,16 +148,15 @@ async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey
   const server = await serverOf(host, asked.resource);
   const { scope } = server;
   // What is too large is refused before the server has to read it.
-  const inTrees = scanFiles(scope, [], true).files;
-  const plain = new Set(inTrees.flatMap(({ kind, path }) => (kind === "file" ? [path] : [])));
+  const { found } = findFiles(scope, [], true);
   const problem = await server.test();
   const read = [...asked.names, ...(await server.listNames())];
-  const names = [...new Set(read)].filter((name) => !plain.has(name)).sort();
+  const names = [...new Set(read)].filter((name) => !found.get(name)?.isFile()).sort();
   const { files, outside } = storeFiles(host, scope, names);
   const others = outside.filter((name) => fs.statSync(name).isFile());
   const digests = others
     .filter((name) => !host.closed.some((folder) => isWithin(name, folder)))
-    .map((name) => [name, digestFile(name)]);
+    .map((name) => [name, digestFile(fs.realpathSync(name))]);
   const [served, pid] = [await server.readServed(), await server.findPid()];
   return { scope, names, files, outside: Object.fromEntries(digests), problem, served, pid };
 }

@@ -1,5 +1,4 @@
 /** The steps of a deployment that each host does for itself. */
-import { existsSync, statfsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -13,8 +12,7 @@ import {
 import { type Command, renderProblem } from "../../core/model/index.ts";
 import { fetchRevision, type Host, serverOf, storeFiles } from "./deploy-host.ts";
 import type { Plan } from "./make-plan.ts";
-import { checkFiles, putFiles } from "./put-files.ts";
-import { listContents } from "./revision-store.ts";
+import { checkFiles, checkSpace, putFiles } from "./put-files.ts";
 import { Stopped } from "./stopped.ts";
 
 const POLL_MS = 50;
@@ -50,11 +48,10 @@ export async function prepare(doing: Doing): Promise<void> {
   // An undo that could not be done would be repeated for ever.
   checkFiles(scope, store.readFiles(own.fallback));
   const changed = new Set(listChanges(store.readFiles(own.files), files).map(({ path }) => path));
-  const contents = listContents(files.filter(({ path }) => changed.has(path)));
-  const bytes = contents.reduce((sum, digest) => sum + statSync(store.pathOf(digest)).size, 0);
-  const [tree] = scope.trees.filter((one) => existsSync(one));
-  const space = tree === undefined ? null : statfsSync(tree);
-  if (space !== null && space.bfree * space.bsize < bytes) throw new Stopped("diskFull", tree);
+  checkSpace(
+    store,
+    files.filter(({ path, kind }) => kind === "file" && changed.has(path)),
+  );
   store.writeList(plan.resource, { ...list, revisions: plan.revisions });
 }
 

@@ -1,3 +1,4 @@
 export { restoreRevisions, saveRevisions } from "./revision-backup.ts";
 export { RevisionStore } from "./revision-store.ts";
 export { serveDeployments } from "./serve-deployments.ts";
+export { toStop } from "./stopped.ts";

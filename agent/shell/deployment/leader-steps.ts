@@ -86,7 +86,13 @@ export class Leader {
         return this.leave(doing, node, true);
       }
       if (reason === "peer-aside") throw new Stopped("busy", text);
-      return isHolder ? note("stays", text, node) : undefined;
+      if (!isHolder) return;
+      // Its clients would meet untried files, or a restart. Only a constraint always says no.
+      const isHarmful = isForward && (node === plan.first || plan.needsRestart);
+      if (isHarmful && reason !== "address-stays" && !plan.wish.isForced) {
+        throw new Stopped("cannotLeave", text, { node });
+      }
+      return note("stays", text, node);
     }
   }
 

@@ -29,10 +29,14 @@ import { Stopped } from "./stopped.ts";
 
 /** Folders of certificates and keys, which other programs use too. */
 const SHARED = ["/etc/ssl", "/etc/pki", "/etc/letsencrypt"];
-const NEVER_TAKEN = ["*/.*.swp", "*/.git", "*/.certbot.lock"];
+const NEVER_TAKEN = [
+  ...["*/.*.swp", "*/.git", "*/.certbot.lock"],
+  // The authorities that the whole host trusts. A rollback must not bring withdrawn ones back.
+  ...["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted"],
+];
 /** Folders that belong to the system or to many programs. */
 const NOT_OF_A_SERVER =
-  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:usr\/[^/]+|usr\/local\/etc|var\/lib)$/;
+  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:usr\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt|home\/[^/]+)$/;
 const TEST_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not asked. */
@@ -153,9 +157,9 @@ async function inTurns<Item, Result>(items: readonly Item[], ask: (item: Item) =
 }
 
 /** The server's own folder, such as /etc/httpd; the file alone where it lies among others. */
-function findTree(given: string): string {
+export function findTree(given: string): string {
   const config = resolve(given);
-  const [inEtc] = /^\/etc\/[^/]+/.exec(config) ?? [];
+  const [inEtc] = /^\/etc\/(?!opt\/)[^/]+/.exec(config) ?? [];
   const isFolder = statSync(config, { throwIfNoEntry: false })?.isDirectory() === true;
   return inEtc ?? (isFolder || NOT_OF_A_SERVER.test(dirname(config)) ? config : dirname(config));
 }

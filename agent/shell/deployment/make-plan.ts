@@ -1,13 +1,12 @@
 /** Looks at both hosts, and works out a deployment. It changes nothing but the store. */
-import { randomUUID, X509Certificate } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
-import { structuredPatch } from "diff";
-import { withoutAssignedSecrets } from "../../../base/index.ts";
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import {
   byPath,
   type DeployedServer,
   type DeployWish,
   type FileEntry,
+  isExcluded,
   joinRevisions,
   listChanges,
   listEdits,
@@ -19,14 +18,12 @@ import {
 } from "../../core/deployment/index.ts";
 import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
 import { checkFiles } from "./put-files.ts";
+import { isRestartDue, readText, showChange } from "./read-changes.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Changes that are named, and those of them whose lines are shown. */
 const NAMED_MAX = 200;
 const SHOWN_MAX = 40;
-const LINES_MAX = 200;
-/** Larger files are not looked into. */
-const TEXT_BYTES_MAX = 1024 * 1024;
 
 /** A host before the deployment. `fallback`: the files that an undo leaves there. */
 export type PlannedHost = Survey & { readonly node: string; readonly fallback: string };
@@ -47,7 +44,7 @@ export interface Plan {
   readonly needsRestart: boolean;
 }
 
-/** The plan, and its form for people; a number: both hosts have that revision already. */
+/** The plan, and its form for people; or the news that both hosts have these files already. */
 export async function makePlan(host: Host, wish: DeployWish) {
   const { store, node, peer } = host;
   const cluster = await host.link.describe(wish.resource);
@@ -55,8 +52,11 @@ export async function makePlan(host: Host, wish: DeployWish) {
   const { resource } = cluster.order;
   const known = await readRevisions(host, cluster, wish);
   const { current, restored } = known;
-  const inForce = store.readFiles(current?.files ?? "");
-  const singles = [...inForce, ...store.readFiles(restored?.files ?? "")].filter(isSingleFile);
+  // A revision may have files that were excluded later. They are neither removed nor written.
+  const read = (digest = "") =>
+    store.readFiles(digest).filter(({ path }) => !isExcluded(server.scope, path));
+  const inForce = read(current?.files);
+  const singles = [...inForce, ...read(restored?.files)].filter(isSingleFile);
   const wanted = restored === undefined ? [] : singles.map(({ path }) => path);
   const here = await ask(host, node, { kind: "survey", resource, names: wanted });
   if (restored === undefined && here.problem !== "") throw new Stopped("testFailed", here.problem);
@@ -67,19 +67,23 @@ export async function makePlan(host: Host, wish: DeployWish) {
   const there = await ask(host, peer, { kind: "survey", resource, names });
   await fetchRevision(host, there.files);
   const files = restored?.files ?? here.files;
-  const [own, other, next] = [here.files, there.files, files].map((one) => store.readFiles(one));
-  if (!own || !other || !next) throw new Stopped("failed");
+  const [own, other, next] = [read(here.files), read(there.files), read(files)];
   checkFiles(here.scope, next);
-  const isMissing = ({ path }: FileEntry) =>
-    statSync(path, { throwIfNoEntry: false }) === undefined;
-  const gone = restored ? [] : singles.filter(isMissing).map(({ path }) => path);
+  const gone = restored ? [] : singles.map(({ path }) => path).filter((one) => !existsSync(one));
   const bases = [other, own, ...(current ? [inForce] : [])];
   const base = bases.find((one) => listChanges(one, next, gone).length > 0);
   const isKnown = known.lists.every((list) => list.inForce === current?.number);
-  if (base === undefined && isKnown && !wish.isForced) return known.lists[0].inForce;
+  const outside = Object.keys(here.outside).filter(
+    (one) => here.outside[one] !== there.outside[one],
+  );
+  if (base === undefined && isKnown && !wish.isForced) {
+    return { kind: "same", revision: known.lists[0].inForce, outside } as const;
+  }
   const changes = listChanges(base ?? next, next, gone);
   const [old, target] = [byPath(base ?? next), byPath(next)];
-  const named = changes.find(({ path }) => server.hostOnly?.test(readText(host, target.get(path))));
+  const named = changes.find(({ path }) =>
+    server.hostOnly?.test(readText(store, target.get(path))),
+  );
   if (named !== undefined) throw new Stopped("namesHost", named.path);
   const first = chooseFirst(host, cluster, [here, there]);
   // Where both hosts were edited the same way, only the revision in force leads back.
@@ -89,18 +93,17 @@ export async function makePlan(host: Host, wish: DeployWish) {
     { ...here, node, fallback },
     { ...there, node: peer, fallback: both ?? there.files },
   ] as const;
-  const edited = hosts.filter((one) => one.files !== files && base !== inForce);
-  const listed = listRevisions(host, { ...known, wish, files, changes, edited });
+  const edited = hosts
+    .filter((one) => one.files !== files && base !== inForce)
+    .map((one) => ({ ...one, edits: listEdits(inForce, read(one.files)) }));
+  const listed = listRevisions(node, { ...known, wish, files, changes, edited });
   const needsRestart = hosts.some((one) =>
-    isRestartDue(host, server.startOnly, one.fallback, files),
+    isRestartDue(store, server.startOnly, one.fallback, files),
   );
   const order = first === node ? hosts : hosts.toReversed();
   const replaced = (current ? edited : []).flatMap((one) => {
-    const differing = new Set(
-      listChanges(store.readFiles(one.files), next).map(({ path }) => path),
-    );
-    const edits = listEdits(inForce, store.readFiles(one.files));
-    return edits.flatMap(({ path }) => (differing.has(path) ? [{ node: one.node, path }] : []));
+    const differing = new Set(listChanges(read(one.files), next).map(({ path }) => path));
+    return one.edits.flatMap(({ path }) => (differing.has(path) ? [{ node: one.node, path }] : []));
   });
   const shown: ShownPlan = {
     resource,
@@ -108,17 +111,17 @@ export async function makePlan(host: Host, wish: DeployWish) {
     restores: listed.revision.restores,
     nodes: order.map((one) => one.node),
     changes: changes.slice(0, NAMED_MAX).map(({ path, how }, at) => {
-      const lines = at < SHOWN_MAX ? showChange(host, old.get(path), target.get(path)) : [];
+      const lines = at < SHOWN_MAX ? showChange(store, path, old, target) : [];
       return { path, how, lines };
     }),
     changeCount: changes.length,
     replaced: replaced.slice(0, NAMED_MAX),
-    outside: Object.keys(here.outside).filter((one) => here.outside[one] !== there.outside[one]),
+    outside,
     needsRestart,
     isTried: order[0]?.pid !== 0,
   };
   const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
-  return { plan: { ...facts, ...listed } satisfies Plan, shown };
+  return { kind: "plan", plan: { ...facts, ...listed } satisfies Plan, shown } as const;
 }
 
 /** The lists of both hosts, with the revision in force and the one that a rollback wants. */
@@ -179,17 +182,16 @@ async function chooseFallback(
 
 /** The new revision, after one for the files of each host that no revision has. */
 function listRevisions(
-  { node, store }: Host,
+  node: string,
   given: Known &
     Pick<Revision, "files" | "changes"> &
-    Pick<Plan, "wish"> & { edited: PlannedHost[] },
+    Pick<Plan, "wish"> & { edited: (PlannedHost & { edits: Revision["changes"] })[] },
 ): Pick<Plan, "revision" | "revisions"> {
   const { current, restored, lists, wish, files, changes, edited } = given;
   const all = joinRevisions(lists);
   const common = { id: randomUUID(), atWallMs: Date.now(), replaces: 0, restores: 0 };
   let number = all.at(-1)?.number ?? 0;
-  const found = edited.flatMap((one): readonly Revision[] => {
-    const edits = listEdits(store.readFiles(current?.files ?? ""), store.readFiles(one.files));
+  const found = edited.flatMap(({ edits, ...one }): readonly Revision[] => {
     if (edits.length === 0 || all.some((each) => each.files === one.files)) return [];
     const listed = { changes: current ? edits.slice(0, NAMED_MAX) : [], changeCount: edits.length };
     const made = { state: "found", files: one.files, node: one.node, by: "" } as const;
@@ -203,63 +205,6 @@ function listRevisions(
     ...{ changes: changes.slice(0, NAMED_MAX), changeCount: changes.length },
   };
   return { revision, revisions: joinRevisions(lists, [...found, revision]) };
-}
-
-/** True when a setting differs that only a start reads, or a port moves to another address. */
-function isRestartDue(host: Host, startOnly: RegExp | undefined, ...sides: string[]): boolean {
-  const [from = [], to = []] = sides.map((digest) => host.store.readFiles(digest));
-  const changes = listChanges(from, to);
-  const [old = [], next = []] = [from, to].map(byPath).map((files) =>
-    changes.flatMap(({ path }) => {
-      const text = readText(host, files.get(path));
-      return [...(text.match(LISTEN) ?? []), ...((startOnly && text.match(startOnly)) ?? [])];
-    }),
-  );
-  const words = (all: readonly string[]) => all.map((one) => one.trim().replace(/\s+/g, " "));
-  const [a, b] = [new Set(words(old)), new Set(words(next))];
-  const [lost, gained] = [[...a].filter((one) => !b.has(one)), [...b].filter((one) => !a.has(one))];
-  const portOf = (line: string) => /^listen .*?(\d+)$/i.exec(line)?.[1];
-  const isMoved = lost.some((one) => gained.some((each) => portOf(each) === (portOf(one) ?? "")));
-  return isMoved || [...lost, ...gained].some((one) => portOf(one) === undefined);
-}
-
-/** A listener of httpd or nginx. Neither can open a port that it holds on another address. */
-const LISTEN = /^[ \t]*listen\s+(?:\S+:)?\d+\b/gim;
-
-/** The difference for people. Keys, and files that not all may read, are only named. */
-function showChange(host: Host, old?: FileEntry, next?: FileEntry): readonly string[] {
-  const access = (one: FileEntry) => `${one.mode.toString(8)} ${one.owner} ${one.label}`.trimEnd();
-  if (old?.content === next?.content)
-    return old && next ? [`-${access(old)}`, `+${access(next)}`] : [];
-  const [before = "", after = ""] = [old, next].map((entry) => {
-    const text = readText(host, entry);
-    if (entry?.kind !== "file") return entry?.kind === "link" ? `link to ${text}\n` : "";
-    if (text.includes("-----BEGIN CERTIFICATE-----")) return showCertificate(text);
-    const isSecret = (entry.mode & 0o004) === 0 || /PRIVATE KEY|\0/.test(text);
-    return isSecret || /(?:\.key|passwd)$/.test(entry.path) ? null : text;
-  });
-  if (before === null || after === null) return [];
-  const patch = structuredPatch("", "", before, after, "", "", { context: 1, timeout: 200 });
-  const lines = (patch?.hunks ?? []).flatMap((hunk) => [`@@ line ${hunk.newStart}`, ...hunk.lines]);
-  return lines
-    .slice(0, LINES_MAX)
-    .map((line) => withoutAssignedSecrets(line.slice(0, 300).replaceAll("\t", "  ")));
-}
-
-function showCertificate(text: string): string | null {
-  try {
-    const { subjectAltName, subject, validTo } = new X509Certificate(text);
-    return `certificate for ${subjectAltName ?? subject}, until ${validTo}\n`;
-  } catch {
-    return null; // The server's own test says what is wrong with it.
-  }
-}
-
-/** The text of a file, the target of a link; "" for all else. */
-function readText({ store }: Host, entry: FileEntry | undefined): string {
-  if (entry?.kind !== "file") return entry?.content ?? "";
-  const path = store.pathOf(entry.content);
-  return statSync(path).size > TEXT_BYTES_MAX ? "" : readFileSync(path, "utf8");
 }
 
 function isSingleFile({ isSingle, kind }: FileEntry): boolean {

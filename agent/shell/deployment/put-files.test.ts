@@ -102,6 +102,47 @@ suite("the files of a revision", () => {
     assert.equal(fs.readFileSync(at("outside/victim"), "utf8"), "untouched");
   });
 
+  // The owner of a folder may replace what is in it at any time.
+  for (const swapped of ["the new file", "its folder"]) {
+    test(`change nothing outside when ${swapped} becomes a link meanwhile`, () => {
+      write("own/sites/victim", "new", 0o600);
+      write("own/sites/z", "last");
+      const files = take();
+      fs.rmSync(at("own/sites"), { recursive: true });
+      const before = scanFiles({ ...scope, trees: [at("outside")] }, []).files;
+      let isSwapped = false;
+      // The content of a file is fetched while that file is open.
+      store = new (class extends RevisionStore {
+        override pathOf(digest: string): string {
+          const [name = ""] = swapped === "its folder" ? [] : fs.readdirSync(at("own/sites"));
+          const path = join(at("own/sites"), name);
+          if (!isSwapped) fs.renameSync(path, at("moved"));
+          if (!isSwapped) fs.symlinkSync(at(name === "" ? "outside" : "outside/victim"), path);
+          isSwapped = true;
+          return super.pathOf(digest);
+        }
+      })(at("store"));
+      if (swapped === "its folder") assert.throws(() => put(files), stops("changed"));
+      else put(files);
+      assert.deepEqual(scanFiles({ ...scope, trees: [at("outside")] }, []).files, before);
+    });
+  }
+
+  test("follow a link in the place of an allowed folder, unless another user has made it", () => {
+    const files = take();
+    fs.renameSync(at("own"), at("moved"));
+    fs.symlinkSync(at("moved"), at("own"));
+    write("moved/main.conf", "two");
+    put(files);
+    assert.deepEqual(take(), files);
+    if (process.geteuid?.() !== 0) return;
+    fs.unlinkSync(at("own"));
+    fs.symlinkSync(at("outside"), at("own"));
+    fs.lchownSync(at("own"), 65534, 65534);
+    assert.throws(() => put(files), stops("badFolder"));
+    assert.deepEqual(fs.readdirSync(at("outside")), ["victim"]);
+  });
+
   test("stay as they are when one of them cannot be written", () => {
     write("own/z.conf", "last");
     const files = take();

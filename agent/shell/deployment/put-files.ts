@@ -1,7 +1,7 @@
 /** Makes the files of this host those of a revision. */
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { codeOf, groupBy } from "../../../base/index.ts";
 import {
   byPath,
@@ -11,6 +11,7 @@ import {
   isExcluded,
   listChanges,
 } from "../../core/deployment/index.ts";
+import { ITSELF, inFolder, locateIn, withOpen } from "./held-folders.ts";
 import { digestFile, flush, listContents, type RevisionStore } from "./revision-store.ts";
 import { hasLabels, readAccounts, runForAll, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
@@ -43,6 +44,21 @@ export function checkFiles(scope: FileScope, files: readonly FileEntry[]) {
   return new Map([...new Set(files.map(({ owner }) => owner))].map((one) => [one, toIds(one)]));
 }
 
+/** Throws unless each file system has room for its part of these files, beside the old ones. */
+export function checkSpace(store: RevisionStore, files: readonly FileEntry[]): void {
+  const free = new Map<number, number>();
+  for (const { path, content } of files) {
+    let folder = dirname(path);
+    while (!fs.existsSync(folder)) folder = dirname(folder);
+    const [{ dev }, { bfree, bsize, blocks }] = [fs.statSync(folder), fs.statfsSync(folder)];
+    const left =
+      (free.get(dev) ?? bfree) - Math.ceil(fs.statSync(store.pathOf(content)).size / bsize);
+    // A file system without a limit says that it has no blocks.
+    if (left < 0 && blocks > 0) throw new Stopped("diskFull", folder);
+    free.set(dev, left);
+  }
+}
+
 /**
  * Writes all new files beside the old ones first, so that a full disk changes none, and then
  * renames them. It may be repeated after a crash at any point. True when copies were kept.
@@ -58,17 +74,18 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const lost = changes.flatMap(({ path, how }) => (how === "access" ? [] : (old.get(path) ?? [])));
   const isKept = keepCopies(store, lost, putting);
   const written = changes.flatMap(({ path }) => next.get(path) ?? []);
-  const placeOf = ({ path, kind }: FileEntry) => (kind === "folder" ? path : temporaryOf(path));
+  const locate = locateIn(scope);
+  const placeOf = ({ path, kind }: FileEntry): string =>
+    kind === "folder" ? locate(path) : temporaryOf(locate(path));
   const made = new Set<string>();
   try {
+    // A folder comes before its files.
     for (const entry of written) {
-      // A folder comes before its files, and is no link when they are written.
-      if (entry.kind !== "folder") made.add(placeOf(entry));
-      write(store, entry, placeOf(entry), old.get(entry.path));
-      const [uid = 0, gid = 0] = owners.get(entry.owner) ?? [];
-      const setOwner = entry.kind === "link" ? fs.lchownSync : fs.chownSync;
-      setOwner(placeOf(entry), uid, gid);
-      if (entry.kind !== "link") fs.chmodSync(placeOf(entry), entry.mode);
+      const place = placeOf(entry);
+      if (entry.kind !== "folder") made.add(place);
+      // The folders above an allowed one are no part of a revision.
+      if (!next.has(dirname(entry.path))) fs.mkdirSync(dirname(place), { recursive: true });
+      inFolder(place, (held) => write(store, entry, held, owners.get(entry.owner) ?? []));
     }
     for (const [label, some] of groupBy(hasLabels() ? written : [], (one) => one.label)) {
       if (label !== "") runForAll(["chcon", "-h", `--type=${label}`], some.map(placeOf));
@@ -76,41 +93,45 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
     flush(written.filter(({ kind }) => kind === "file").map(placeOf));
     for (const { path, kind } of lost.toReversed()) {
       const isEmptied = kind === "folder" || !next.has(path);
-      if (isEmptied && !made.has(path)) remove(path, kind);
+      if (isEmptied && !made.has(locate(path))) remove(locate(path), kind);
     }
     for (const entry of written.filter(({ kind }) => kind !== "folder")) {
-      fs.renameSync(placeOf(entry), entry.path);
+      const name = basename(locate(entry.path));
+      inFolder(placeOf(entry), (held) => fs.renameSync(held, join(dirname(held), name)));
     }
   } catch (error) {
-    for (const path of made) fs.rmSync(path, { force: true });
+    for (const place of made) remove(place, "file");
     throw error;
   }
   flush([...new Set(changes.map(({ path }) => dirname(path)))].filter((one) => fs.existsSync(one)));
   return isKept;
 }
 
-function write(store: RevisionStore, entry: FileEntry, place: string, old?: FileEntry): void {
-  if (old?.kind === "folder" && entry.kind === "folder") return;
-  // The folders above an allowed one are no part of a revision.
-  fs.mkdirSync(dirname(place), { recursive: true, mode: 0o755 });
+/** Owner and mode go to the open file, because its name may have become a link. */
+function write(store: RevisionStore, entry: FileEntry, place: string, ids: readonly number[]) {
+  const [uid = 0, gid = 0] = ids;
   const there = fs.lstatSync(place, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) fs.unlinkSync(place);
-  if (entry.kind === "folder") return void fs.mkdirSync(place, { recursive: true, mode: 0o700 });
-  if (entry.kind === "link") return void fs.symlinkSync(entry.content, place);
-  const file = fs.openSync(place, "wx", 0o600);
-  try {
-    const digest = digestFile(store.pathOf(entry.content), (part) => fs.writeFileSync(file, part));
-    if (digest !== entry.content) throw new Error(`the stored copy of ${entry.path} is damaged`);
-  } finally {
-    fs.closeSync(file);
+  if (entry.kind === "link") {
+    fs.symlinkSync(entry.content, place);
+    return fs.lchownSync(place, uid, gid);
   }
+  const isFile = entry.kind === "file";
+  if (!isFile && !there?.isDirectory()) fs.mkdirSync(place, 0o700);
+  withOpen(place, isFile ? "wx" : ITSELF | fs.constants.O_DIRECTORY, (file) => {
+    const copy = (part: Buffer): void => fs.writeFileSync(file, part);
+    if (isFile && digestFile(store.pathOf(entry.content), copy) !== entry.content) {
+      throw new Error(`the stored copy of ${entry.path} is damaged`);
+    }
+    fs.fchownSync(file, uid, gid);
+    fs.fchmodSync(file, entry.mode);
+  });
 }
 
 /** A folder stays if it has files that belong to this host. */
-function remove(path: string, kind: FileEntry["kind"]): void {
+function remove(place: string, kind: FileEntry["kind"]): void {
   try {
-    if (kind === "folder") fs.rmdirSync(path);
-    else fs.unlinkSync(path);
+    inFolder(place, kind === "folder" ? fs.rmdirSync : fs.unlinkSync);
   } catch (error) {
     if (!["ENOTEMPTY", "ENOENT"].includes(codeOf(error))) throw error;
   }

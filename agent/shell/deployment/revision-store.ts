@@ -3,7 +3,7 @@
  *
  *   objects/SHA256   contents of files, lists of files and plans, each once
  *   lists/RESOURCE   its revisions
- *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never removed
+ *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never swept
  *   open.json        the deployment under way
  */
 import { execFileSync } from "node:child_process";
@@ -17,6 +17,7 @@ import {
   OPEN_DEPLOYMENT,
   type RevisionList,
 } from "../../core/deployment/index.ts";
+import { ITSELF, withOpen } from "./held-folders.ts";
 import { Stopped } from "./stopped.ts";
 
 /** From this many files on, one flush of their file systems is faster than one for each. */
@@ -153,18 +154,15 @@ export function listContents(files: readonly FileEntry[]): readonly string[] {
   return files.flatMap(({ kind, content }) => (kind === "file" ? [content] : []));
 }
 
-/** The SHA-256 of a file. `take` gets its parts, each valid until the next one. */
+/** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */
 export function digestFile(path: string, take?: (part: Buffer) => void): string {
   const hash = createHash("sha256");
-  const file = fs.openSync(path, "r");
-  try {
+  withOpen(path, ITSELF, (file) => {
     for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
       hash.update(PART.subarray(0, size));
       take?.(PART.subarray(0, size));
     }
-  } finally {
-    fs.closeSync(file);
-  }
+  });
   return hash.digest("hex");
 }
 
@@ -175,14 +173,7 @@ export function flush(paths: readonly string[]): void {
     execFileSync("sync", ["--file-system", "--", ...byDevice.values()], { stdio: "pipe" });
     return;
   }
-  for (const path of paths) {
-    const file = fs.openSync(path, "r");
-    try {
-      fs.fsyncSync(file);
-    } finally {
-      fs.closeSync(file);
-    }
-  }
+  for (const path of paths) withOpen(path, fs.constants.O_NONBLOCK, fs.fsyncSync);
 }
 
 function readRecord<Value>(path: string): Value | null {

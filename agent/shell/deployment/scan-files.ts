@@ -7,11 +7,12 @@ import {
   type FileScope,
   findTop,
   isExcluded,
-  isWithin,
+  isInTree,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   sortEntries,
 } from "../../core/deployment/index.ts";
+import { inFolder, locateIn } from "./held-folders.ts";
 import { digestFile } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -19,20 +20,13 @@ import { Stopped } from "./stopped.ts";
 const LINKS_MAX = 40;
 const ARGUMENTS_MAX = 500;
 
-/** The files of a scope. `outside`: named files that lie elsewhere, or whose links lead there. */
-export interface Scan {
-  readonly files: readonly FileEntry[];
-  readonly outside: readonly string[];
-}
-
 /**
  * Lists the trees of the scope and the named files, with the links and folders on the way to them.
- * With `isLimited`, too much is refused before anything is read.
+ * With `isLimited`, too much is refused. `outside`: named files that lie or lead elsewhere.
  */
-export function scanFiles(scope: FileScope, names: readonly string[], isLimited = false): Scan {
+export function findFiles(scope: FileScope, names: readonly string[], isLimited: boolean) {
   const found = new Map<string, fs.Stats>();
   const size = { files: 0, bytes: 0 };
-  const isInTree = (path: string): boolean => scope.trees.some((tree) => isWithin(path, tree));
   const visit = (path: string): fs.Stats | undefined => {
     if (found.has(path) || isExcluded(scope, path)) return found.get(path);
     const look = findTop(scope, path) === path ? fs.statSync : fs.lstatSync;
@@ -45,7 +39,7 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
     size.bytes += stat.isFile() ? stat.size : 0;
     const isLarge = size.files > REVISION_FILES_MAX || size.bytes > REVISION_BYTES_MAX;
     if (isLimited && isLarge) throw new Stopped("tooLarge", path);
-    if (!stat.isDirectory() || !isInTree(path)) return stat;
+    if (!stat.isDirectory() || !isInTree(scope, path)) return stat;
     for (const name of fs.readdirSync(path)) visit(join(path, name));
     return stat;
   };
@@ -70,19 +64,27 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
   const outside = [...new Set(names)].filter(
     (name) => fs.existsSync(name) && !follow(resolve(name), 0),
   );
+  return { found, outside };
+}
+
+/** Reads what `findFiles` finds. */
+export function scanFiles(scope: FileScope, names: readonly string[], isLimited = false) {
+  const { found, outside } = findFiles(scope, names, isLimited);
   const [users, groups] = [readAccounts("/etc/passwd"), readAccounts("/etc/group")];
   const labels = readLabels([...found.keys()]);
+  const locate = locateIn(scope);
   const files = [...found].map(([path, stat], at): FileEntry => {
     const kind = stat.isFile() ? "file" : stat.isDirectory() ? "folder" : "link";
+    const read = kind === "file" ? digestFile : (held: string) => fs.readlinkSync(held);
     return {
       path,
       kind,
-      content: kind === "file" ? digestFile(path) : kind === "link" ? fs.readlinkSync(path) : "",
+      content: kind === "folder" ? "" : inFolder(locate(path), read),
       // The agent's unit forbids the bits that set a user or a group.
       mode: stat.mode & 0o1777,
       owner: `${users.get(stat.uid) ?? stat.uid}:${groups.get(stat.gid) ?? stat.gid}`,
       label: labels[at] ?? "",
-      ...(isInTree(path) ? {} : { isSingle: true }),
+      ...(isInTree(scope, path) ? {} : { isSingle: true }),
     };
   });
   return { files: sortEntries(files), outside };

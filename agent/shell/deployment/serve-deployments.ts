@@ -115,7 +115,7 @@ class DeploymentDriver {
       } else {
         refuseSecond();
         const made = await makePlan(host, wish);
-        if (typeof made === "number") tell({ kind: "same", revision: made });
+        if (made.kind === "same") tell(made);
         else if (await agrees({ kind: "plan", plan: made.shown })) {
           refuseSecond();
           return this.#lead(made.plan, { tell, agrees, socket });

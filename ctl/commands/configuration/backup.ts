@@ -20,6 +20,7 @@ import {
   sealCib,
   sealRecord,
 } from "../../../agent/wire/index.ts";
+import { isObject, parseJson } from "../../../base/index.ts";
 import { failed, refused, refusedBy } from "../../ctl-error.ts";
 import {
   parseConfigText,
@@ -27,6 +28,7 @@ import {
   replaceFile,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
+import { renderStop } from "../../render/render-deployment.ts";
 import type { Session } from "../../session.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
@@ -83,7 +85,9 @@ function runDeployer(words: readonly string[], input: string): string {
     options,
   );
   if (status === 0) return stdout;
-  throw failed(`revisions of the servers: ${error?.message ?? stderr.trim()}`);
+  const stop = parseJson(stderr ?? "");
+  const why = isObject(stop) ? renderStop(Object(stop), "") : (error?.message ?? stderr.trim());
+  throw failed(`revisions of the servers: ${why}`);
 }
 
 /** Restores this host while no agent is running. Everything is checked before it is written. */

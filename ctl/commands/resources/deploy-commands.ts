@@ -16,6 +16,7 @@ import {
   isInputStop,
   renderDeployPlan,
   renderNote,
+  renderOutside,
   renderRevisions,
   renderStop,
   renderWorse,
@@ -118,11 +119,13 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       );
       return "end";
     }
-    case "same":
-      call.show({ resource: id, revision: news.revision, changes: [], changeCount: 0 }, () => {
-        return `Nothing to deploy: both hosts have revision ${news.revision} of ${id}.`;
-      });
+    case "same": {
+      const { revision, outside } = news;
+      const same = `Nothing to deploy: both hosts have revision ${revision} of ${id}.`;
+      const facts = { resource: id, revision, changes: [], changeCount: 0, outside };
+      call.show(facts, (shown) => [same, ...shown.outside.map(renderOutside)].join("\n"));
       return "end";
+    }
     case "plan":
       call.show(news.plan, renderDeployPlan);
       if (call.isPlanned()) return "end";
@@ -147,12 +150,8 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
     case "done":
       terminal.out(`Revision ${news.revision} of ${id} is in force on both hosts.`);
       return "end";
-    case "stopped": {
-      const end =
-        news.revision === 0 ? "Nothing was changed." : `Revision ${news.revision} was taken back.`;
-      const error = isInputStop(news.stop) ? refused : failed;
-      throw error(renderStop(news.stop, id, end));
-    }
+    case "stopped":
+      throw (isInputStop(news.stop) ? refused : failed)(renderStop(news.stop, id, news.revision));
   }
 }
 
