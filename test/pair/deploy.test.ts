@@ -262,6 +262,14 @@ for (const server of SERVERS) {
       await untilWhole(site);
     });
 
+    test("a deployment waits for a server that is still starting", async () => {
+      const [active, standby] = await byRole(site);
+      await must(active, `lbctl node standby ${standby.name} --wait; echo '# soon' >>${t1}`);
+      const line = `lbctl node unstandby ${standby.name} >/dev/null; ${DEPLOY} --plan`;
+      assert.equal(JSON.parse(await must(active, `${line} --output-format json`)).isTried, true);
+      await change(0, DEPLOY);
+    });
+
     if (server !== "apache") return;
 
     test("the command that a stop names deploys the edit that was taken back", async () => {

@@ -127,7 +127,7 @@ async function renew(doing: Doing, pid: number): Promise<void> {
   if (plan.needsRestart) {
     const { findPid } = await serverOf(host, plan.resource);
     await until(doing, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
-    await until(doing, async ({ isBusy }) => !isBusy && (await findPid()) !== 0, true);
+    await until(doing, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
     if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
   }
   if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
@@ -151,16 +151,16 @@ async function command(
   throw new Stopped("loadFailed", reply.problems.map(renderProblem).join("; "));
 }
 
-/** Waits for a condition. `isStart`: also ends when the cluster has done nothing for a second. */
-async function until(
-  { host, plan }: Doing,
-  holds: (cluster: DeployedServer) => boolean | Promise<boolean>,
-  isStart = false,
+/** Waits for a condition, which also learns for how long the cluster has done nothing. */
+export async function until(
+  { host, plan }: { readonly host: Host; readonly plan: Pick<Plan, "resource"> },
+  holds: (cluster: DeployedServer, idleMs: number) => boolean | Promise<boolean>,
+  maxMs = WAIT_MAX_MS,
 ): Promise<void> {
-  for (let [waitedMs, idleMs] = [0, 0]; waitedMs < WAIT_MAX_MS; waitedMs += POLL_MS) {
+  for (let [waitedMs, idleMs] = [0, 0]; waitedMs < maxMs; waitedMs += POLL_MS) {
     const cluster = await host.link.describe(plan.resource);
     idleMs = cluster.isBusy ? 0 : idleMs + POLL_MS;
-    if ((await holds(cluster)) || (isStart && idleMs > 1000)) return;
+    if (await holds(cluster, idleMs)) return;
     await sleep(POLL_MS);
   }
 }

@@ -18,7 +18,7 @@ import {
 import { withinMs } from "../clock/index.ts";
 import { AgentLink } from "./agent-link.ts";
 import { ask, fetchObjects, type Host, type PeerCall, serverOf } from "./deploy-host.ts";
-import { commit, type Doing, load, prepare, put, undo } from "./host-steps.ts";
+import { commit, type Doing, load, prepare, put, undo, until } from "./host-steps.ts";
 import { Leader } from "./leader-steps.ts";
 import { makePlan, type Plan } from "./make-plan.ts";
 import { Stopped, toStop } from "./stopped.ts";
@@ -29,6 +29,8 @@ const RETRY_MS = 5000;
 const POLL_MS = 100;
 /** Longest time for which the standby keeps a revision about which a person is asked. */
 const DOUBT_MAX_MS = 300_000;
+/** Longest wait for the cluster to settle before a plan is made. */
+const SETTLE_MAX_MS = 20_000;
 /** Longest wait at the end for the hosts to be compared again. */
 const INSPECTION_MAX_MS = 2000;
 
@@ -114,6 +116,8 @@ class DeploymentDriver {
         tell({ kind: "list", resource, list: host.store.readList(resource) });
       } else {
         refuseSecond();
+        // A server that is still starting could be neither asked nor reloaded.
+        await until({ host, plan: wish }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
         const made = await makePlan(host, wish);
         if (made.kind === "same") tell(made);
         else if (await agrees({ kind: "plan", plan: made.shown })) {
