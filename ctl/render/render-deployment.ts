@@ -118,7 +118,7 @@ export function isInputStop({ code }: DeployStop): boolean {
   return INPUT_STOPS.includes(code);
 }
 
-/** One line: the cause, the state of the hosts, and what to do. `undone` was taken back; 0: none. */
+/** One line: the cause, the state of the hosts, and what to do. `undone`: the revision, or 0. */
 export function renderStop(stop: DeployStop, id: string, undone?: number): string {
   // A server's own words may end with a full stop.
   const subject = stop.code === "testFailed" ? stop.subject.replace(/\.+$/, "") : stop.subject;

@@ -4,6 +4,7 @@
  */
 import * as fs from "node:fs";
 import { basename, dirname } from "node:path";
+import { getSystemErrorMap } from "node:util";
 import { type FileScope, findTop } from "../../core/deployment/index.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -28,9 +29,11 @@ export function inFolder<Result>(place: string, act: (held: string) => Result): 
     try {
       return act(`${handle}/${basename(place)}`);
     } catch (error) {
-      if (!(error instanceof Error)) throw error;
-      const message = error.message.replaceAll(handle, () => dirname(place));
-      throw Object.assign(error, { message, path: dirname(place) });
+      // The system's message names the handle, which means nothing to people.
+      const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
+      if (code === undefined) throw error;
+      const path = dirname(place);
+      throw Object.assign(new Error(`${path}: ${words}`, { cause: error }), { code, path });
     }
   });
 }

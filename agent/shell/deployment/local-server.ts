@@ -36,7 +36,7 @@ const NEVER_TAKEN = [
 ];
 /** Folders that belong to the system or to many programs. */
 const NOT_OF_A_SERVER =
-  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:usr\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt|home\/[^/]+)$/;
+  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:(?:usr|home)\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt)$/;
 const TEST_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not asked. */

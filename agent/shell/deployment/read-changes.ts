@@ -68,7 +68,7 @@ export function readText(store: RevisionStore, entry: FileEntry | undefined): st
   return statSync(path).size > TEXT_BYTES_MAX ? "" : readFileSync(path, "utf8");
 }
 
-/** True when everybody may read the file. A server's folder that is closed as a whole is no sign. */
+/** True when everybody may read the file. The server's top folder does not count. */
 function isPublic(files: Files, path: string): boolean {
   const entry = files.get(path);
   if (entry === undefined) return true;
