@@ -26,7 +26,9 @@ export const EXIT_UNUSABLE_HOST = 3;
 export function endNode(parts: NodeParts): void {
   endsInRestart({
     environment: parts.settings.environment,
-    isBusy: () => parts.driver !== null && isWorkUnderWay(parts.driver.state()),
+    isBusy: () =>
+      parts.unitStops?.isBusy === true ||
+      (parts.driver !== null && isWorkUnderWay(parts.driver.state())),
     isStopping: () => parts.driver !== null && parts.driver.state().stopping !== null,
   })
     .then((isRestart) => (isRestart ? restart(parts) : leave(parts)))

@@ -27,6 +27,8 @@ const LEASE_MS = 10_000;
 const RENEW_MS = 2000;
 /** Longest wait for systemd: its default limits for a stop and a start together. */
 const JOB_MAX_MS = 180_000;
+/** Longest time for which a note waits until a new agent has found its server. */
+const PROBE_MAX_MS = 5000;
 const ANSWER_MAX_MS = 5000;
 const POLL_MS = 50;
 
@@ -52,6 +54,8 @@ export class UnitStops {
   readonly #guarded = new Map<ResourceId, Guarded>();
   /** Units whose stop is being followed. */
   readonly #stopping = new Set<string>();
+  /** Units that this agent has found running, or has waited for in vain. */
+  readonly #known = new Set<string>();
   readonly #closed = new AbortController();
   #watcher: FSWatcher | null = null;
 
@@ -62,6 +66,11 @@ export class UnitStops {
     if (existsSync(this.#folder)) this.#listen().catch((error) => this.#complain("", error));
   }
 
+  /** True while a stop is being followed. */
+  get isBusy(): boolean {
+    return this.#stopping.size > 0;
+  }
+
   /** Takes all watches of a resource; it is guarded while they name a unit and a process. */
   watch(resource: ResourceId, watches: readonly Watch[]): void {
     const unit = watches.find((one) => one.kind === "unit");
@@ -69,6 +78,7 @@ export class UnitStops {
     this.#guarded.delete(resource);
     if (unit === undefined || pid === undefined) return;
     this.#guarded.set(resource, { resource, unit: unit.name, pid, lingerMaxMs: unit.lingerMaxMs });
+    this.#know(unit.name);
     if (this.#stopping.has(unit.name)) return;
     this.#guard(unit.name).catch((error: unknown) => this.#complain(resource, error));
   }
@@ -100,8 +110,18 @@ export class UnitStops {
     if (said === null) throw new Error(`systemctl start ${guard} failed`);
   }
 
+  #know(unit: string): void {
+    if (this.#known.has(unit)) return;
+    this.#known.add(unit);
+    this.#readNotes();
+  }
+
   #readNotes(): void {
     for (const unit of listFolder(this.#folder).filter((name) => !this.#stopping.has(name))) {
+      if (!this.#known.has(unit) && isUnitActive(unit)) {
+        setTimeout(() => this.#know(unit), PROBE_MAX_MS).unref();
+        continue;
+      }
       const server = [...this.#guarded.values()].find((one) => one.unit === unit);
       // systemd also restarts a server that has crashed: that is a failure, for the monitor.
       const isRunning = server !== undefined && unitOfProcess(server.pid) === unit;

@@ -116,6 +116,8 @@ async function tryHabits(pair: Pair, { name, packages, log }: Server): Promise<F
     `old=${main}; systemctl restart ${name} && [ ${main} != $old ]`,
     `${APT} ${packages} >/dev/null && { ${isNew}; }`,
     ...(name === "apache2" ? [`systemctl stop ${name}`] : []),
+    // As needrestart does after an update of a library that both use.
+    `systemctl restart ${[name, "lb-agent"].toSorted().join(" ")}`,
   ]);
   await Promise.all(pair.machines.map((one) => show(pair, one, `systemctl restart ${name}`)));
   active = await untilBack(pair);
