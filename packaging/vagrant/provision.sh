@@ -26,8 +26,9 @@ install_everything() {
     if ! dpkg --install /tmp/lb-cluster[_-]*.deb 2>/dev/null ||
       ! { command -v apache2 && command -v nft; } >/dev/null; then
       apt-get -q -y update
-      apt-get -q -y --fix-broken --no-install-recommends install apache2 nftables \
-        /tmp/lb-cluster[_-]*.deb
+      # apt completes what dpkg has left only when it is given no package.
+      apt-get -q -y --no-install-recommends --fix-broken install
+      apt-get -q -y --no-install-recommends install apache2 nftables /tmp/lb-cluster[_-]*.deb
     fi
   else
     fail "no dnf and no apt-get here: this knows Enterprise Linux and Debian"
