@@ -192,7 +192,7 @@ function byAnsible(folder: string): readonly Step[] {
   ];
 }
 
-function fromCases(name: string): Step {
+export function fromCases(name: string): Step {
   const found = CASES.find((each) => each.name === name);
   if (found === undefined) throw new Error(`no case ${name}`);
   const run = async (pair: Pair): Promise<Outcome> => found.run(pair, await untilAtRest(pair));

@@ -93,7 +93,7 @@ async function main(): Promise<void> {
   const installs = packages === "" ? { programs } : { packages };
   const room = { base, ...installs, work, groupPrefix: group };
   const { machines, recorder } = makeMachines(room, packages === "" ? undefined : PATIENCE_MS);
-  const pair: Pair = { machines, recorder, form, say };
+  const pair: Pair = { machines, recorder, form, say, runs: options.runs ?? 1 };
   let isGood = false;
   try {
     await Promise.all(machines.map((machine) => machine.boot()));

@@ -14,6 +14,8 @@ export interface Pair {
   readonly recorder: Recorder;
   readonly form: Form;
   readonly say: (line: string) => void;
+  /** How often a step repeats what it times. Absent: once. */
+  readonly runs?: number;
 }
 
 /** The machines in their parts. */

@@ -55,7 +55,11 @@ export async function tryServers(pair: Pair): Promise<Outcome> {
   await show(pair, pair.machines[0], TO_WARM);
   for (const one of SERVERS) {
     await replaceServer(pair, guideCommands("warm", one.server));
-    found.push(await tryHabits(pair, one), await killServer(pair, one.name));
+    found.push(await tryHabits(pair, one));
+    for (let run = 0; run < (pair.runs ?? 1); run += 1) {
+      if (run > 0) await untilAtRest(pair);
+      found.push(await killServer(pair, one.name));
+    }
     if (one.server === "haproxy") found.push(await startSecondServer(pair));
   }
   found.push(await tryUnitResource(pair));
@@ -135,7 +139,11 @@ async function tryHabits(pair: Pair, { name, packages, log }: Server): Promise<F
   const requests = restarts.requests + reloads.requests;
   const events = await active.must(["lbctl", "timeline"]);
   const complaints = [
-    ...complain(failed > 0, `${restarts.failed} + ${reloads.failed} requests failed`),
+    ...complain(
+      failed > 0,
+      `${restarts.failed} + ${reloads.failed} requests failed,` +
+        ` ${restarts.late} + ${reloads.late} of them for lack of an answer in time`,
+    ),
     ...complain(!events.includes(`${name}.service`), "the timeline has no restart"),
     ...(await complainOfStatus(active)),
   ];

@@ -2,7 +2,7 @@
 import { monotonicMs } from "../../lab/clock.ts";
 import { DocumentRun } from "../documents/document-run.ts";
 import { STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
-import type { Step } from "../installed.ts";
+import { fromCases, type Step } from "../installed.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Pair, show } from "../pair.ts";
 import { askDoctor, meetBehindFirewalls, runFixes, tryZones } from "./doctor-steps.ts";
@@ -21,6 +21,8 @@ const NEW_HOST = `rm -r /etc/httpd /etc/nginx /etc/haproxy
     ipv4.method manual ipv4.addresses "$(cat /etc/lab-address)" ipv4.gateway 192.168.33.1
   nmcli connection up eth0`;
 
+const REBOOT = fromCases("reboot");
+
 /** Each step builds on the earlier ones. */
 export const EL_STEPS: readonly Step[] = [
   { name: "hosts", promise: "the installation page as printed, up to section 5", run: install },
@@ -33,6 +35,7 @@ export const EL_STEPS: readonly Step[] = [
   { name: "doctor", promise: "it finds nothing that endangers the pair", run: askDoctor },
   { name: "habits", promise: "logrotate, a restart, an update: no failed request", run: useHabits },
   { name: "upgrade", promise: "no reload of the firewall, and no failed request", run: upgrade },
+  { ...REBOOT, run: (pair) => REBOOT.run({ ...pair, form: "warm" }) },
   { name: "igmp", promise: "with the packaged service a switch keeps a group", run: tryQueries },
   {
     name: "nmcli",
