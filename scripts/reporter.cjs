@@ -6,6 +6,7 @@ const { format } = require("node:util");
 const { Runner, reporters } = require("mocha");
 
 const SLOW_TEST_MS = 1000;
+const REASON_LENGTH = 300;
 const LEFT_OPEN_MS = 20_000;
 const events = Runner.constants;
 
@@ -24,9 +25,11 @@ class ShortReporter extends reporters.Base {
       inSuite.ms += test.duration ?? 0;
       if ((test.duration ?? 0) >= SLOW_TEST_MS) line(`  slow: ${test.title} (${test.duration} ms)`);
     });
-    runner.on(events.EVENT_TEST_FAIL, (test) => {
+    runner.on(events.EVENT_TEST_FAIL, (test, error) => {
       inSuite.failed++;
-      line(`  FAILED: ${test.fullTitle()}`);
+      // A run that is ended early never gets to its list of failures.
+      const why = String(error?.message).replace(/\s+/g, " ").slice(0, REASON_LENGTH);
+      line(`  FAILED: ${test.fullTitle()}: ${why}`);
     });
     runner.on(events.EVENT_SUITE_END, (suite) => {
       if (!suite.parent?.root) return;

@@ -82,8 +82,9 @@ export function renderClusterFilePage(about: Edition): string {
       "DESCRIPTION",
       "The settings that two nodes need to talk to each other. lbctl cluster setup and lbctl " +
         "cluster join write the file; it must be identical, byte for byte, on both hosts. " +
-        "After an edit, copy it to the other host and restart lb-agent on both. Resources and " +
-        "properties are not in this file: configure them with lbctl.",
+        "lbctl cluster config update changes the timing on both. After any other edit, copy it " +
+        "to the other host and restart lb-agent on both. Resources and properties are not in " +
+        "this file: configure them with lbctl.",
     ),
     ...listClusterFileFields().flatMap(({ of, fields }) =>
       section(

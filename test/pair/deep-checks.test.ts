@@ -84,6 +84,7 @@ class Members {
   async end(): Promise<void> {
     const child = this.#child;
     if (child === null) return;
+    this.#child = null;
     const ended = once(child, "close");
     killGroup(child);
     await ended;

@@ -108,7 +108,9 @@ const FIRST_ROUND: readonly Fault[] = [
   },
   {
     name: "a cluster.yaml that is cut off",
-    plant: ({ standby }) => must(standby, cut("/etc/lb-cluster/cluster.yaml")),
+    // Inside of a list: the file is still valid without its last lines.
+    plant: ({ standby }) =>
+      must(standby, "sed -i '/addresses: /{s/]$//;q}' /etc/lb-cluster/cluster.yaml"),
     says: /would not start again.*cluster\.yaml/,
   },
 ];
