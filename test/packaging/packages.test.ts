@@ -315,7 +315,7 @@ END
     const query = ["-f", built.toolsDeb, "Conflicts"];
     const { stdout } = spawnSync("dpkg-deb", query, { encoding: "utf8" });
     assert.equal(stdout.trim().replaceAll(",", ""), others);
-    const host = new Overlay();
+    const host = new Overlay("stopped");
     try {
       host.must(`for name in ${others}; do
           if dpkg -s $name >/dev/null 2>&1; then dpkg --force-depends -r $name 2>&1; fi
