@@ -163,7 +163,7 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   );
   if (isCutOff) return [];
   const back = own.get(subjectKey(counterpartOf(subject)));
-  if (back === undefined) return [];
+  if (back === undefined) return judgeLostPort(standing, pages, other);
   // Both firewalls open the port for the service's address alone, which the standby does not have.
   if (back.detail === ADDRESS_ONLY && !standing.wasBetter) return [];
   const isShared = gradeOf(back) === 2 && back.outcome !== "unsent";
@@ -176,6 +176,18 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   const clients = own.get(subjectKey({ ...subject, kind: "clients" }));
   const isProven = [standing, clients].every((one) => one?.certainty === "proven");
   return [{ standing, isShared, isProven: isProven && isProvenGood(back) }];
+}
+
+/**
+ * Judges a port that the serving host no longer asks about, because its files have lost it. A
+ * standby is not judged so: it is the first to get a change that removes a port on purpose.
+ */
+function judgeLostPort(standing: Standing, pages: readonly Standing[], other: View): Fault[] {
+  const { subject, outcome, wasBetter, certainty } = standing;
+  const twins = listOf(other, "page", subject).filter((one) => one.subject.port === subject.port);
+  const isLost = subject.kind === "wayIn" && outcome === "refused" && wasBetter;
+  if (!isLost || pages.length > 0 || !twins.some((one) => gradeOf(one) < 2)) return [];
+  return [{ standing, isShared: false, isProven: certainty === "proven" }];
 }
 
 /** A page that was always cut off wants a client certificate, for example, and explains nothing. */

@@ -97,6 +97,7 @@ suite("service watch: one fault", () => {
   const error = { page: "serverError" } as const;
   const closed = { way: "noAnswer" } as const;
   const quiet = { clients: "quiet" } as const;
+  const unlisted = { page: "gone", other: "gone", way: "gone", clients: "gone" } as const;
   // Answers of the active host and of the standby; moves; faults of the first one before a move.
   const rows: readonly (readonly [string, Answers, Answers, number, string[]?])[] = [
     ["errors on the active host", error, {}, 1],
@@ -111,6 +112,8 @@ suite("service watch: one fault", () => {
     ["clients from outside are dropped", { clients: "dropped" }, {}, 1],
     ["a dead network on one side", { ...closed, ...quiet, gateway: "noAnswer" }, closed, 1],
     ["one more fault than the standby", { ...error, other: "cut" }, error, 1],
+    ["a port that the active host's files have lost", unlisted, { way: "refused" }, 1],
+    ["a port that the standby's files have lost", { way: "refused" }, unlisted, 0, []],
     ["errors on both", error, error, 0, ["page shared"]],
     ["every second answer on both", { page: ["ok", "cut"] }, { page: ["cut", "ok"] }, 0],
     ["a missing page on both", { page: "notFound" }, { page: "notFound" }, 0, []],

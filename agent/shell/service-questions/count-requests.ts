@@ -8,18 +8,12 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import { isDone } from "../../../resource-agents/contract.ts";
 import { runCommand } from "../../../resource-agents/index.ts";
-import { readKernelFile } from "./kernel-file.ts";
 
 const TABLE = "inet lb_cluster_watch";
 const REMOVAL = `add table ${TABLE}\ndelete table ${TABLE}\n`;
 const NFT_MAX_MS = 2000;
 /** Least time between two readings, each of which costs a process. */
 const READING_MS = 350;
-/** Drops in a second that are a sign, if they are also several times the usual number. */
-const DROPS_LEAST = 2;
-const SIGN_GAP_SEC = 60;
-/** Few clients need some seconds to show that they are dropped. */
-const SIGN_LASTS_SEC = 4;
 
 /** `arrived` and `answered`: requests of clients. `sent`: those of this host, as they left it. */
 export type Counted = "arrived" | "answered" | "sent";
@@ -134,40 +128,4 @@ export function parseCounts(listing: string): Counts {
       ),
     ),
   );
-}
-
-/**
- * Notices when this host begins to drop packets that are meant for it. A firewall that faces the
- * internet drops some all day, so a number that is not a record is a sign only once a minute.
- */
-export class DropSigns {
-  #dropped: number | null = null;
-  #usual = 0;
-  #peak = 0;
-  #secondsSinceSign = SIGN_GAP_SEC;
-
-  /** Takes the count of `countDropped`, once a second. True while a closer look is worthwhile. */
-  look(dropped: number): boolean {
-    const fresh = Math.max(0, dropped - (this.#dropped ?? dropped));
-    const isJump = fresh > 3 * this.#usual && this.#secondsSinceSign >= SIGN_GAP_SEC;
-    const isSign = fresh >= DROPS_LEAST && (isJump || fresh > 2 * this.#peak);
-    this.#secondsSinceSign = isSign ? 0 : this.#secondsSinceSign + 1;
-    this.#dropped = dropped;
-    this.#usual += (fresh - this.#usual) / 30;
-    this.#peak = Math.max(fresh, this.#peak * 0.995);
-    return fresh > 0 && this.#secondsSinceSign < SIGN_LASTS_SEC;
-  }
-}
-
-/** Packets that were received, and then neither delivered nor forwarded. */
-export function countDropped(hasIpv6: boolean): number {
-  const [names = [], values = []] = readKernelFile("/proc/net/snmp")
-    .split("\n", 2)
-    .map((line) => line.split(" "));
-  const four = (name: string): number => Number(values[names.indexOf(name)] ?? 0);
-  const text = hasIpv6 ? readKernelFile("/proc/net/snmp6") : "";
-  const six = (name: string): number =>
-    Number(new RegExp(`${name}\\s+(\\d+)`).exec(text)?.[1] ?? 0);
-  const ofFour = four("InReceives") - four("InDelivers") - four("ForwDatagrams");
-  return hasIpv6 ? ofFour + six("Ip6InReceives") - six("Ip6InDelivers") : ofFour;
 }

@@ -6,7 +6,7 @@ import type { ServedListener } from "../../../resource-agents/contract.ts";
 import type { WatchedService } from "../../core/model/index.ts";
 import { Gateway, parseDefaultRoute } from "./ask-gateway.ts";
 import { judgeClients, noteCounts, type Surroundings, unseen } from "./ask-peer.ts";
-import { countKey, DropSigns, parseCounts } from "./count-requests.ts";
+import { countKey, parseCounts } from "./count-requests.ts";
 import { findPeerAddress, listQuestions, SUBJECTS_MAX } from "./list-questions.ts";
 
 const SERVICE: WatchedService = {
@@ -116,18 +116,6 @@ suite("the kernel's tables", () => {
     const listing = `set arrived_ip6 {\n type ipv6_addr . inet_service\n elements = {
       fd33::20 . 80 counter packets 7 bytes 560, fd33::20 . 443 counter packets 1 bytes 80 }\n}`;
     assert.equal(parseCounts(listing).get(countKey("arrived", "fd33::20", 80)), 7);
-  });
-
-  test("a firewall that drops a little all day is rarely a sign, and a jump is one at once", () => {
-    const signs = new DropSigns();
-    let dropped = 0;
-    const look = (fresh: number): boolean => {
-      dropped += fresh;
-      return signs.look(dropped);
-    };
-    const seconds = Array.from({ length: 600 }, (_, second) => look(second % 7 === 1 ? 3 : 0));
-    assert.ok(seconds.filter(Boolean).length <= 10);
-    assert.equal(look(20), true);
   });
 
   // Requests and answers so far, at readings half a second apart.

@@ -20,7 +20,8 @@ import { untilAborted, untilBeatMs } from "../clock/index.ts";
 import { type ActionPorts, questionContext } from "../executor/index.ts";
 import { Gateway } from "./ask-gateway.ts";
 import type { Surroundings } from "./ask-peer.ts";
-import { type CountedPlaces, countDropped, DropSigns, RequestCounts } from "./count-requests.ts";
+import { DropSigns, LullSigns, readTraffic } from "./client-signs.ts";
+import { type CountedPlaces, RequestCounts } from "./count-requests.ts";
 import { type KnownServer, listQuestions } from "./list-questions.ts";
 import { QuestionTurns } from "./question-turns.ts";
 
@@ -63,12 +64,12 @@ export class RunningQuestions implements ServiceQuestions {
   #service: WatchedService | null = null;
   #servers: readonly KnownServer[] = [];
   #counted: CountedPlaces = { addresses: [], peerAddresses: [], ports: [] };
-  #drops = new DropSigns();
+  #signs = { drops: new DropSigns(), lulls: new LullSigns() };
   #pace: WatchFocus["pace"] = "calm";
   #answers: ServiceAnswer[] = [];
   #timer: NodeJS.Timeout | undefined;
   #filesDueAtMs = 0;
-  #dropsDueAtMs = 0;
+  #signsDueAtMs = 0;
   #lossAtMs = Number.NEGATIVE_INFINITY;
   /** False also if the link was down when the questions were made, so they are made again. */
   #asksPeer = false;
@@ -121,12 +122,13 @@ export class RunningQuestions implements ServiceQuestions {
     const held = addresses.filter(({ holder }) => holder === "here");
     const away = addresses.flatMap(({ ip, holder }) => (holder === "here" ? [] : [ip]));
     this.#around.gateways[4].disown(away);
-    if (held.length > 0 && this.#servers.length > 0 && nowMs >= this.#dropsDueAtMs) {
-      this.#dropsDueAtMs = nowMs + BEAT_MS.calm - BEAT_MS.close / 2;
-      const dropped = countDropped(held.some(({ ip }) => isIPv6(ip)));
-      if (this.#drops.look(dropped)) this.#turns.doubt("clients");
+    if (held.length > 0 && this.#servers.length > 0 && nowMs >= this.#signsDueAtMs) {
+      this.#signsDueAtMs = nowMs + BEAT_MS.calm - BEAT_MS.close / 2;
+      const { dropped, accepted } = readTraffic(held.some(({ ip }) => isIPv6(ip)));
+      const signs = [this.#signs.drops.look(dropped), this.#signs.lulls.look(accepted)];
+      if (signs.includes(true)) this.#turns.doubt("clients");
     }
-    if (held.length === 0) this.#drops = new DropSigns();
+    if (held.length === 0) this.#signs = { drops: new DropSigns(), lulls: new LullSigns() };
     this.#turns.askDue();
   }
 

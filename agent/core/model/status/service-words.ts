@@ -51,7 +51,7 @@ export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
   if (subject.kind === "gateway") return outcome === "noRoute" ? "ip route" : "ip -s link";
   if (subject.kind === "link" || subject.kind === "largePackets") return "ip -s link";
   if (outcome === "noName") return "/etc/hosts and /etc/resolv.conf";
-  if (subject.kind === "members") return "ip route; nft list ruleset";
+  if (subject.kind === "members" || subject.kind === "clients") return "ip route; nft list ruleset";
   return isPortClosed({ subject, outcome }) ? "nft list ruleset" : `the log of ${subject.resource}`;
 }
 
