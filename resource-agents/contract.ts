@@ -250,11 +250,11 @@ export interface AddressTable {
   noteRival?(held: { readonly resource: string; readonly ip: string }, mac: string): void;
   /**
    * Sends gratuitous ARP or an unsolicited neighbour advertisement at once, and repeats it in the
-   * background.
+   * background, until the address is gone or `signal` aborts.
    */
   announce(
     request: AddressRequest,
-    options: { readonly count: number; readonly intervalMs: number },
+    options: { readonly count: number; readonly intervalMs: number; readonly signal?: AbortSignal },
   ): void;
 }
 

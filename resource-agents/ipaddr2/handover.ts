@@ -100,7 +100,8 @@ export async function passOnToSource(
     // An hour of connections would not fit into the set.
     `${family} daddr @open tcp flags & (fin|rst) != 0 ${sender} @begun ` +
       `update @begun { ${sender} timeout ${Math.min(CLOSED_MS, 2 * forMs)}ms }`,
-    `${family} daddr @open meta l4proto tcp ${sender} != @begun ` +
+    // The source may still pass packets on itself, as the target of the move before.
+    `${family} daddr @open meta l4proto tcp ${sender} != @begun ether saddr != ${sourceMac} ` +
       `ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${nic}"`,
     "}",
   ]);

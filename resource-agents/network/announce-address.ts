@@ -46,6 +46,8 @@ const lastRuns = new Map<string, Promise<unknown>>();
 export interface Announcement {
   readonly count: number;
   readonly intervalMs: number;
+  /** Ends the repeats of this process. */
+  readonly signal?: AbortSignal;
   /** Null: packets are left to a process that outlives this one. */
   readonly announcer: Announcer | null;
   readonly neighbours: NeighbourTable;
@@ -73,10 +75,12 @@ export function announceAddress(request: AddressRequest, announcement: Announcem
     return;
   }
   const send = announcer !== null && hasProgram ? announcer.send : null;
-  repeat(announcement, request, async (isFirst, sent) => {
+  // Announcing an address that moves or has moved to another host would do harm.
+  const isStillTrue = (): boolean => announcement.signal?.aborted !== true && isHere(request);
+  repeat(announcement, isStillTrue, async (isFirst, sent) => {
     if (send === null) return askKernel(request, announcement);
     const hasTwo = isFirst && kinds[0] !== kinds[1];
-    const packet = { ip, nic, isStillTrue: () => isHere(request) };
+    const packet = { ip, nic, isStillTrue };
     if (hasTwo) send({ ...packet, kind: kinds[1], isFirst });
     send({ ...packet, kind: kinds[sent % 2 === 0 ? 0 : 1], isFirst: isFirst && !hasTwo });
   }).catch(say);
@@ -109,14 +113,13 @@ function logMissing(program: string, log: (line: string) => void): void {
 
 async function repeat(
   { count, intervalMs }: Announcement,
-  request: AddressRequest,
+  isStillTrue: () => boolean,
   act: (isFirst: boolean, sent: number) => Promise<void>,
 ): Promise<void> {
   for (let sent = 0; sent < count; sent++) {
     if (sent > 0) {
       await waitMs(intervalMs);
-      // Announcing an address that has moved to another host would do harm.
-      if (!isHere(request)) return;
+      if (!isStillTrue()) return;
     }
     await act(sent === 0, sent);
   }

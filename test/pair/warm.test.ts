@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, VIRTUAL_IP, warmCommands } from "../lab/index.ts";
+import { whileAside } from "../../ctl/commands/step-aside.ts";
+import { type Host, monotonicMs, pause, VIRTUAL_IP, warmCommands } from "../lab/index.ts";
 import { Watch } from "../lab/watch/index.ts";
 import {
   formPair,
@@ -10,11 +11,16 @@ import {
   PATIENCE_MS,
   type Pair,
   run,
+  untilQuiet,
   untilRuns,
   untilServedBy,
   untilTrue,
 } from "./pair.ts";
 import { beginRequest } from "./slow-request.ts";
+import { connectTo } from "./watch-status.ts";
+
+const RESENT = "nstat -asz TcpExtTCPSynRetrans | awk '/^Tcp/ { printf $2 }'";
+const ignore = (): void => {};
 
 suite("pair: the server on both hosts, the address alone moves", function () {
   this.timeout(300_000);
@@ -49,6 +55,34 @@ suite("pair: the server on both hosts, the address alone moves", function () {
       await watch.close();
     }
     await must(first, "lbctl node unstandby ip1");
+  });
+
+  test("neither does a handover from a host that still announces the address", async () => {
+    await must(first, "lbctl resource update virtual_ip arp_count=20 --wait");
+    const agent = (await connectTo(first)) ?? assert.fail("ip1 does not answer");
+    const watch = new Watch(pair.lab, { address: VIRTUAL_IP, timeoutMs: PATIENCE_MS });
+    try {
+      await untilQuiet(pair);
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      const fromAt = monotonicMs();
+      // The pauses shift the announcements of the two hosts against each other.
+      for (let turn = 0; turn < 8; turn++) {
+        const node = turn % 2 === 0 ? "ip2" : "ip1";
+        const order = { node, cause: "rolling-restart", drainMs: 0 } as const;
+        await whileAside(agent, order, ignore, () => pause(turn * 25));
+      }
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      const probes = watch.probes.filter(({ startAt }) => startAt >= fromAt);
+      assert.deepEqual(
+        probes.filter(({ ok }) => !ok),
+        [],
+      );
+      // A late answer may be the machine's fault; a connection request that was sent twice is not.
+      assert.equal((await pair.lab.client.run("sh", ["-c", RESENT])).stdout, "0");
+    } finally {
+      agent.close();
+      await watch.close();
+    }
   });
 
   test("a request that was begun at the former node ends there", async () => {

@@ -124,8 +124,8 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
     find: (ip, nic) => ask({ ip, nic }, FINDING),
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
-    announce: (request, { count, intervalMs }) => {
-      announceAddress(request, { count, intervalMs, announcer, neighbours, log: say });
+    announce: (request, options) => {
+      announceAddress(request, { ...options, announcer, neighbours, log: say });
       const { ip, nic } = request;
       // Logged later: other addresses may be waiting to be announced.
       setImmediate(() => log({ level: "info", event: "addressAnnounced", fields: { ip, nic } }));

@@ -15,6 +15,7 @@ export class Announcements {
     Map<string, { readonly request: AddressRequest; readonly options: AnnounceOptions }>
   >();
   readonly #watched = new Map<ResourceId, readonly AddressWatch[]>();
+  readonly #repeats = new Map<ResourceId, AbortController>();
 
   constructor(addresses: AddressTable) {
     this.#addresses = addresses;
@@ -39,7 +40,7 @@ export class Announcements {
       announce: (request, options) => {
         const announced = this.#announced.get(resource) ?? new Map();
         this.#announced.set(resource, announced.set(keyOf(request), { request, options }));
-        table.announce(request, options);
+        this.#announce(resource, request, options);
       },
     };
   }
@@ -56,8 +57,13 @@ export class Announcements {
     return this.#watched.has(resource);
   }
 
-  /** Forgets a resource that is being started or stopped. */
+  /**
+   * Forgets a resource that is being started, stopped or handed over, and ends its repeats. The
+   * source of a handover still holds the address, and would call the clients back.
+   */
   forget(resource: ResourceId): void {
+    this.#repeats.get(resource)?.abort();
+    this.#repeats.delete(resource);
     this.#announced.delete(resource);
     this.#watched.delete(resource);
   }
@@ -77,9 +83,15 @@ export class Announcements {
       for (const [key, { request, options }] of said) {
         // Only addresses that are here: announcing another host's address would divert its traffic.
         if (!there.some((each) => keyOf(each) === key)) continue;
-        this.#addresses.announce(request, isRepeat ? { ...options, count: 1 } : options);
+        this.#announce(resource, request, isRepeat ? { ...options, count: 1 } : options);
       }
     }
+  }
+
+  #announce(resource: ResourceId, request: AddressRequest, options: AnnounceOptions): void {
+    const repeats = this.#repeats.get(resource) ?? new AbortController();
+    this.#repeats.set(resource, repeats);
+    this.#addresses.announce(request, { ...options, signal: repeats.signal });
   }
 }
 
