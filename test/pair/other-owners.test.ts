@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { VIRTUAL_IP } from "../lab/index.ts";
+import { pause, VIRTUAL_IP } from "../lab/index.ts";
 import {
   agentPid,
   formGuidePair,
@@ -22,6 +22,7 @@ import {
 
 /** The client of the lab is the third machine. */
 const CLIENT_MAC = "02:00:00:00:0c:00";
+const WATCH_MOVES_WITHIN_MS = 6000;
 
 /** What the nodes say of the address of the service; each looks at once. */
 async function findingsOf(pair: Pair): Promise<ReadonlyMap<string, string>> {
@@ -183,6 +184,8 @@ suite("pair: others that have the address", function () {
     const standby = pair.lab.peerOf(active);
     await takeAddress(pair);
     try {
+      // Its refusals are no fault of the active host, so the service watch must move nothing.
+      await pause(WATCH_MOVES_WITHIN_MS);
       const found = await findingsOf(pair);
       assert.match(found.get(standby.name) ?? "", new RegExp(`^notReady.*${CLIENT_MAC}`));
       await must(active, `lbctl node standby ${active.name}`);

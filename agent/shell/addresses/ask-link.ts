@@ -60,6 +60,8 @@ export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce">
   readonly forget: (ip: string, nic: string) => Promise<void>;
   /** Like `whoHas`, but a silence is not remembered as evidence for a takeover. */
   readonly find: (ip: string, nic: string) => Promise<string | null>;
+  /** The hardware address to which the kernel sends for an address now; null: it knows none. */
+  readonly recall: (ip: string, nic: string) => Promise<string | null>;
   /** Ends the children. */
   readonly close: () => void;
 }
@@ -122,6 +124,8 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
     askAgain,
     forget: neighbours.forget,
     find: (ip, nic) => ask({ ip, nic }, FINDING),
+    recall: async (ip, nic) =>
+      (await neighbours.list(nic, performance.now())).find((one) => one.ip === ip)?.mac ?? null,
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
     announce: (request, options) => {

@@ -36,6 +36,8 @@ export interface Surroundings {
   readonly forgetNeighbour: (ip: string, nic: string) => Promise<void>;
   /** True: the peer answers ARP or NDP for the address. Null: unknown, or a third host does. */
   readonly isPeerFound: (ip: string, nic: string) => Promise<boolean | null>;
+  /** True when this host's packets for the address go to a third machine. */
+  readonly isStrangerAsked: (ip: string, nic: string) => Promise<boolean>;
   readonly askSoon: (subject: Subject) => void;
   /** Notes a reply that a lost packet may have caused, and returns it. */
   readonly noteLoss: (reply: Reply | null) => Reply | null;
@@ -67,7 +69,10 @@ export function askWay(way: Way, around: Surroundings): Omit<Question, "calmMs" 
     if (!isClose) countedSince = null;
     const reply = around.noteLoss(await line.ask({ path, waitMs, isPadded: true }));
     if (reply === null) return null;
-    if (reply.outcome === "refused" && mustListen) return reply;
+    if (reply.outcome === "refused" && mustListen) {
+      // Readiness names a third machine that has the address. A move would not end that.
+      return kind === "wayIn" && (await around.isStrangerAsked(ip, nic)) ? null : reply;
+    }
     if (reply.outcome === "noAnswer") {
       if (!isClose) return silence ?? reply;
       const explained = await explainSilence();

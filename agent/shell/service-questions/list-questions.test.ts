@@ -19,7 +19,7 @@ const unused = () => assert.fail("listing asks nothing");
 const AROUND: Surroundings = {
   gateways: { 4: new Gateway(4, ""), 6: new Gateway(6, "") },
   ...{ readCounts: unused, forgetNeighbour: unused, isPeerFound: unused },
-  ...{ askSoon: unused, noteLoss: unused, isLossSeen: unused },
+  ...{ askSoon: unused, noteLoss: unused, isLossSeen: unused, isStrangerAsked: unused },
 };
 
 function listPages(listeners: readonly Partial<ServedListener>[], service = SERVICE) {

@@ -49,6 +49,8 @@ export interface ServiceQuestionPorts extends ActionPorts {
     readonly forget: (ip: string, nic: string) => Promise<void>;
     /** The hardware address that answers for an address; null: none does. */
     readonly find: (ip: string, nic: string) => Promise<string | null>;
+    /** The one that the kernel has learnt for it; null: none. */
+    readonly recall: (ip: string, nic: string) => Promise<string | null>;
   };
   readonly peerMacs: () => readonly string[];
   readonly onAnswers: (answers: readonly ServiceAnswer[]) => void;
@@ -220,6 +222,10 @@ export class RunningQuestions implements ServiceQuestions {
         if (!isPeerSteady()) return null;
         const mac = await neighbours.find(ip, nic);
         return mac === null ? false : peerMacs().includes(mac) || null;
+      },
+      isStrangerAsked: async (ip, nic) => {
+        const mac = await neighbours.recall(ip, nic);
+        return mac !== null && peerMacs().length > 0 && !peerMacs().includes(mac);
       },
       askSoon: (subject) => this.#turns.askSoon(subjectKey(subject)),
       noteLoss: (reply) => {
