@@ -13,6 +13,7 @@ export { findCauses } from "./find-causes.ts";
 export {
   type Failover,
   findFailover,
+  isCommand,
   isQuickRepair,
   listFailovers,
   listMissed,

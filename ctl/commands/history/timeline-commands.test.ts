@@ -164,6 +164,22 @@ suite("lbctl timeline, and explain of the past", () => {
     return withoutTimes((await runWithAgent("explain --last-failover", agent)).out);
   }
 
+  test("a planned move does not hide a quick repair after it", async () => {
+    const now = Date.now();
+    const [first] = await explained(
+      `${now - 60_000} ip1 cibCommitted by=root command="lbctl resource restart a"`,
+      `${now - 59_999} ip1 transitionStarted decisions="restart a"`,
+      `${now - 59_990} ip1 ${ended("stop", "a", "ranForMs=5")}`,
+      `${now - 59_800} ip1 ${ended("start", "a")}`,
+      `${now - 59_799} ip1 transitionFinished`,
+      `${now - 9000} ip1 ${ended("monitor/9", "a", 'outcome="exited 7" lastGoodMsAgo=5')}`,
+      `${now - 8999} ip1 transitionStarted decisions="recover a"`,
+      `${now - 8990} ip1 ${ended("stop", "a", "ranForMs=5")}`,
+      `${now - 8800} ip1 ${ended("start", "a")}`,
+    );
+    assert.match(first ?? "", /^a failed on ip1/);
+  });
+
   test("what is back is not missed, and a start that failed says why the rest is not", async () => {
     const now = Date.now();
     const told = await explained(

@@ -5,6 +5,7 @@ import {
   findCauses,
   findDrill,
   findFailover,
+  isCommand,
   isQuickRepair,
   listFailovers,
 } from "../../../agent/core/journal/index.ts";
@@ -113,9 +114,10 @@ export function explainPast(call: Call): Promise<void> {
       const { events, outages } = await readHistory(agent, atMs - days * DAY_MS - AROUND_MS);
       const last = findFailover(events, outages, atMs);
       if (last === null) continue;
-      // Whoever asks for the last failover does not mean a repair that nobody has noticed.
+      // A repair that nobody has noticed must not hide a failover, but is more news than a command.
       const all = given === undefined ? listFailovers(events, outages) : [];
-      const at = all.findLastIndex((one) => !isQuickRepair(one));
+      const other = all.findLastIndex((one) => !isQuickRepair(one));
+      const at = isCommand(all[other]?.chain[0]) ? all.length - 1 : other;
       const failover = all[at] ?? last;
       const repairs = at === -1 ? 0 : all.length - 1 - at;
       const later = `\nLater repairs of less than a second: ${repairs}. See: lbctl timeline`;

@@ -5,6 +5,7 @@ import {
   causeWordsOf,
   deedOf,
   type Failover,
+  isCommand,
   listMissed,
   numberOf,
   type PastDrill,
@@ -58,10 +59,6 @@ function renderCause(failover: Failover): string {
 function renderMoment(wallMs: number): string {
   const at = new Date(wallMs);
   return `at ${renderTime(at)} on ${renderDay(at)}`;
-}
-
-function isCommand({ code }: ClusterEvent): boolean {
-  return code === "cibCommitted" || code === "commandGiven";
 }
 
 function renderTyped(event: ClusterEvent): string {
