@@ -19,6 +19,8 @@ import { describeStatus } from "../status/describe-status.ts";
 const ASKER_GONE_MS = 10_000;
 /** An order that has ended is remembered for this long: its node gets that time to be ready. */
 const REMEMBERED_MS = 30_000;
+/** Time from its start in which an agent meets a peer that runs, also on a busy host. */
+const MEETING_MS = 8000;
 /** Longest time of a move, apart from the time for connections. */
 const MOVE_MAX_MS = 120_000;
 
@@ -38,6 +40,7 @@ export function judgeAside(state: AgentState, aside: Aside, now: Instant): Aside
   if (hasEnded(aside)) return now < asideEndsAt(aside) ? aside : null;
   if (now >= asideEndsAt(aside)) return enter(aside, "over", now);
   const absence = aside.phase === "aside" ? null : findAbsence(state);
+  if (absence?.reason === "peer-away" && mayMeetSoon(state, aside, now)) return aside;
   if (absence !== null) return enter(aside, "refused", now, absence);
   if (!isDcHere(state)) return aside;
   return aside.phase === "waiting" ? begin(state, aside, now) : follow(state, aside, now);
@@ -50,6 +53,12 @@ function findAbsence(state: AgentState): Reason | null {
   }
   if (state.meeting.peerHello?.stepsAside === true) return null;
   return { reason: "peer-older", text: `${name} runs an older release; update it first` };
+}
+
+/** An agent that is restarted with its server may get the order before it has met its peer. */
+function mayMeetSoon(state: AgentState, { phase, sinceAt, order }: Aside, now: Instant): boolean {
+  const endsAt = Math.min(state.identity.startedAt + MEETING_MS, sinceAt + order.waitMs);
+  return phase === "waiting" && now < endsAt;
 }
 
 function begin(state: AgentState, aside: Aside, now: Instant): Aside {
