@@ -18,6 +18,15 @@ mount -t proc proc "$root/proc"
 printf '%s\n' reader:user_u:s0 changer:staff_u:s0 \
   >"$root/var/lib/selinux/default/active/seusers.local"
 for user in reader changer; do inside useradd --create-home "$user"; done
+# Debian's policy does not let Debian's HAProxy run its own haproxy.cfg, with or without a cluster.
+cat >"$root/root/lab.cil" <<'END'
+(allow haproxy_t self (capability (dac_override fsetid sys_chroot)))
+(allow haproxy_t urandom_device_t (chr_file (open read)))
+(allow haproxy_t sysctl_vm_t (dir (search)))
+(allow haproxy_t sysctl_vm_overcommit_t (file (open read)))
+(allow haproxy_t http_cache_port_t (tcp_socket (name_bind)))
+END
+inside semodule --install /root/lab.cil
 inside dpkg --install /root/lb-cluster.deb >/dev/null
 inside usermod --groups haclient reader
 inside usermod --groups haadmin changer

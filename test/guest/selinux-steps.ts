@@ -20,7 +20,9 @@ async function failOverToGuest(pair: GuestPair): Promise<string> {
   await moveTo(pair, "ip1");
   await type(pair.peer, "kill -KILL $(pidof apache2)");
   await untilServedBy(pair, "ip2");
-  const labels = await type(pair.guest, "ps -o comm=,label= -C apache2,haproxy");
+  // Not by name: the agent also runs these programs, to test their files.
+  const pids = "$(cat /sys/fs/cgroup/system.slice/{apache2,lb-server-proxy}.service/cgroup.procs)";
+  const labels = await pair.guest.must(["bash", "-c", `ps -o comm=,label= ${pids}`]);
   const domains = new Set(labels.split("\n").map((line) => line.replace(/ .*_r:(\w+).*/, " $1")));
   assert.deepEqual([...domains].sort(), ["apache2 httpd_t", "haproxy haproxy_t"]);
   assert.deepEqual(await askDoctor(pair), ["selinux-proxy"]);
