@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { killGroup, type ServerName, warmCommands } from "../lab/index.ts";
+import { killGroup, pause, type ServerName, warmCommands } from "../lab/index.ts";
 import {
   formPair,
   holds,
@@ -26,6 +26,10 @@ const MEMBER = `
 `;
 const FIREWALL =
   "add table inet site; add chain inet site input { type filter hook input priority 0; }";
+const SHUT_IN =
+  "add table inet out; add chain inet out output { type filter hook output priority 0; }; " +
+  "add rule inet out output oif != lo tcp dport 80 drop";
+const LOG = "/var/log/lb-cluster/agent.log";
 
 interface Case {
   readonly server: ServerName;
@@ -121,7 +125,7 @@ suite("pair: the service leaves a host that is alive and serves badly", function
       await untilServedBy(pair, well.name);
       const moved = await untilStatus(well, code, (status) => codesOf(status).join() === code);
       assert.equal(moved.readiness.find(({ node }) => node === sick.name)?.state, "notReady");
-      const logs = pair.lab.hosts.map((host) => host.readFile("/var/log/lb-cluster/agent.log"));
+      const logs = pair.lab.hosts.map((host) => host.readFile(LOG));
       const lines = logs.join("").split("\n");
       for (const event of ["clientsUnserved", "serviceLeaves"]) {
         assert.ok(
@@ -136,4 +140,20 @@ suite("pair: the service leaves a host that is alive and serves badly", function
       await must(well, "lbctl resource delete virtual_ip; lbctl resource delete webserver");
     });
   }
+
+  test("a standby whose questions do not leave it blames nobody else", async () => {
+    for (const line of warmCommands("nginx").slice(2)) await must(pair.first, line);
+    await untilQuiet(pair);
+    await untilStatus(pair.first, "a ready standby", isReady);
+    const standby = (await holds(pair.first)) ? pair.second : pair.first;
+    const countClaims = (): number =>
+      pair.lab.hosts.flatMap((host) => host.readFile(LOG)?.match(/clientsUnserved/g) ?? []).length;
+    const before = countClaims();
+    await must(standby, `nft '${SHUT_IN}'`);
+    await untilStatus(standby, "named", (status) => codesOf(status).includes("cannot-ask"));
+    // The questions that were open by then have to end as well.
+    await pause(4000);
+    assert.equal(countClaims(), before);
+    assert.equal(await holds(standby), false);
+  });
 });

@@ -57,6 +57,8 @@ export function askWay(way: Way, around: Surroundings): Omit<Question, "calmMs" 
     const isFound = kind === "wayIn" ? await around.isPeerFound(ip, nic) : true;
     if (isFound !== true) return isFound === null ? null : { outcome: "noNeighbour" };
     const counts = await around.readCounts();
+    // This explanation ends the closer look and its counting, while other questions are still open.
+    if (counts === null && silence?.outcome === "unsent") return silence;
     const sent = counts?.get(countKey("sent", target.ip, target.port)) ?? 0;
     if (counts === null || sent > 0) return { outcome: "noAnswer" };
     // The counting has to be older than a question, or none of them could have been counted.
