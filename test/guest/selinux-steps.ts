@@ -4,6 +4,8 @@ import { type GuestPair, moveTo, type Step, type, until, untilServedBy } from ".
 
 /** What a denial names when it concerns the cluster. Debian's boot has some of its own. */
 const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|haproxy|logrotate/;
+/** Debian's own script for logrotate looks at /proc, and does without. */
+const OF_DEBIAN = /logrotate_t:s0 tcontext=\S+:proc_t:s0 tclass=filesystem/;
 const LOG = "/var/log/apache2/access.log";
 
 export const SELINUX_STEPS: readonly Step[] = [
@@ -44,7 +46,9 @@ async function rotateLogs(pair: GuestPair): Promise<string> {
 async function useAsMembers({ guest }: GuestPair): Promise<string> {
   const change = ["lbctl", "resource", "cleanup"];
   assert.match(await guest.must(["id", "-Z"], {}, "reader"), /:user_t:/);
-  const read = await guest.run(["lbctl", "status"], {}, "reader");
+  // lbctl waits 5 s for a status, which the guest does not always manage.
+  const status = "for try in $(seq 9); do lbctl status 2>/dev/null && exit; done; lbctl status";
+  const read = await guest.run(["sh", "-c", status], {}, "reader");
   assert.deepEqual([read.status, read.stderr], [0, ""]);
   assert.match(read.stdout, /virtual_ip/);
   assert.match((await guest.run(change, {}, "reader")).stderr, /haadmin/);
@@ -62,7 +66,7 @@ async function failOverToPeer(pair: GuestPair): Promise<string> {
 async function findDenials({ guest }: GuestPair): Promise<string> {
   const log = await type(guest, "dmesg; journalctl --boot --output=cat --grep='avc: ' || true");
   const denials = log.split("\n").filter((line) => /avc: +denied/.test(line));
-  const ours = denials.filter((line) => OURS.test(line));
+  const ours = denials.filter((line) => OURS.test(line) && !OF_DEBIAN.test(line));
   assert.deepEqual(ours, []);
   return `${denials.length} lines about other programs`;
 }
