@@ -72,7 +72,8 @@ async function findDenials({ guest }: GuestPair): Promise<string> {
 }
 
 async function runUnconfined(pair: GuestPair): Promise<string> {
-  await type(pair.guest, "runcon -t unconfined_t apache2ctl start");
+  // Without the variable apache2ctl leaves the start to systemd, which confines the server.
+  await type(pair.guest, "APACHE_STARTED_BY_SYSTEMD=1 runcon -t unconfined_t apache2ctl start");
   const codes = await askDoctor(pair);
   await type(pair.guest, "kill $(pidof apache2)");
   assert.ok(codes.includes("selinux-unconfined"), codes.join(" "));
