@@ -178,7 +178,8 @@ async function killServer(pair: Pair, name: string): Promise<Found> {
   const active = await untilBack(pair);
   const before = await idsOf(active, name);
   const at = monotonicMs();
-  await show(pair, active, `kill -9 ${before.join(" ")}`);
+  // One of them may have been a test of the files, or an old worker, and have ended by itself.
+  await show(pair, active, `kill -9 ${before.join(" ")} || true`);
   await until(`${name} runs again`, LIMIT_MS, async () => {
     const now = await idsOf(active, name);
     return now.length > 0 && now.every((id) => !before.includes(id));
