@@ -240,6 +240,8 @@ export interface AddressTable {
    * other addresses, so that many that move together do not wait for each other.
    */
   expect?(place: { readonly ip: string; readonly nic: string }): void;
+  /** True for an address whose renewal this agent has asked for, and not surely ended. */
+  isLeased?(place: { readonly ip: string; readonly nic: string }): boolean;
   /** Number of rings so far: what was decided in an earlier one may be outdated. */
   countRings?(): number;
   /** Reports the hardware addresses of all other hosts that just answered one probe for it. */

@@ -312,7 +312,13 @@ async function monitor(
 ): Promise<ResourceAgentResult> {
   const { place, held } = await lookAsMonitor(context, settings);
   if (held.length === 0) {
-    if (context.isProbe && place.kind === "place") context.addresses.expect?.(place.request);
+    if (context.isProbe && place.kind === "place") {
+      context.addresses.expect?.(place.request);
+      // No stop follows a probe, so a repair that was given up must not add the address later.
+      const isLeased = context.addresses.isLeased?.(place.request) === true;
+      const problem = isLeased ? await context.addresses.release(place.request) : null;
+      if (problem !== null) return failed(OCF_STATUS.error, problem);
+    }
     const where = settings.nic ?? (place.kind === "place" ? place.request.nic : "any interface");
     return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": not on ${where}`);
   }

@@ -36,6 +36,14 @@ const CONTEXT: Omit<ResourceAgentContext, "addresses"> = {
 };
 
 async function stop(nic: string | null, host: HostInMemory, isSupervised = true) {
+  const { addresses, released } = tableOf(host);
+  const parameters = { ip: "192.0.2.10", ...(nic === null ? {} : { nic }) };
+  const context = { ...CONTEXT, parameters, isSupervised, addresses };
+  const { status, reason } = await IPADDR2_AGENT.stop(context);
+  return { status, reason, released };
+}
+
+function tableOf(host: HostInMemory) {
   const released: string[] = [];
   const gone = new Set<string>();
   const addresses: AddressTable = {
@@ -50,10 +58,7 @@ async function stop(nic: string | null, host: HostInMemory, isSupervised = true)
     whoHas: async () => null,
     announce: () => {},
   };
-  const parameters = { ip: "192.0.2.10", ...(nic === null ? {} : { nic }) };
-  const context = { ...CONTEXT, parameters, isSupervised, addresses };
-  const { status, reason } = await IPADDR2_AGENT.stop(context);
-  return { status, reason, released };
+  return { addresses, released };
 }
 
 suite("IPaddr2: a stop ends the renewal wherever it may go on", () => {
@@ -87,6 +92,26 @@ suite("IPaddr2: a stop ends the renewal wherever it may go on", () => {
     const stopped = await stop("eth0", { nics: ["lo"], addresses: [] }, false);
     assert.deepEqual(stopped, { status: 0, reason: "", released: [] });
   });
+});
+
+suite("IPaddr2: an address that a probe does not find cannot come later", () => {
+  const asked = { isProbe: true, isLeased: true };
+  for (const [name, { isProbe, isLeased }, trouble, expected] of [
+    ["a request for it is taken back", asked, {}, [7, ["192.0.2.10 eth0"]]],
+    ["one that may go on is a failure", asked, { renewalProblem: "no" }, [1, ["192.0.2.10 eth0"]]],
+    ["without a request nothing is done", { ...asked, isLeased: false }, {}, [7, []]],
+    ["a monitor leaves that to the repair or the stop", { ...asked, isProbe: false }, {}, [7, []]],
+  ] as const) {
+    test(name, async () => {
+      const { addresses, released } = tableOf({ nics: ["eth0"], addresses: [], ...trouble });
+      const { status } = await IPADDR2_AGENT.monitor({
+        ...{ ...CONTEXT, isProbe },
+        parameters: { ip: "192.0.2.10", nic: "eth0", cidr_netmask: "24" },
+        addresses: { ...addresses, isLeased: () => isLeased },
+      });
+      assert.deepEqual([status, released], expected);
+    });
+  }
 });
 
 suite("IPaddr2: a stop that ends a planned move", () => {

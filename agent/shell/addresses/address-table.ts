@@ -35,7 +35,6 @@ export interface AddressTablePorts {
 
 /** The table, with the calls that only the daemon uses. */
 export interface OpenAddressTable extends AddressTable {
-  /** True for an address whose renewal this agent has asked for. */
   readonly isLeased: (place: Place) => boolean;
   /** Gives `ip` the order to remove an address, and waits for nothing. */
   readonly removeStray: (address: ShownAddress) => void;

@@ -86,6 +86,7 @@ export interface AddressCall {
   readonly isAborted: () => boolean;
   readonly hold: (then: Told) => void;
   readonly release: (then: Told) => void;
+  readonly isLeased: () => boolean;
   readonly announce: () => void;
   /** True when the other host answers for the address, asked for in that time. */
   readonly isOwnedElsewhere: (waitMs: number) => boolean;
@@ -124,7 +125,8 @@ export function actOnAddress(call: AddressCall, done: Done): void {
       return;
     case "monitor":
       if (isHere) monitor(call, done);
-      else done(NOT_RUNNING);
+      else if (order.intervalMs > 0 || !call.isLeased()) done(NOT_RUNNING);
+      else call.release((problem) => done(problem === null ? NOT_RUNNING : endOf(problem)));
       return;
     default:
       done(endOf(order.operation === "reload" && !isHere ? "not running" : null));

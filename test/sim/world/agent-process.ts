@@ -302,6 +302,7 @@ export class AgentProcess {
         this.#take({ kind: "operationReported", report, wallMs: host.wallMs() });
       },
       askLease: (want, ip, then) => this.#leases[want](ip, then),
+      isLeased: (ip) => this.#leases.isLeased(ip),
       isOwnedElsewhere: (ip, waitMs) =>
         peerHost().answersFor(ip) && network.isAnswered(questionsOfStart(waitMs, 1)),
       mayRepair: () => mayRepairHere(this.#driver.state()),

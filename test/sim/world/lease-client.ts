@@ -22,6 +22,7 @@ export interface LeaseClientPorts {
 export class LeaseClient {
   readonly #ports: LeaseClientPorts;
   readonly #requests = new Map<number, Told>();
+  readonly #leased = new Set<string>();
   #nextRequestId = 1;
   #rings = NO_LEASE_RINGS;
 
@@ -48,7 +49,13 @@ export class LeaseClient {
     }
   }
 
+  /** True for an address that was asked for and not released. */
+  isLeased(ip: string): boolean {
+    return this.#leased.has(ip);
+  }
+
   hold(ip: string, then: Told): void {
+    this.#leased.add(ip);
     const request = { ip, prefixLength: 24, nic: "eth0", broadcast: null, label: null };
     const ring = this.#rings.present;
     const writtenAtMs = this.#ports.clockMs();
@@ -60,7 +67,10 @@ export class LeaseClient {
   }
 
   release(ip: string, then: Told): void {
-    const requestId = this.#open(then);
+    const requestId = this.#open((problem) => {
+      if (problem === null) this.#leased.delete(ip);
+      then(problem);
+    });
     this.#ports.send({ kind: "releaseLease", requestId, ip, nic: "eth0" });
   }
 

@@ -71,6 +71,7 @@ export interface RunnerPorts {
   readonly report: (report: OperationReport) => void;
   /** Has the heartbeat process hold or release an address; null, or why it did not. */
   readonly askLease: (want: "hold" | "release", ip: string, then: Told) => void;
+  readonly isLeased: (ip: string) => boolean;
   /** True when the other host answers for the address, asked for in that time. */
   readonly isOwnedElsewhere: (ip: string, waitMs: number) => boolean;
   /** False while what a repair puts back may be the other host's. */
@@ -330,7 +331,7 @@ export class SimulatedRunner implements OperationRunner {
   }
 
   #addressCall(job: Job, ip: string, hasTimedOut: boolean): AddressCall {
-    const { host, life, dice, askLease, onAnnounced, isOwnedElsewhere } = this.#ports;
+    const { host, life, dice, askLease, isLeased, onAnnounced, isOwnedElsewhere } = this.#ports;
     const { order, recurring } = job;
     host.addresses.name(ip, order.resource);
     return {
@@ -338,6 +339,7 @@ export class SimulatedRunner implements OperationRunner {
       isAborted: () => hasTimedOut || recurring?.isCancelled === true,
       hold: (then) => this.#holdInOrder(job.orderId, ip, then),
       release: (then) => askLease("release", ip, then),
+      isLeased: () => isLeased(ip),
       announce: () => onAnnounced(order.resource),
       isOwnedElsewhere: (waitMs) => isOwnedElsewhere(ip, waitMs),
     };
