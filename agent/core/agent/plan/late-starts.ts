@@ -6,7 +6,8 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId, Transition } from "../../model/index.ts";
 import { listActiveIds } from "../queries/active.ts";
-import { mustFencePeer } from "../queries/fencing-due.ts";
+import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
+import { listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -21,15 +22,27 @@ export function listLateStarts(
   now: Instant,
 ): readonly ResourceId[] {
   if (hasPeer(state) || hasFirmEvidence(state)) return [];
-  const { peer, peerVoice, freedAt } = state.arbitration;
-  const isGone = peer === "gone";
-  if (peerVoice !== "silent" || (isGone && now - freedAt < TAKEOVER_MS)) return [];
+  if (state.arbitration.peerVoice !== "silent") return [];
+  const isGone = state.arbitration.peer === "gone";
   const { name } = state.identity.local;
   const active = new Set(listActiveIds(state.localHistory));
-  return [...listWatchedIds(state)].filter((id) => {
+  const coming = [...listWatchedIds(state)].filter((id) => {
     const isComing = next.placements[id] === name && state.plan?.placements[id] !== name;
     return isComing && !active.has(id) && (isGone || state.ownAtLoss.started.includes(id));
   });
+  return coming.length > 0 && isGone && isTakeover(state, now) ? [] : coming;
+}
+
+/**
+ * True right after the peer was found gone, unless this node became fit for the service during the
+ * silence: then it has claimed nothing yet, and a peer that only hears has had no time to let go.
+ */
+function isTakeover(state: AgentState, now: Instant): boolean {
+  const { freedAt, reason } = state.arbitration;
+  if (now - freedAt >= TAKEOVER_MS) return false;
+  if (reason === "peerUnwell" || decideClaim(state, now)) return true;
+  // Asking again is of use only if it ends in a claim.
+  return listEvidence(state, now).length === 0 || !findWhetherTakesOver(state, now);
 }
 
 /** True when the peer is off, or cannot start anything without this node's knowledge. */
