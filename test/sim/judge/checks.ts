@@ -33,7 +33,7 @@ const TOKENS_TO_MEET = 3;
 /** A service network that has healed may still be taken for cut by a probe begun before. */
 const PROBE_AGE_MAX_MS = 500;
 /** A host that has just gone on has not noticed yet. */
-const WAKING_MS = 100;
+export const WAKING_MS = 100;
 
 /** An agent is asked so often whether it works, and may take so long to answer at least. */
 const PING_MS = 1020;
@@ -325,6 +325,12 @@ export class Checks {
     // The lease of a second address that somebody removes is renewed, and so it is back.
     if (isAlone && this.#parted.has(resource)) return "not met since a partition";
     if (host.putBack.has(resource)) return "a renewal of what was gone";
+    // Maintenance was ended on a node that hears nothing of the owner (docs/decisions/0021).
+    const isKeptThere = other.agent?.state().kept.ids.includes(resource) === true;
+    const isManagedHere = host.agent?.state().kept.ids.includes(resource) === false;
+    if (isAlone && isKeptThere && isManagedHere && !network.isServiceOpen && !isFenced) {
+      if (this.#letsBothServe(other)) return `${other.name} still leaves it alone`;
+    }
     for (const each of [host, other]) {
       if (each.isPaused) return `${each.name} stands still`;
       if (this.#now - each.resumedAtMs <= WAKING_MS) return `${each.name} wakes`;

@@ -11,6 +11,7 @@ import type { Simulation } from "../simulation.ts";
 import { DRAIN_MOST_MS } from "../world/address-agent.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
+import { WAKING_MS } from "./checks.ts";
 import { Violation } from "./violation.ts";
 
 /** Time that both hosts may hold the address beyond the wait for connections. */
@@ -136,7 +137,9 @@ export class Handovers {
 
   #begin(source: Host, resource: ResourceId): Handover {
     const target = this.#sim.hosts[otherSide(source.side)];
-    const calm = { isDisturbed: false, ableSinceMs: this.#now, drainMs: 0 };
+    // A host that has just gone on may have a lease that ran out meanwhile.
+    const isDisturbed = this.#now - source.resumedAtMs <= WAKING_MS;
+    const calm = { isDisturbed, ableSinceMs: this.#now, drainMs: 0 };
     const handover: Handover = { source, target, phase: "begun", ...calm };
     this.#open.set(resource, handover);
     return handover;
