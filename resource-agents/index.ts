@@ -39,6 +39,7 @@ export {
   type Neighbour,
   type NeighbourTable,
   parseNeighbours,
+  readArpTable,
   whoHas,
 } from "./network/neighbours.ts";
 export { parseShownNics } from "./network/shown-nics.ts";

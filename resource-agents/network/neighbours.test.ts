@@ -5,13 +5,25 @@ suite("neighbours", () => {
   test("lines of /proc/net/arp tell address, completeness, MAC and interface", () => {
     const table = [
       "IP address       HW type     Flags       HW address            Mask     Device",
-      "192.0.2.7        0x1         0x2         AA:00:00:00:00:01     *        eth0",
+      "192.0.2.7        0x1         0x6         AA:00:00:00:00:01     *        eth0",
       "192.0.2.8        0x1         0x0         00:00:00:00:00:00     *        eth1",
       "",
     ].join("\n");
     assert.deepEqual(parseArpTable(table), [
-      { ip: "192.0.2.7", isComplete: true, mac: "aa:00:00:00:00:01", nic: "eth0" },
-      { ip: "192.0.2.8", isComplete: false, mac: "00:00:00:00:00:00", nic: "eth1" },
+      {
+        ip: "192.0.2.7",
+        isComplete: true,
+        isPermanent: true,
+        mac: "aa:00:00:00:00:01",
+        nic: "eth0",
+      },
+      {
+        ip: "192.0.2.8",
+        isComplete: false,
+        isPermanent: false,
+        mac: "00:00:00:00:00:00",
+        nic: "eth1",
+      },
     ]);
     assert.deepEqual(parseArpTable(""), []);
   });

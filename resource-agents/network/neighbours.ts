@@ -21,8 +21,9 @@ const POLLS = 10;
 const ARP_TABLE_FRESH_MS = 3;
 /** The same for the interfaces of this host, which hardly ever change. */
 const OWN_FRESH_MS = 100;
-/** Bit of the flags in /proc/net/arp: the hardware address is known. */
+/** Bits of the flags in /proc/net/arp: the hardware address is known; it was set by hand. */
 const ARP_COMPLETE = 0x2;
+const ARP_PERMANENT = 0x4;
 
 /** A neighbour as the kernel remembers it; `mac` is null while no answer has come. */
 export interface Neighbour {
@@ -49,6 +50,7 @@ export interface NeighbourTable {
 export interface ArpEntry {
   readonly ip: string;
   readonly isComplete: boolean;
+  readonly isPermanent: boolean;
   readonly mac: string;
   readonly nic: string;
 }
@@ -162,9 +164,9 @@ export function parseArpTable(text: string): ArpEntry[] {
       const [ip, , flags, mac, , nic] = line.trim().split(/\s+/);
       if (ip === undefined || flags === undefined || mac === undefined || nic === undefined)
         return [];
-      return [
-        { ip, isComplete: (Number(flags) & ARP_COMPLETE) !== 0, mac: mac.toLowerCase(), nic },
-      ];
+      const isComplete = (Number(flags) & ARP_COMPLETE) !== 0;
+      const isPermanent = (Number(flags) & ARP_PERMANENT) !== 0;
+      return [{ ip, isComplete, isPermanent, mac: mac.toLowerCase(), nic }];
     });
 }
 

@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { canonicalAddress } from "../../../base/index.ts";
 import { readText } from "../../../resource-agents/host-checks/index.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
+import { readArpTable, runCommand } from "../../../resource-agents/index.ts";
 import { readKernelFile } from "./kernel-file.ts";
 import type { Reply } from "./question.ts";
 
@@ -58,11 +58,17 @@ function readRoutes(family: Family): string {
   return family === 4 ? readKernelFile("/proc/net/route") : readText("/proc/net/ipv6_route");
 }
 
+/** The kernel's tables, as far as they tell where packets for the gateway go. */
+interface Tables {
+  readonly readRoutes: (family: Family) => string;
+  readonly readArpTable: typeof readArpTable;
+}
+
 /** The default gateway of one family. */
 export class Gateway {
   readonly #family: Family;
   readonly #folder: string;
-  readonly #readTable: () => string;
+  readonly #tables: Tables;
   #table = "";
   #route: Route | null = null;
   /** The child writes to a file, because each line in a pipe would wake this process. */
@@ -76,12 +82,14 @@ export class Gateway {
   #isBound = false;
   /** The address in whose name arping asks; "": not known yet. */
   #source = "";
+  /** The hardware address in the last reply to arping; "": none. */
+  #mac = "";
   /** True once this gateway has answered a ping. */
   #answersPings = false;
 
   /** `folder` takes the child's output. */
-  constructor(family: Family, folder: string, readTable = () => readRoutes(family)) {
-    this.#readTable = readTable;
+  constructor(family: Family, folder: string, tables: Tables = { readRoutes, readArpTable }) {
+    this.#tables = tables;
     this.#folder = folder;
     this.#family = family;
   }
@@ -99,6 +107,7 @@ export class Gateway {
     }
     if (this.#child === null) return null;
     this.#readOutput();
+    if (count === 0 && this.#isMisdirected(route)) return { outcome: "noAnswer", detail };
     const silentMs = performance.now() - this.#heardAtMs;
     if (silentMs < SILENT_MS) return this.#wasHeard ? { outcome: "ok" } : null;
     // Another router may have taken over the gateway's address.
@@ -145,7 +154,7 @@ export class Gateway {
 
   /** Reads the route, and keeps the child that asks its router running. */
   #follow(): Route | null {
-    const table = this.#readTable();
+    const table = this.#tables.readRoutes(this.#family);
     const route = table === this.#table ? this.#route : parseDefaultRoute(table, this.#family);
     const nowMs = performance.now();
     this.#table = table;
@@ -184,6 +193,7 @@ export class Gateway {
     this.#child = null;
     this.#isBound = false;
     this.#source = "";
+    this.#mac = "";
     try {
       const child = spawn(program, args, { stdio: ["ignore", this.#output.file, "ignore"] });
       const onEnd = (): void => {
@@ -201,10 +211,18 @@ export class Gateway {
     this.#output.position += length;
     const text = LINES.toString("latin1", 0, length);
     this.#source = /^ARPING \S+ from (\S+)/m.exec(text)?.[1] ?? this.#source;
+    this.#mac = /\[([\dA-F:]{17})\]/i.exec(text)?.[1]?.toLowerCase() ?? this.#mac;
     if (!/(?:reply|bytes) from/.test(text)) return;
     this.#heardAtMs = performance.now();
     this.#wasHeard = true;
     this.#isBound = this.#family === 4;
+  }
+
+  /** True when an entry that was set by hand sends packets elsewhere. Others mend themselves. */
+  #isMisdirected({ ip, nic }: Route): boolean {
+    if (this.#mac === "") return false;
+    const entry = this.#tables.readArpTable().find((one) => one.ip === ip && one.nic === nic);
+    return entry?.isPermanent === true && entry.mac !== this.#mac;
   }
 
   /** A full file system is as silent as a dead gateway: arping writes nothing before a reply. */

@@ -48,6 +48,7 @@ export function describeSubject({ kind, resource, name, port }: Subject): string
 
 /** A command that shows more on the host with the fault. */
 export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
+  if (subject.kind === "gateway" && outcome === "noAnswer") return "ip -s link; ip neighbour";
   if (subject.kind === "gateway") return outcome === "noRoute" ? "ip route" : "ip -s link";
   if (subject.kind === "link" || subject.kind === "largePackets") return "ip -s link";
   if (outcome === "noName") return "/etc/hosts and /etc/resolv.conf";
