@@ -82,7 +82,8 @@ async function describeInstalled(
   if (absent !== null) return absent;
   const server = await describeServer(context, settings);
   if (server.isEnvironmentRead) return withRunFolders(server);
-  return failed(OCF_STATUS.notInstalled, server.problem ?? "no environment");
+  const status = server.isLate ? OCF_STATUS.error : OCF_STATUS.notInstalled;
+  return failed(status, server.problem ?? "no environment");
 }
 
 /** Makes the run folders, and asks again if the configuration was refused without them. */

@@ -36,6 +36,7 @@ export async function reloadServer(
   server: Server,
   parent: ServerProcess,
 ): Promise<ResourceAgentResult> {
+  if (server.isLate) return failed(OCF_STATUS.error, `not reloaded: ${server.problem}`);
   const refusal = server.problem ?? (await testConfig(server));
   if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal);
   if (server.config !== null) {

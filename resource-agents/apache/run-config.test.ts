@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ResourceAgentContext } from "../contract.ts";
+import type { CommandResult, ResourceAgentContext } from "../contract.ts";
 import { explainRefusal, parseDump, parseIncludes, readRunConfig } from "./run-config.ts";
 
 const DUMP = `Included configuration files:
@@ -100,5 +100,19 @@ suite("what httpd said of its configuration is kept", () => {
     assert.equal(await ask(), 3);
     duringRun = () => {};
     assert.deepEqual([await ask(), await ask()], [4, 4]);
+  });
+
+  test("a refusal is not repeated after a question that had no answer in time", async () => {
+    const settings = { binary: "/usr/sbin/httpd", configFile: join(folder, "missing", "conf") };
+    const ask = async (ran: CommandResult, isRefusalKept: boolean) => {
+      const server = { variables: {}, options: [], isRefusalKept };
+      const result = await readRunConfig({ run: async () => ran }, settings, server);
+      return result.kind === "refused" && result.isLate ? "late" : result.kind;
+    };
+    const good = { kind: "exited", status: 0, stdout: "", stderr: "" } as const;
+    const refusal = { ...good, status: 1, stderr: "DefaultRuntimeDir must be a valid directory" };
+    for (const ran of [refusal, refusal, good]) assert.equal(await ask(ran, true), "refused");
+    assert.equal(await ask({ kind: "timedOut", stdout: "", stderr: "" }, false), "late");
+    assert.equal(await ask(good, true), "config");
   });
 });

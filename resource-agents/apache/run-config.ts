@@ -46,7 +46,8 @@ export interface RunDump {
 
 export type RunConfigResult =
   | { readonly kind: "config"; readonly config: RunConfig }
-  | { readonly kind: "refused"; readonly reason: string };
+  /** `isLate`: the server did not answer in time, which says nothing about the files. */
+  | { readonly kind: "refused"; readonly reason: string; readonly isLate: boolean };
 
 /** The parameters by which one server differs from another. */
 type ServerFiles = Pick<ApacheSettings, "binary" | "configFile">;
@@ -98,11 +99,10 @@ export async function readRunConfig(
     const reason = explainRefusal(ran);
     const paths = [settings.configFile, ...(lastRunConfig(settings)?.files ?? [])];
     const named = [...reason.matchAll(/\/[^\s'":;]+/g)].map(([path]) => path);
-    const refused: RunConfigResult = { kind: "refused", reason };
-    // A command that did not end in time says nothing about the files.
-    if (ran.kind === "exited") {
-      keep(key, refused, [settings.binary, ...paths, ...named], before);
-    }
+    const refused: RunConfigResult = { kind: "refused", reason, isLate: ran.kind === "timedOut" };
+    if (ran.kind === "exited") keep(key, refused, [settings.binary, ...paths, ...named], before);
+    // The cause of an earlier refusal may have gone, or nobody would have asked again.
+    else cached.delete(key);
     return refused;
   }
   const dump = parseDump(ran.stdout);

@@ -1,4 +1,4 @@
-import { isDone, type ResourceAgentContext } from "../contract.ts";
+import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
 import { realPath } from "../server-process/processes/find-processes.ts";
 import { splitWords } from "../server-process/read-parameters.ts";
@@ -40,7 +40,7 @@ export interface ServerVariables {
 /** The server's variables and options, or why they cannot be known. */
 export type ServerEnvironment =
   | ({ readonly kind: "variables" } & ServerVariables)
-  | { readonly kind: "unreadable"; readonly reason: string };
+  | { readonly kind: "unreadable"; readonly reason: string; readonly isLate?: boolean };
 
 /** The parameters that decide about variables. */
 type Source = Pick<
@@ -71,11 +71,16 @@ export async function readServerEnvironment(
   const key = JSON.stringify([ofUnit, files.map((file) => [file, stampFile(file)])]);
   const known = cached.get(key);
   if (known !== undefined) return withOptions(known, settings);
-  const result = files.length === 0 ? ofUnit : await sourceFiles(context, files, ofUnit);
-  if (typeof result === "string") return { kind: "unreadable", reason: result };
+  const ran = files.length === 0 ? null : await sourceFiles(context, files, ofUnit);
+  if (ran !== null && !isDone(ran)) {
+    const isLate = ran.kind === "timedOut";
+    const found = ran.kind === "exited" ? ran.stderr : isLate ? "not read in time" : ran.kind;
+    return { kind: "unreadable", reason: `envfiles "${files.join(" ")}": ${found}`, isLate };
+  }
+  const variables = ran === null ? ofUnit : parseVariables(ran.stdout);
   if (cached.size >= CACHED_MAX) cached.clear();
-  cached.set(key, result);
-  return withOptions(result, settings);
+  cached.set(key, variables);
+  return withOptions(variables, settings);
 }
 
 /**
@@ -123,17 +128,14 @@ function withOptions(all: Readonly<Record<string, string>>, settings: Source): S
   return { kind: "variables", variables, options: [...words, ...settings.options] };
 }
 
-async function sourceFiles(
+function sourceFiles(
   context: ResourceAgentContext,
   files: readonly string[],
   environment: Readonly<Record<string, string>>,
-): Promise<Readonly<Record<string, string>> | string> {
+): Promise<CommandResult> {
   const script = 'set -a; for file in "$@"; do . "$file" || exit 1; done; exec env -0';
   const args = ["-c", script, "sh", ...files];
-  const result = await context.run("/bin/sh", args, { environment, timeoutMs: SHELL_TIMEOUT_MS });
-  if (isDone(result)) return parseVariables(result.stdout);
-  const found = result.kind === "exited" ? result.stderr : result.kind;
-  return `envfiles "${files.join(" ")}": ${found}`;
+  return context.run("/bin/sh", args, { environment, timeoutMs: SHELL_TIMEOUT_MS });
 }
 
 function parseVariables(output: string): Record<string, string> {

@@ -19,6 +19,8 @@ export interface Server {
    */
   readonly config: RunConfig | null;
   readonly problem: string | null;
+  /** True: the problem is only that an answer did not come in time. */
+  readonly isLate?: boolean;
   /** False: the files with its variables could not be read, and `problem` says why. */
   readonly isEnvironmentRead: boolean;
 }
@@ -32,14 +34,15 @@ export async function describeServer(
   const found = await readServerEnvironment(context, settings);
   if (found.kind === "unreadable") {
     const known = describeKnownServer(context, settings);
-    return { ...known, config: null, problem: found.reason, isEnvironmentRead: false };
+    const { reason: problem, isLate = false } = found;
+    return { ...known, config: null, problem, isLate, isEnvironmentRead: false };
   }
   const { variables: environment, options } = found;
   const base = { context, settings, environment, options, isEnvironmentRead: true };
   const result = await readRunConfig(context, settings, { ...found, isRefusalKept });
-  return result.kind === "config"
-    ? { ...base, config: result.config, problem: null }
-    : { ...base, config: null, problem: withFile(settings.configFile, result.reason) };
+  if (result.kind === "config") return { ...base, config: result.config, problem: null };
+  const problem = withFile(settings.configFile, result.reason);
+  return { ...base, config: null, problem, isLate: result.isLate };
 }
 
 /**

@@ -71,7 +71,9 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
   }
   if (isDone(result)) return null;
   // The configuration was refused a moment ago: clients need not wait for another test.
-  if (server.problem !== null) return failed(OCF_STATUS.notInstalled, server.problem);
+  if (server.problem !== null && !server.isLate) {
+    return failed(OCF_STATUS.notInstalled, server.problem);
+  }
   // The test runs only after a failed start; it distinguishes a broken file from a port in use.
   const refusal = await testConfig(server);
   if (refusal !== null)

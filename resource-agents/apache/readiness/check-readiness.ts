@@ -37,7 +37,8 @@ export async function checkServerReadiness(
   if (server.config === null) {
     const words = [settings.binary, "-f", settings.configFile, ...server.options, "-t"];
     const remedy = verifyWith(words.map(shellWord));
-    return [blocks(server.problem ?? "configuration unknown", remedy), ...checkUnits()];
+    const finding = server.isLate ? warns : blocks;
+    return [finding(server.problem ?? "configuration unknown", remedy), ...checkUnits()];
   }
   return [
     ...findConfigFaults(server.config, Date.now()),
