@@ -13,6 +13,8 @@ import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
 import { announceCommand } from "./index.ts";
+import { judgeCommand } from "./judge-impact.ts";
+import { renderAskedFor } from "./render-impact.ts";
 
 const NODES = ["ip1", "ip2"];
 const [EXAMPLE_NODE] = EXAMPLE_STATUS.nodes;
@@ -214,6 +216,17 @@ suite("what a command stops or moves", () => {
     const { agent } = agentWith(exampleInput({ resources, status }));
     const { err } = await runWithAgent("node standby ip1", agent);
     assert.match(err, /^Moves gateway from ip1 to ip2 \(unavailable for at least 0\.3 s\)$/);
+  });
+
+  test("a restart is called an outage only on the node that clients use", () => {
+    const said = NODES.map((node) => {
+      const command = { kind: "restartResource", resource: "gateway", node } as const;
+      return renderAskedFor(judgeCommand(exampleInput(), command, node));
+    });
+    assert.deepEqual(said, [
+      "Restarts gateway on ip1 (unavailable for at least 0.3 s)",
+      "Restarts gateway on ip2",
+    ]);
   });
 
   test("a second node in standby leaves nothing running, so a person is asked", async () => {

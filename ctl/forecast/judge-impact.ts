@@ -2,8 +2,11 @@
 import {
   type Absence,
   type Command,
+  isAddressAgent,
+  listPrimitives,
   type NodeName,
   type ResourceId,
+  type ResourceState,
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
@@ -73,7 +76,22 @@ export function judgeImpact(
         (what !== "restart" && !isLast && isLeaving));
     return [{ what, resource, from, to, isAskedFor, isLast }];
   });
-  return { disruptions, absence };
+  const isFelt = disruptions.some((one) => !isIdleCopy(one, changed, after.next.states));
+  return { disruptions, absence: isFelt ? absence : null };
+}
+
+/** True for the restart of a copy that no client uses: the addresses are on the other node. */
+function isIdleCopy(
+  { what, resource, from }: Disruption,
+  { cib }: SchedulerInput,
+  states: readonly ResourceState[],
+): boolean {
+  const nodesOf = (id: ResourceId): readonly NodeName[] =>
+    states.flatMap((state) => (baseOf(state.resource) === id ? state.activeOn : []));
+  const addresses = listPrimitives(cib).filter(({ agent }) => isAddressAgent(agent));
+  const serving = addresses.flatMap(({ id }) => nodesOf(id));
+  const isOnBoth = new Set(nodesOf(baseOf(resource))).size === 2;
+  return what === "restart" && isOnBoth && serving.length > 0 && !serving.includes(from);
 }
 
 /** An instance of a clone that stops on one node and starts on the other has moved. */
