@@ -104,8 +104,9 @@ async function perform(
     case "validate":
       return { result: await loaded[action](context) };
     case "repair":
+    case "migrateFrom":
     case "reload": {
-      const act = action === "repair" ? loaded.repair : (loaded.reloadService ?? loaded.reload);
+      const act = action === "reload" ? (loaded.reloadService ?? loaded.reload) : loaded[action];
       const result = await act?.(context);
       if (result !== undefined) return { result };
       break;

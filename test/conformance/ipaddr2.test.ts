@@ -219,6 +219,37 @@ suite("IPaddr2 on a real link", function () {
     host.command("sysctl", "-qw", "net.ipv4.conf.eth0.arp_ignore=0");
   });
 
+  test("the target of a handover passes on a client's packet, and none of the source", async () => {
+    const table = `table inet strays {
+      chain arriving { type filter hook prerouting priority 0; tcp sport 9 counter; }
+    }`;
+    // The refusal of a closed port belongs to no connection that a client has begun at the target.
+    const countPassedOn = (nic: string): number => {
+      const prepare = `ip route replace ${IP} dev ${nic}
+        ip neigh replace ${IP} lladdr ${macOf("host")} dev ${nic}
+        nft flush ruleset; echo '${table}' | nft -f -`;
+      host.peerCommand("sh", "-ec", prepare);
+      const knock = `ip route replace 10.99.0.2 dev eth0 src ${IP}
+        timeout 2 bash -c ': </dev/tcp/10.99.0.2/9'; ip route del 10.99.0.2`;
+      host.command("sh", "-c", knock);
+      return Number(/counter packets (\d+)/.exec(host.peerCommand("nft", "list", "ruleset"))?.[1]);
+    };
+    const options = { parameters: { ...V4.parameters, handover_timeout: "60" } };
+    host.peerCommand("ip", "addr", "add", `${IP}/32`, "dev", "eth0");
+    try {
+      assert.deepEqual(await statusAndReason("migrateFrom", options), [0, ""]);
+      const client = `ip addr del ${IP}/32 dev eth0; ip link add client link eth0 up type macvlan
+        echo 1 >/proc/sys/net/ipv4/conf/client/arp_ignore`;
+      host.peerCommand("sh", "-ec", client);
+      assert.ok(countPassedOn("client") > 0);
+      // A source that is the target of the move before would send it back again, without end.
+      assert.equal(countPassedOn("eth0"), 0);
+    } finally {
+      host.peerCommand("sh", "-c", `nft flush ruleset; ip link del client; ip route flush ${IP}`);
+      await host.act(AGENT, "stop", options);
+    }
+  });
+
   test("a clone is refused: two nodes would hold the same address", async () => {
     const options = { ...V4, meta: { CRM_meta_clone_max: "2" } };
     const reason = "clone of 2 instances: one address cannot be shared, expected no clone";
