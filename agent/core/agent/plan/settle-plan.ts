@@ -169,10 +169,13 @@ export function wordsOfDecisions(
     before.some((one) => one.resource === resource && one.activeOn.some((node) => node === to));
   // After a cleanup nothing is known of a resource that runs: it is probed, not started.
   const isLookedAt = (decision: Decision): boolean =>
-    ranThere(decision) && actions.some((action) => isProbeOf(action, decision.resource ?? ""));
+    decision.what === "start" &&
+    ranThere(decision) &&
+    actions.some((action) => isProbeOf(action, decision.resource ?? ""));
+  // Nor is anything restarted that is ordered after it.
+  const unsaid = decisions.some(isLookedAt) ? ["leave", "restart"] : ["leave"];
   return decisions
-    .filter(({ what }) => what !== "leave")
-    .filter((decision) => decision.what !== "start" || !isLookedAt(decision))
+    .filter((decision) => !unsaid.includes(decision.what) && !isLookedAt(decision))
     .map(({ what, resource, from }) => `${what} ${resource ?? from ?? ""}`.trim())
     .join(", ");
 }

@@ -45,4 +45,11 @@ suite("what a plan does, in words", () => {
       assert.equal(wordsOfDecisions({ actions, decisions }, before), words);
     });
   }
+
+  test("what follows a resource that is only looked at is not restarted", () => {
+    const behind = [START, { ...START, what: "restart", resource: "vip" } as const];
+    const wordsAfter = (activeOn: readonly string[]): string =>
+      wordsOfDecisions({ actions: [PROBE], decisions: behind }, [{ resource: "web", activeOn }]);
+    assert.deepEqual([wordsAfter(["ip1"]), wordsAfter([])], ["", "start web, restart vip"]);
+  });
 });
