@@ -3,14 +3,15 @@
  * the next, so a message's text is recorded as a whole, before its first packet.
  */
 import { type Instant, parseJson } from "../../base/index.ts";
+import { WINDOW_PACKETS } from "../core/messaging/index.ts";
 import type { MessagePacket } from "../core/model/index.ts";
 import type { RecordedStep } from "./recorded-step.ts";
 import type { StandIns } from "./stand-ins.ts";
 
 /** A text that is incomplete after this time stays incomplete, because its ring has ended. */
 const ARRIVES_WITHIN_MS = 30_000;
-/** Number of multi-packet texts that are remembered, for packets that arrive late. */
-const KEPT_MAX = 8;
+/** Multi-packet texts that are remembered: a whole window of them may overtake a lost packet. */
+const KEPT_MAX = WINDOW_PACKETS;
 
 /**
  * The recorded content of a packet: a whole text, a slice of a text that was written earlier (its

@@ -188,6 +188,19 @@ suite("time for a recording", () => {
     assert.equal(recorder.isDue(120_001), true);
   });
 
+  test("a packet that many other texts have overtaken still belongs to its own", () => {
+    const { step, close } = openAgent();
+    startPair(step);
+    const [first, late, ...others] = Array.from({ length: 15 }, (_, at) =>
+      packetsOf({ kind: "attributes", attributes: { at: String(at) } }, 30).map((packet) => {
+        return { ...packet, sequence: packet.sequence + 2 * at };
+      }),
+    ).flat();
+    assert.ok(first?.fragmentCount === 2 && late !== undefined);
+    for (const packet of [first, ...others, late]) step({ kind: "packetReceived", packet }, 3);
+    assert.equal(replayRecording(close()[0] ?? "").kind, "same");
+  });
+
   test("a text that has not arrived whole is waited for, and at the end it is left out", () => {
     const { recorder, files, step, close } = openAgent();
     startPair(step);

@@ -1,4 +1,4 @@
-export { type Channel, type ChannelEffect, TEXT_BYTES_MAX } from "./channel.ts";
+export { type Channel, type ChannelEffect, TEXT_BYTES_MAX, WINDOW_PACKETS } from "./channel.ts";
 export {
   findTrouble,
   isQuiet,
