@@ -97,7 +97,9 @@ function startOf(files: ClusterFiles, disk: ClusterDisk): AgentStart {
     disk,
     config.nodes.map((node) => node.name),
   );
+  const rings = disk.readRingSeq();
   return {
+    ...("leftRing" in rings && { leftRing: rings.leftRing }),
     config,
     localNode,
     release: RELEASE,

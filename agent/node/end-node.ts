@@ -4,7 +4,7 @@ import { unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, visibleLine } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
-import { describeNode, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
+import { describeNode, findLeftRing, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
 import { leaveFencedMark } from "../shell/fenced-mark.ts";
 import { endsInRestart, endTools } from "../shell/supervisor/index.ts";
 import type { NodeParts } from "./node-parts.ts";
@@ -84,6 +84,9 @@ export async function closeNode(
   // A node whose core has failed must not keep addresses, so this comes before any waiting.
   if (status !== 0) parts.heartbeat?.abandon();
   setTimeout(() => process.exit(status), EXIT_MAX_MS).unref();
+  const isLeaving = status === 0 && holdForSec === undefined;
+  const leftRing = isLeaving && parts.driver !== null ? findLeftRing(parts.driver.state()) : null;
+  if (leftRing !== null) await parts.settings.disk.writeLeftRing(leftRing);
   await parts.supervisor?.stopping(describeEnd(parts, status, holdForSec));
   if (status === 0) await parts.heartbeat?.leave(holdForSec);
   if (holdForSec !== undefined && parts.driver !== null && isPeerFenced(parts.driver.state())) {
@@ -93,7 +96,6 @@ export async function closeNode(
   parts.deployments?.close();
   parts.hints?.close();
   parts.inspector?.close();
-  const isLeaving = status === 0 && holdForSec === undefined;
   await Promise.all([
     parts.questions?.close(),
     parts.api?.close(),

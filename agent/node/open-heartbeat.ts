@@ -1,6 +1,8 @@
 /** The node and its heartbeat process: starts it, takes its reports, and passes commands on. */
+
 import { join } from "node:path";
 import { assert } from "../../base/index.ts";
+import { findLeftRing } from "../core/agent/index.ts";
 import type { HeartbeatCommand, HeartbeatReport } from "../core/model/index.ts";
 import {
   type Heartbeat,
@@ -88,6 +90,9 @@ function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
 }
 
 export function tellHeartbeat(parts: NodeParts, command: HeartbeatCommand): void {
-  if (command.kind === "leave") void parts.heartbeat?.leave();
-  else parts.heartbeat?.send(command);
+  if (command.kind !== "leave") parts.heartbeat?.send(command);
+  // A goodbye that has to be on the disk first is said when the node closes.
+  else if (parts.driver === null || findLeftRing(parts.driver.state()) === null) {
+    void parts.heartbeat?.leave();
+  }
 }

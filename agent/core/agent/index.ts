@@ -10,7 +10,7 @@ export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { runsEverywhere } from "./queries/clone-instances.ts";
 export { describeDeployed } from "./queries/deployed-server.ts";
-export { isPeerFenced } from "./queries/fencing-due.ts";
+export { findLeftRing, isPeerFenced } from "./queries/fencing-due.ts";
 export {
   inspectedResources,
   isStoppedHere,

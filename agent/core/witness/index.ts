@@ -1,5 +1,6 @@
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
+  hasMissedGoodbye,
   initialWitness,
   isPeerGone,
   keepsUntil,

@@ -79,6 +79,11 @@ export interface Witness {
   readonly times: WitnessTimes;
   /** False for a gateway: a right won through it has to be renewed forever. */
   readonly keepsRecords: boolean;
+  /**
+   * The ring that a former agent of this node left with a goodbye; null or absent: none, or the
+   * nodes have met since. The peer then needs no lease, even if it cannot write that down.
+   */
+  readonly leftRing?: number | null;
   /** Null: never read. */
   readonly records: WitnessRecords | null;
   /** Time since which the record of the peer has been the same. */
@@ -138,7 +143,7 @@ export interface WitnessOrder {
 
 /** A node that has just started, and knows nothing of its peer or of the store. */
 export function initialWitness(
-  names: Pick<Witness, "node" | "peer" | "keepsRecords">,
+  names: Pick<Witness, "node" | "peer" | "keepsRecords" | "leftRing">,
   times: WitnessTimes,
   now: Instant,
 ): Witness {
@@ -167,7 +172,8 @@ export function initialWitness(
 
 /** The nodes are members of one ring: from here on only what they tell each other counts. */
 export function noteTogether(state: Witness): Witness {
-  return { ...state, separation: null, askedAt: null, isPeerAnswered: null, toldIsAnswered: null };
+  const untold = { isPeerAnswered: null, toldIsAnswered: null };
+  return { ...state, ...untold, separation: null, askedAt: null, leftRing: null };
 }
 
 /** The peer's tokens are overdue: a lease is asked for at once, ahead of the loss. */
@@ -287,9 +293,15 @@ export function peerPassesAt(state: Witness): Instant | null {
   if (isOverruled || how === "goodbye" || isReleased) return beganAt;
   // A missing record may have been lost, and its node may have won before.
   if (records.peer === null || records.peer.right === "sole") return null;
+  if (hasMissedGoodbye(state)) return null;
   // An existing record may be outdated too; a peer that has won rewrites it within this wait.
   if (records.peer.right === "none") return Math.max(passesAt, inSightSince + times.leaseMs);
   return Math.max(passesAt, Math.max(peerSeenAt, state.backAt) + times.leaseMs);
+}
+
+/** True when the peer's record is from before this node's goodbye, so it may run without a limit. */
+export function hasMissedGoodbye({ keepsRecords, records, leftRing = null }: Witness): boolean {
+  return keepsRecords && leftRing !== null && (records?.peer?.ring ?? 0) <= leftRing;
 }
 
 /** True when the peer shows no life at the store: it is down, or cut off from that as well. */

@@ -466,4 +466,11 @@ suite("disk, with real files", () => {
     truncateSync(join(folder, "ring-seq.json"), 20);
     assert.equal(open().readRingSeq().kind, "damaged");
   });
+
+  test("the ring of the last goodbye outlasts later rings and starts", async () => {
+    const disk = open();
+    await Promise.all([disk.writeLeftRing(5), writeSeq(disk, 6)]);
+    await writeSeq(open(), 7);
+    assert.deepEqual(open().readRingSeq(), { kind: "found", seq: 7, leftRing: 5 });
+  });
 });

@@ -39,7 +39,8 @@ const SAME_LABEL_MAX = 100;
 /** The highest ring sequence number that was kept. `damaged`: it is not known. */
 export type RingSeqOnDisk =
   | { readonly kind: "absent" }
-  | { readonly kind: "found"; readonly seq: number }
+  /** `leftRing`: the last ring that this node left with a goodbye, if there is a witness. */
+  | { readonly kind: "found"; readonly seq: number; readonly leftRing?: number }
   | { readonly kind: "damaged"; readonly problem: string };
 
 export interface DiskPorts {
@@ -71,7 +72,8 @@ export class ClusterDisk implements Disk {
   readonly #ringSeqAtStart: RingSeqOnDisk;
   readonly #folder: string;
   readonly #log: WriteLog;
-  #ringSeq: number;
+  /** The content of the ring's file. */
+  #rings: { readonly seq: number; readonly leftRing?: number };
   readonly #writes = new WriteQueue(({ what }, error) => this.#explain(what, error));
   /** Copies from the last listing. They can be cached, because their files never change. */
   #copies: readonly SetAsideCopy[] = [];
@@ -91,7 +93,8 @@ export class ClusterDisk implements Disk {
     this.#notesAtStart = readNotes(folder, this.#cibAtStart);
     this.#isCurrentGood = this.#cibAtStart.kind === "found";
     this.#ringSeqAtStart = readRingSeq(folder);
-    this.#ringSeq = this.#ringSeqAtStart.kind === "found" ? this.#ringSeqAtStart.seq : -1;
+    const { kind: _, ...rings } = this.#ringSeqAtStart;
+    this.#rings = "seq" in rings ? rings : { seq: -1 };
     if (this.#cibAtStart.kind === "damaged") {
       const fields = { problem: this.#cibAtStart.problem, recoveredFrom: this.#cibAtStart.from };
       log({ level: "error", event: "cibDamaged", fields });
@@ -193,12 +196,23 @@ export class ClusterDisk implements Disk {
   }
 
   writeRingSeq(seq: number, done: (problem: string | null) => void): void {
-    const write = async (): Promise<void> => {
-      if (seq <= this.#ringSeq) return; // The stored number never goes down.
-      await replaceFile(join(this.#folder, RING_FILE), sealRecord(RING_KIND, { seq }));
-      this.#ringSeq = seq;
-    };
+    // The stored number never goes down.
+    const write = async () => (seq > this.#rings.seq ? this.#writeRings({ seq }) : undefined);
     this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);
+  }
+
+  /** Resolves when the write has ended; a failure is logged. */
+  writeLeftRing(leftRing: number): Promise<unknown> {
+    const write = () => this.#writeRings({ seq: Math.max(this.#rings.seq, leftRing), leftRing });
+    return new Promise((done) => {
+      this.#writes.add({ what: RING_FILE, write, afterFailure: "drop" }, done);
+    });
+  }
+
+  async #writeRings(changed: { readonly seq: number; readonly leftRing?: number }): Promise<void> {
+    const rings = { ...this.#rings, ...changed };
+    await replaceFile(join(this.#folder, RING_FILE), sealRecord(RING_KIND, rings));
+    this.#rings = rings;
   }
 
   /** Resolves when all writes asked for have ended; later ones are refused. */
@@ -276,8 +290,10 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   }
   const opened = openRecord(RING_KIND, text);
   if (opened.kind === "bad") return { kind: "damaged", problem: `${RING_FILE}: ${opened.problem}` };
-  const { seq } = asObject(opened.content);
-  if (typeof seq === "number" && Number.isSafeInteger(seq)) return { kind: "found", seq };
+  const { seq, leftRing } = asObject(opened.content);
+  if (typeof seq === "number" && Number.isSafeInteger(seq)) {
+    return { kind: "found", seq, ...(typeof leftRing === "number" && { leftRing }) };
+  }
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
 }
 

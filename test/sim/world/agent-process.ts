@@ -2,6 +2,7 @@
 
 import {
   type AgentState,
+  findLeftRing,
   initialAgent,
   isWorkUnderWay,
   mayRepairHere,
@@ -137,6 +138,7 @@ export class AgentProcess {
         unshared: host.disk.content.unshared,
         diskProblem: null,
         isPeerFenced: ports.wasPeerFenced,
+        leftRing: host.disk.content.leftRing ?? null,
       },
       host.clockMs(),
       host.wallMs(),
@@ -461,6 +463,8 @@ export class AgentProcess {
 
   #exit(): void {
     const { host, events } = this.#ports;
+    const leftRing = findLeftRing(this.state());
+    if (leftRing !== null) host.disk.content.leftRing = leftRing;
     this.life.after(1, () => {
       this.end();
       host.heartbeat?.noteAgentGone();

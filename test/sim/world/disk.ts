@@ -24,6 +24,8 @@ export interface DiskContent {
   readonly setAside: Cib[];
   unshared: readonly UnsharedChange[];
   ringSeq: number;
+  /** Kept in one file with it. */
+  leftRing?: number;
 }
 
 /** How a disk works at present. */

@@ -121,6 +121,12 @@ export function witnessInForce(state: AgentState): Witness | null {
   return isFencingBacked(state) && state.arbitration.offSince === null ? state.witness : null;
 }
 
+/** The ring in which a goodbye leaves the peer to run without the witness; null: it does not. */
+export function findLeftRing({ witness, ring, peerHistory }: AgentState): number | null {
+  const isPeerStaying = ring?.hasPeer === true && !peerHistory.attributes["shutdown"];
+  return witness?.keepsRecords === true && isPeerStaying ? ring.ring.seq : null;
+}
+
 /**
  * True while a node without its peer must not act. It has just started or was evicted, and an
  * address may be held by a host that it cannot hear. Or it still waits for the peer, or lacks the

@@ -53,7 +53,7 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
     droppedEvents: 0,
     wallAheadMs: wallMs - now,
     ...initialRing(now),
-    ...initialTakeover(identity, now, start.isPeerFenced === true),
+    ...initialTakeover(identity, now, start),
     ...initialPlan(now),
     ...initialOperations(identity),
     ...initialChanges(start, now, wallMs),

@@ -42,4 +42,6 @@ export interface AgentStart {
   readonly isSupervised?: boolean;
   /** True when the agent that this one replaces knew the peer to be fenced or confirmed off. */
   readonly isPeerFenced?: boolean;
+  /** The last `findLeftRing` of an agent on this host; null or absent: there was none. */
+  readonly leftRing?: number | null;
 }

@@ -4,7 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { type Arbitration, initialArbitration } from "../../arbitration/index.ts";
 import type { LeftToOthers, ResourceId } from "../../model/index.ts";
 import { initialWitness, type Witness, witnessTimes } from "../../witness/index.ts";
-import type { Identity } from "./identity.ts";
+import type { AgentStart, Identity } from "./identity.ts";
 
 /** The evidence, and what follows from it for both nodes. */
 export interface TakeoverPart {
@@ -61,12 +61,12 @@ interface Withheld {
 export function initialTakeover(
   identity: Identity,
   now: Instant,
-  isPeerFenced: boolean,
+  { isPeerFenced = false, leftRing = null }: AgentStart,
 ): TakeoverPart {
   const arbitration = initialArbitration(identity.config.tokenTimeoutMs, now);
   return {
     arbitration: { ...arbitration, offSince: isPeerFenced ? now : null },
-    witness: witnessOf(identity, now),
+    witness: witnessOf(identity, leftRing, now),
     isPeerBound: false,
     leasesEndAt: null,
     wouldTakeOver: false,
@@ -81,10 +81,14 @@ export function initialTakeover(
   };
 }
 
-function witnessOf({ config, local, peer }: Identity, now: Instant): Witness | null {
+function witnessOf(
+  { config, local, peer }: Identity,
+  leftRing: number | null,
+  now: Instant,
+): Witness | null {
   const { witness, tokenTimeoutMs } = config;
   if (witness === undefined) return null;
   const keepsRecords = witness.model !== "gateway";
-  const kind = { node: local.name, peer: peer.name, keepsRecords };
+  const kind = { node: local.name, peer: peer.name, keepsRecords, leftRing };
   return initialWitness(kind, witnessTimes(tokenTimeoutMs), now);
 }

@@ -5,6 +5,7 @@ import { isPeerSilent, type TakeoverHold } from "../../arbitration/index.ts";
 import { type Finding, findingOf, inSentences, type WitnessStatus } from "../../model/index.ts";
 import {
   FENCING_FIRST_MS,
+  hasMissedGoodbye,
   mayKeep,
   mayTakeOver,
   peerPassesAt,
@@ -92,6 +93,9 @@ function explainRight(witness: Witness, now: Instant): TakeoverHold {
   if (records === null) return hold("witnessUnheard", "has not answered yet");
   if (records.peer === null) return hold("noRecord", `has no record of ${peer}`);
   if (records.peer.right === "sole") return hold("peerAlone", `says that ${peer} carries on alone`);
+  if (hasMissedGoodbye(witness)) {
+    return hold("peerAlone", `has heard nothing of ${peer} since this node was stopped`);
+  }
   const passesAt = peerPassesAt(witness);
   if (separation?.isPassed === true || (passesAt !== null && now < passesAt)) {
     return hold("peerLease", `says that ${peer} may still run resources`);
