@@ -181,9 +181,21 @@ function decideQuestion(
     const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
+  const won = state.separation?.won ?? null;
+  if (won !== null && isUnaware(state, records)) {
+    return { expected: records, write: { own: write(won), peer: write("none") } };
+  }
   const { own } = records;
   const next = write(rightToRenew(state, facts, now));
   return { expected: { own }, write: isStillGood(state, facts, next) ? {} : { own: next } };
+}
+
+/**
+ * True when the peer claims a right although it was passed. The store has lost the record that said
+ * so, and the peer's clock has stood still meanwhile.
+ */
+function isUnaware({ keepsRecords, peer: name }: Witness, { peer }: WitnessRecords): boolean {
+  return keepsRecords && peer?.by === name && peer.right !== "none";
 }
 
 /**

@@ -205,6 +205,21 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     assert.deepEqual([pair.keeps("a"), pair.takes("b")], [true, false]);
   });
 
+  test("an owner whose clock stood while it was passed, and the data lost, is passed again", () => {
+    const pair = whole();
+    pair.part("tokenLost");
+    pair.run(100);
+    const paused = pair.nodes.a;
+    pair.cut.add("a");
+    pair.facts.b = { ...WANTS, hasOwn: true };
+    pair.run(10_000);
+    pair.forget();
+    pair.cut.delete("a");
+    pair.change("a", (_, now) => ({ ...paused, heldUntilAt: now + TIMES.holdMs }));
+    pair.run(5000);
+    assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [false, true]);
+  });
+
   test("after a cut the node that serves goes on, and the other one takes nothing", () => {
     const pair = whole();
     pair.part("tokenLost");
