@@ -185,7 +185,7 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
   const { agent } = host;
   if (agent === null || host.isPaused) return false;
   const what = request.kind === "command" ? request.command.kind : request.kind;
-  const isLook = request.kind === "command" && /cleanup|refresh|Reset/.test(what);
+  const isLook = request.kind === "command" && /cleanup|refresh/.test(what);
   if (isLook) sim.checks.forgetStops(null);
   const dated = "atWallMs" in request ? { ...request, atWallMs: host.wallMs() } : request;
   agent.ask(dated, (reply) => {
