@@ -10,6 +10,7 @@ import type {
 import {
   isPeerGone,
   peerPassesAt,
+  type Separation,
   type Witness,
   type WitnessFacts,
   type WitnessOrder,
@@ -30,8 +31,8 @@ export function stepWitness(
     return { state, order: null };
   }
   const count = state.count + 1;
-  const write = (right: WitnessRight): WitnessRecord => {
-    return { by: state.node, life, count, ring: facts.ringSeq, right };
+  const write = (right: WitnessRight, ring = facts.ringSeq): WitnessRecord => {
+    return { by: state.node, life, count, ring, right };
   };
   const question = decideQuestion(state, facts, write, now);
   const askId = state.nextAskId;
@@ -140,7 +141,12 @@ function notePassed(state: Witness, { own }: WitnessRecords): Witness["separatio
   if (separation === null || own?.by !== peer || own.ring <= separation.afterRing) {
     return separation;
   }
-  return { ...separation, isPassed: true, won: null };
+  return { ...withoutGoodbye(separation), isPassed: true, won: null };
+}
+
+/** Once a node has won, the records decide: the peer that said goodbye may be back. */
+function withoutGoodbye(separation: Separation): Separation {
+  return separation.how === "goodbye" ? { ...separation, how: "lost" } : separation;
 }
 
 function noteWritten(state: Witness, open: NonNullable<Witness["open"]>): Witness {
@@ -152,7 +158,8 @@ function noteWritten(state: Witness, open: NonNullable<Witness["open"]>): Witnes
   const hasWon = peer !== undefined && separation?.beganAt === open.apartSince;
   if (!hasWon || separation === null) return { ...state, heldUntilAt };
   const won = own?.right === "sole" ? "sole" : "lease";
-  return { ...state, heldUntilAt, separation: { ...separation, won, isPassed: false } };
+  const decided = { ...withoutGoodbye(separation), won, isPassed: false } as const;
+  return { ...state, heldUntilAt, separation: decided };
 }
 
 /** Null: at once. */
@@ -171,7 +178,7 @@ function askDueAt(state: Witness, facts: WitnessFacts): Instant | null {
 function decideQuestion(
   state: Witness,
   facts: WitnessFacts,
-  write: (right: WitnessRight) => WitnessRecord,
+  write: (right: WitnessRight, ring?: number) => WitnessRecord,
   now: Instant,
 ): WitnessQuestion {
   const { records } = state;
@@ -181,12 +188,14 @@ function decideQuestion(
     const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
-  const won = state.separation?.won ?? null;
+  const { how, won = null, afterRing } = state.separation ?? {};
   if (won !== null && isUnaware(state, records)) {
     return { expected: records, write: { own: write(won), peer: write("none") } };
   }
   const { own } = records;
-  const next = write(rightToRenew(state, facts, now));
+  // This node would go on if that record ran out, so the peer must not take it for a later one.
+  const ring = how === "goodbye" && won === null ? afterRing : facts.ringSeq;
+  const next = write(rightToRenew(state, facts, now), ring);
   return { expected: { own }, write: isStillGood(state, facts, next) ? {} : { own: next } };
 }
 

@@ -294,6 +294,44 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     assert.equal(pair.keeps("b"), true);
   });
 
+  for (const wasHeard of [true, false]) {
+    test(`a goodbye is over once the peer has won; the store ${wasHeard ? "knew" : "missed"} it`, () => {
+      const pair = whole();
+      pair.cut.add("b");
+      if (!wasHeard) pair.cut.add("a");
+      pair.part("goodbye");
+      pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
+      pair.run(5000);
+      pair.cut.delete("b");
+      pair.change("b", ({ node, peer }, now) =>
+        initialWitness({ node, peer, keepsRecords: true }, TIMES, now),
+      );
+      pair.facts.b = { ...WANTS, life: "23", ringSeq: 6 };
+      pair.run(5000);
+      pair.cut.add("a");
+      while (!pair.takes("b")) pair.run(10);
+      pair.facts.b = { ...pair.facts.b, hasOwn: true };
+      pair.cut.delete("a");
+      pair.run(20_000);
+      assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [false, true]);
+    });
+  }
+
+  test("a node that needs no lease after a goodbye writes none that could run out", () => {
+    const pair = whole();
+    pair.cut.add("b");
+    pair.part("goodbye");
+    pair.facts.a = { ...SERVES, ringSeq: 5 };
+    pair.run(5000);
+    pair.cut.add("a").delete("b");
+    pair.change("b", ({ node, peer }, now) =>
+      initialWitness({ node, peer, keepsRecords: true, leftRing: 4 }, TIMES, now),
+    );
+    pair.facts.b = { ...WANTS, life: "23", ringSeq: 6 };
+    pair.run(60_000);
+    assert.deepEqual([pair.keeps("a"), pair.takes("b")], [true, false]);
+  });
+
   test("with the peer and the witness gone nothing is kept, until a person says so", () => {
     const pair = whole();
     pair.cut.add("a").add("b");
