@@ -317,7 +317,9 @@ export class Checks {
     const isParted =
       isAlone && (!isFenced || witness !== null) && network.wasApartWithin(PROBE_AGE_MAX_MS);
     // With a witness that is no excuse, unless a person has said that the other host is off.
-    if (isParted && (this.#letsBothServe(other) || (this.wasOverruled && !isFenced))) {
+    // A fencing overrules it too.
+    const isSaidOff = this.wasOverruled && (!isFenced || host.agent?.state().wasUnblocked === true);
+    if (isParted && (this.#letsBothServe(other) || isSaidOff)) {
       this.#parted.add(resource);
       return "partition";
     }
