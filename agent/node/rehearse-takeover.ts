@@ -20,23 +20,28 @@ import type { WriteLog } from "../shell/log/index.ts";
 
 /** V8 discards compiled code that has not run for some minutes. */
 const REHEARSE_EVERY_MS = 10_000;
+/** The first one comes as soon as the pair is at rest: a host often fails just after the other. */
+const FIRST_TRIED_EVERY_MS = 500;
 /** More resources would run the same code, and block this process: 200 take a third of a second. */
 const RESOURCES_MAX = 4;
 
 /** Rehearses for as long as the process runs; a failure in a rehearsal is only logged. */
 export function openRehearsals(driver: Driver, log: WriteLog): void {
+  let isCompiled = false;
   const rehearse = (): void => {
     try {
-      rehearseTakeover(driver.state(), Math.floor(performance.now()));
+      const effects = rehearseTakeover(driver.state(), Math.floor(performance.now()));
+      isCompiled ||= effects.length > 0;
     } catch (error) {
       // Even a broken invariant: it affects a throwaway state, not the state of this node.
       const reason = messageOf(error);
       log({ level: "error", event: "rehearsalFailed", fields: { reason } });
+      isCompiled = true;
     }
     rehearseLater();
   };
   const rehearseLater = (): void => {
-    setTimeout(rehearse, untilBeatMs(REHEARSE_EVERY_MS)).unref();
+    setTimeout(rehearse, untilBeatMs(isCompiled ? REHEARSE_EVERY_MS : FIRST_TRIED_EVERY_MS)).unref();
   };
   rehearseLater();
 }
