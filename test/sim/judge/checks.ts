@@ -19,6 +19,7 @@ import { OCF_STATUS } from "../../../base/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { AgentProcess } from "../world/agent-process.ts";
 import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
+import { IP_TIMEOUT_MS } from "../world/kernel.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { Violation } from "./violation.ts";
 
@@ -70,6 +71,8 @@ export class Checks {
   count = 0;
   readonly #sim: Simulation;
   readonly #doubles = new Map<ResourceId, Double>();
+  /** When each resource last became active on one host alone. */
+  readonly #activeAtMs = new Map<ResourceId, number>();
   /** Resources that a partition left on both nodes, which have not met since. */
   readonly #parted = new Set<ResourceId>();
   readonly #watched: readonly [Watched, Watched];
@@ -126,7 +129,10 @@ export class Checks {
     this.count += 1;
     const other = this.#sim.hosts[otherSide(host.side)];
     const isAgreed = this.#sim.handovers.noteActive(host, resource);
-    if (!other.active.has(resource)) return;
+    if (!other.active.has(resource)) {
+      this.#activeAtMs.set(resource, this.#now);
+      return;
+    }
     this.#doubles.set(resource, { beganAtMs: this.#now, ip });
     const excuse = isAgreed ? "handover" : this.#excuse(host, other, resource);
     // A server without an address is only forgotten where nothing could have ended it.
@@ -327,11 +333,14 @@ export class Checks {
     // The lease of a second address that somebody removes is renewed, and so it is back.
     if (isAlone && this.#parted.has(resource)) return "not met since a partition";
     if (host.putBack.has(resource)) return "a renewal of what was gone";
-    // Maintenance was ended on a node that hears nothing of the owner (docs/decisions/0021).
-    const isKeptThere = other.agent?.state().kept.ids.includes(resource) === true;
-    const isManagedHere = host.agent?.state().kept.ids.includes(resource) === false;
-    if (isAlone && isKeptThere && isManagedHere && !network.isServiceOpen && !isFenced) {
-      if (this.#letsBothServe(other)) return `${other.name} still leaves it alone`;
+    if (isAlone && !isFenced && this.#letsBothServe(other)) {
+      // Maintenance was ended on a node that hears nothing of the owner (docs/decisions/0021).
+      const isKeptThere = other.agent?.state().kept.ids.includes(resource) === true;
+      const isManagedHere = host.agent?.state().kept.ids.includes(resource) === false;
+      if (isKeptThere && isManagedHere && !network.isServiceOpen) return "kept in maintenance";
+      // The other host began after this one had asked for the address (docs/decisions/0004).
+      const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= IP_TIMEOUT_MS;
+      if (isFresh && host.troubles.has("ip of heartbeat")) return "both started it at once";
     }
     for (const each of [host, other]) {
       if (each.isPaused) return `${each.name} stands still`;

@@ -17,7 +17,7 @@ const EXPIRY_LATE_MAX_MS = 1250;
 /** How long `ip` takes for what was written at once. */
 const IP_MAX_MS = 1;
 /** One that does not answer is replaced after that time. */
-const IP_TIMEOUT_MS = 200;
+export const IP_TIMEOUT_MS = 200;
 const PREFIX_LENGTH = 24;
 
 /** Addresses with lifetimes; what is there is told to the host at once. */
