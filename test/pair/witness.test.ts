@@ -95,6 +95,22 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     assert.equal(doubleMs(cutAt), 0);
   });
 
+  test("a node remembers over its stop that the store may have missed its goodbye", async () => {
+    const active = await untilServing(pair);
+    const standby = pair.lab.peerOf(active);
+    await must(active, "nft -f -", LOSE_ETCD);
+    await must(standby, "lbctl cluster stop");
+    await pair.lab.cutHosts();
+    await must(standby, "lbctl cluster start");
+    await untilStatus(standby, "it distrusts the record of its peer", ({ warnings }) =>
+      warnings.some((line) => line.includes("since this node was stopped")),
+    );
+    await must(active, FIND_ETCD);
+    await answers(active);
+    await pair.lab.healNetwork();
+    assert.equal((await untilServing(pair)).name, active.name);
+  });
+
   test("without it nothing changes while the nodes see each other, but a warning", async () => {
     const active = await untilServing(pair);
     const sinceAt = monotonicMs();
