@@ -27,21 +27,21 @@ const RESOURCES_MAX = 4;
 
 /** Rehearses for as long as the process runs; a failure in a rehearsal is only logged. */
 export function openRehearsals(driver: Driver, log: WriteLog): void {
-  let isCompiled = false;
+  let everyMs = FIRST_TRIED_EVERY_MS;
   const rehearse = (): void => {
     try {
       const effects = rehearseTakeover(driver.state(), Math.floor(performance.now()));
-      isCompiled ||= effects.length > 0;
+      if (effects.length > 0) everyMs = REHEARSE_EVERY_MS;
     } catch (error) {
       // Even a broken invariant: it affects a throwaway state, not the state of this node.
       const reason = messageOf(error);
       log({ level: "error", event: "rehearsalFailed", fields: { reason } });
-      isCompiled = true;
+      everyMs = REHEARSE_EVERY_MS;
     }
     rehearseLater();
   };
   const rehearseLater = (): void => {
-    setTimeout(rehearse, untilBeatMs(isCompiled ? REHEARSE_EVERY_MS : FIRST_TRIED_EVERY_MS)).unref();
+    setTimeout(rehearse, untilBeatMs(everyMs)).unref();
   };
   rehearseLater();
 }

@@ -11,6 +11,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { Dice } from "./dice.ts";
 import { Checks } from "./judge/checks.ts";
+import { Excuses } from "./judge/excuses.ts";
 import { Handovers } from "./judge/handovers.ts";
 import { Owners } from "./judge/owners.ts";
 import { ServiceJudge } from "./judge/service.ts";
@@ -68,6 +69,7 @@ export class Simulation {
   readonly witness: SimulatedWitness | null;
   readonly hosts: readonly [Host, Host];
   readonly checks: Checks;
+  readonly excuses = new Excuses(this);
   readonly handovers = new Handovers(this);
   readonly owners: Owners;
   readonly service = new ServiceJudge(this);

@@ -295,7 +295,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
   });
 
   for (const wasHeard of [true, false]) {
-    test(`a goodbye is over once the peer has won; the store ${wasHeard ? "knew" : "missed"} it`, () => {
+    test(`a goodbye that the store ${wasHeard ? "knew" : "missed"} ends when the peer wins`, () => {
       const pair = whole();
       pair.cut.add("b");
       if (!wasHeard) pair.cut.add("a");

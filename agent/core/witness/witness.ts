@@ -299,7 +299,7 @@ export function peerPassesAt(state: Witness): Instant | null {
   return Math.max(passesAt, Math.max(peerSeenAt, state.backAt) + times.leaseMs);
 }
 
-/** True when the peer's record is from before this node's goodbye, so it may run without a limit. */
+/** True when the peer's record is older than this node's goodbye: it may run without a limit. */
 export function hasMissedGoodbye({ keepsRecords, records, leftRing = null }: Witness): boolean {
   return keepsRecords && leftRing !== null && (records?.peer?.ring ?? 0) <= leftRing;
 }

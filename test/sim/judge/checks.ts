@@ -14,12 +14,10 @@ import {
   renderCibVersion,
   renderRing,
 } from "../../../agent/core/model/index.ts";
-import { witnessTimes } from "../../../agent/core/witness/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { AgentProcess } from "../world/agent-process.ts";
 import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
-import { IP_TIMEOUT_MS } from "../world/kernel.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { Violation } from "./violation.ts";
 
@@ -31,10 +29,6 @@ import { Violation } from "./violation.ts";
  */
 const DOUBLE_AFTER_HEAL_MS = 500;
 const TOKENS_TO_MEET = 3;
-/** A service network that has healed may still be taken for cut by a probe begun before. */
-const PROBE_AGE_MAX_MS = 500;
-/** A host that has just gone on has not noticed yet. */
-export const WAKING_MS = 100;
 
 /** An agent is asked so often whether it works, and may take so long to answer at least. */
 const PING_MS = 1020;
@@ -71,10 +65,6 @@ export class Checks {
   count = 0;
   readonly #sim: Simulation;
   readonly #doubles = new Map<ResourceId, Double>();
-  /** When each resource last became active on one host alone. */
-  readonly #activeAtMs = new Map<ResourceId, number>();
-  /** Resources that a partition left on both nodes, which have not met since. */
-  readonly #parted = new Set<ResourceId>();
   readonly #watched: readonly [Watched, Watched];
   readonly #dcOfRing = new Map<string, string>();
   /** Parents of every configuration that was seen on a disk, by digest. */
@@ -113,13 +103,7 @@ export class Checks {
       if (state?.adopting === null) watched.unshared = state.unshared.length;
     }
     if (this.#doubles.size > 0) this.#checkDoubles();
-    const isHealing = this.#parted.size > 0 || this.#sim.fenceDevice.hasLied;
-    // A lie that is told while they see each other is believed once they do not.
-    const isFencing = this.#sim.hosts.some(({ agent }) => agent?.state().fencing.open);
-    if (isHealing && !isFencing && this.areMet()) {
-      this.#parted.clear();
-      this.#sim.fenceDevice.hasLied = false;
-    }
+    this.#sim.excuses.afterEvent();
   }
 
   /** Rule 1, at the moment when a resource becomes active. */
@@ -129,14 +113,15 @@ export class Checks {
     this.count += 1;
     const other = this.#sim.hosts[otherSide(host.side)];
     const isAgreed = this.#sim.handovers.noteActive(host, resource);
+    const { excuses } = this.#sim;
     if (!other.active.has(resource)) {
-      this.#activeAtMs.set(resource, this.#now);
+      excuses.noteSingle(resource);
       return;
     }
     this.#doubles.set(resource, { beganAtMs: this.#now, ip });
-    const excuse = isAgreed ? "handover" : this.#excuse(host, other, resource);
+    const excuse = isAgreed ? "handover" : excuses.find(host, other, resource);
     // A server without an address is only forgotten where nothing could have ended it.
-    const isStrict = ip !== null || this.areMet() || this.#hasWatchdogs;
+    const isStrict = ip !== null || this.areMet() || excuses.hasWatchdogs;
     const where = `on ${host.name} while ${other.name} has it`;
     if (excuse === null && isStrict) this.#fail(`resource ${resource} became active ${where}`);
     this.#sim.write("world", `double ${resource} ${where} (${excuse ?? "a server unseen"})`);
@@ -313,77 +298,6 @@ export class Checks {
     }
   }
 
-  /**
-   * Why two hosts have the resource although nothing is wrong with the cluster; null: no reason.
-   */
-  #excuse(host: Host, other: Host, resource: ResourceId): string | null {
-    const isAlone = !this.areMet();
-    const { fenceDevice, network, witness } = this.#sim;
-    const isFenced = fenceDevice.isInForce;
-    const isParted =
-      isAlone && (!isFenced || witness !== null) && network.wasApartWithin(PROBE_AGE_MAX_MS);
-    // With a witness that is no excuse, unless a person has said that the other host is off.
-    // A fencing overrules it too.
-    const isSaidOff = this.wasOverruled && (!isFenced || host.agent?.state().wasUnblocked === true);
-    if (isParted && (this.#letsBothServe(other) || isSaidOff)) {
-      this.#parted.add(resource);
-      return "partition";
-    }
-    if (isAlone && this.#sim.fenceDevice.hasLied) return "the fence device lied";
-    // The lease of a second address that somebody removes is renewed, and so it is back.
-    if (isAlone && this.#parted.has(resource)) return "not met since a partition";
-    if (host.putBack.has(resource)) return "a renewal of what was gone";
-    if (isAlone && !isFenced && this.#letsBothServe(other)) {
-      // Maintenance was ended on a node that hears nothing of the owner (docs/decisions/0021).
-      const isKeptThere = other.agent?.state().kept.ids.includes(resource) === true;
-      const isManagedHere = host.agent?.state().kept.ids.includes(resource) === false;
-      if (isKeptThere && isManagedHere && !network.isServiceOpen) return "kept in maintenance";
-      // The other host began after this one had asked for the address (docs/decisions/0004).
-      const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= IP_TIMEOUT_MS;
-      if (isFresh && host.troubles.has("ip of heartbeat")) return "both started it at once";
-    }
-    for (const each of [host, other]) {
-      if (each.isPaused) return `${each.name} stands still`;
-      if (this.#now - each.resumedAtMs <= WAKING_MS) return `${each.name} wakes`;
-      const isStuck = this.#failedStops.has(`${each.name} ${resource}`);
-      if (isStuck && !this.#hasWatchdogs) return "a stop failed";
-      // Heard by nobody, it cannot let go: its lease ends it (docs/decisions/0021).
-      const isAskable = this.#sim.network.isServiceOpen;
-      const hasStood = this.#now - each.resumedAtMs <= this.#unawareMs(each);
-      if ((each.freezes > 0 || hasStood) && !isAskable) {
-        return `${each.name} stood still and cannot be asked`;
-      }
-    }
-    return null;
-  }
-
-  /** Longer if its clock stood too, and the witness has not answered since (decision 0028). */
-  #unawareMs({ side, resumedAtMs, clockResumedAtMs }: Host): number {
-    const { witness, tokenTimeoutMs } = this.#sim;
-    const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
-    const isUnaware = isCutOff && clockResumedAtMs === resumedAtMs;
-    return isUnaware ? witnessTimes(tokenTimeoutMs).holdMs : tokenTimeoutMs;
-  }
-
-  get #hasWatchdogs(): boolean {
-    return this.#sim.config.watchdog !== undefined;
-  }
-
-  /** No witness, a gateway that has answered the former owner until now, or a store put back. */
-  #letsBothServe({ side }: Host): boolean {
-    const { witness, tokenTimeoutMs } = this.#sim;
-    if (witness === null) return true;
-    if (witness.isStore) return witness.hidesRightOf(side);
-    return this.#now - witness.answeredAtMs[side] <= witnessTimes(tokenTimeoutMs).leaseMs;
-  }
-
-  /** A person has said that the other host is off, which the witness is not asked for then. */
-  get wasOverruled(): boolean {
-    return this.#sim.hosts.some(
-      ({ agent }) => agent?.state().witness?.separation?.isOverruled === true,
-    );
-  }
-
   #checkDoubles(): void {
     this.count += 1;
     if (!this.#isCalm()) this.#lastTroubleMs = this.#now;
@@ -410,10 +324,14 @@ export class Checks {
 
   /** True for a resource that waits for a person: nobody manages it, or its stop has failed. */
   isLeftAlone(resource: ResourceId): boolean {
-    return this.#sim.hosts.some(({ name, agent }) => {
-      const isKept = agent?.state().kept.ids.includes(resource) === true;
-      return isKept || this.#failedStops.has(`${name} ${resource}`);
+    return this.#sim.hosts.some((host) => {
+      const isKept = host.agent?.state().kept.ids.includes(resource) === true;
+      return isKept || this.hasStopFailed(host, resource);
     });
+  }
+
+  hasStopFailed({ name }: Host, resource: ResourceId): boolean {
+    return this.#failedStops.has(`${name} ${resource}`);
   }
 
   /** True while nothing is wrong with either host. */
