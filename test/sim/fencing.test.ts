@@ -106,6 +106,19 @@ suite("simulated fencing", () => {
     assert.equal(sim.fenceDevice.hasLied, false);
   });
 
+  test("a node that was lost and is back as it was has not been fenced", () => {
+    const { sim, active, standby } = settled(9, "lies");
+    const fencing = () => standby.agent?.state().fencing;
+    for (const side of [0, 1] as const) sim.cutCluster(side, 1);
+    sim.runMs(5000);
+    sim.fenceDevice.slowness = 8;
+    ask(sim, standby.side, { kind: "fencing", what: "reboot", node: active.name, by: "test" });
+    sim.runMs(1);
+    for (const side of [0, 1] as const) sim.cutCluster(side, -1);
+    sim.runUntil(sim.timeline.nowMs + 120_000, () => fencing()?.records.length === 1);
+    assert.match(fencing()?.records[0]?.reason ?? "", /reported success, but . is still running/);
+  });
+
   test("a person has a node fenced that is not heard, although its host answers", () => {
     const { sim, active, standby } = settled(7);
     for (const side of [0, 1] as const) sim.cutCluster(side, 1);

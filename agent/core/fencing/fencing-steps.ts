@@ -61,7 +61,7 @@ export interface OpenFencing extends FencingWish {
   readonly steps: readonly Step[];
   readonly usedDevices: readonly string[];
   readonly callId: number | null;
-  /** The target's incarnation when a device was told to end it; null: it was not a member. */
+  /** The target's incarnation when a device was told to end it; null: it is not known. */
   readonly life: string | null;
   readonly failedAttempts: number;
   /** Reason why the last attempt failed; "": none has. */
@@ -88,6 +88,8 @@ export interface FencingFacts {
   readonly wallMs: number;
   /** The target's incarnation if it is a member now; null: it is not. A reboot begins a new one. */
   readonly targetLife: string | null;
+  /** The one in which it was last a member; null or absent: it has been none. */
+  readonly formerLife?: string | null;
   /** The target is silent, but has to stay so for a while before it counts as dead. */
   readonly isAwaited: boolean;
   /** Longest time in which a dead member is noticed, in milliseconds. */
@@ -229,7 +231,7 @@ function runStep(fencing: Fencing, open: OpenFencing, facts: FencingFacts): Fenc
     letsTargetWin: letsTargetWin && isDelayed && isFirst,
   };
   // Power supplies that go on again may bring the node back: that new incarnation need not end.
-  const life = step.isNeeded ? facts.targetLife : open.life;
+  const life = step.isNeeded ? (facts.targetLife ?? facts.formerLife ?? null) : open.life;
   return {
     fencing: { ...fencing, open: { ...open, callId, life } },
     order: { callId, order },

@@ -149,7 +149,8 @@ export function fencingAfterRing(
     return { selfFencing: { ...selfFencing, heardUntil: now } };
   }
   const { fencing, fencingWaiters } = forgetFencing(state);
-  return { fencing, fencingWaiters, selfFencing: { ...selfFencing, peerResetsSince: null } };
+  const back = { selfFencing: { ...selfFencing, peerResetsSince: null } };
+  return { fencing, fencingWaiters, peerLife: change.peerIncarnation, ...back };
 }
 
 /** Cancels a fencing that is no longer needed, unless a person wants it or a device has begun. */
@@ -254,6 +255,7 @@ function factsOf(state: AgentState, now: Instant): FencingFacts {
     wallMs: now + state.wallAheadMs,
     // Nothing confirms a watchdog's reset: a lost node counts as running until its time is up.
     targetLife: isDoubted ? (state.fencing.open?.life ?? DOUBTED) : life,
+    formerLife: state.peerLife,
     isAwaited: isDoubted,
     noticedWithinMs: leastWaitMs(state.selfFencing.there?.timeoutMs ?? 0, tokenTimeoutMs),
     timeoutMs: readDurationMs(properties, "stonith-timeout", TIMEOUT_DEFAULT_MS),

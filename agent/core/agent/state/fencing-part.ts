@@ -20,6 +20,8 @@ export interface FencingPart {
     readonly ring: RingState | null;
     readonly records: readonly FencingRecord[];
   } | null;
+  /** The incarnation in which the peer was last a member; null: it has been none. */
+  readonly peerLife: string | null;
   /** True when the wait for a lost peer is over, and it has to be fenced. */
   readonly isFencingDue: boolean;
   readonly selfFencing: SelfFencing;
@@ -51,6 +53,7 @@ export function initialFencing(now: Instant): FencingPart {
     fencing: NO_FENCING,
     fencingWaiters: [],
     fencingsTold: null,
+    peerLife: null,
     isFencingDue: false,
     selfFencing: initialSelfFencing(now),
   };
