@@ -46,8 +46,10 @@ export class Excuses {
     const isAlone = !this.#sim.checks.areMet();
     const { fenceDevice, network, witness } = this.#sim;
     const isFenced = fenceDevice.isInForce;
-    const isParted =
-      isAlone && (!isFenced || witness !== null) && network.wasApartWithin(PROBE_AGE_MAX_MS);
+    // An owner that is not heard gives way only after it has heard the claim for long enough.
+    const heardMs = network.isServiceOpen ? 0 : (3 * this.#sim.tokenTimeoutMs) / 4;
+    const wasApart = network.wasApartWithin(Math.max(PROBE_AGE_MAX_MS, heardMs));
+    const isParted = isAlone && (!isFenced || witness !== null) && wasApart;
     // With a witness that is no excuse, unless a person has said that the other host is off.
     // A fencing overrules it too.
     const isSaidOff = this.wasOverruled && (!isFenced || host.agent?.state().wasUnblocked === true);
@@ -59,14 +61,18 @@ export class Excuses {
     // The lease of a second address that somebody removes is renewed, and so it is back.
     if (isAlone && this.#parted.has(resource)) return "not met since a partition";
     if (host.putBack.has(resource)) return "a renewal of what was gone";
-    if (isAlone && !isFenced && this.#letsBothServe(other)) {
+    if (isAlone && !isFenced) {
+      const isUnguarded = this.#letsBothServe(other);
       // Maintenance was ended on a node that hears nothing of the owner (docs/decisions/0021).
-      const isKeptThere = other.agent?.state().kept.ids.includes(resource) === true;
-      const isManagedHere = host.agent?.state().kept.ids.includes(resource) === false;
-      if (isKeptThere && isManagedHere && !network.isServiceOpen) return "kept in maintenance";
+      const [isKeptHere, isKeptThere] = [host, other].map(({ agent }) =>
+        agent?.state().kept.ids.includes(resource),
+      );
+      const isUnknown = (isUnguarded || !this.#sim.wasPeerSeen(host)) && !network.isServiceOpen;
+      if (isKeptThere && !isKeptHere && isUnknown) return "kept in maintenance";
       // The other host began after this one had asked for the address (docs/decisions/0004).
       const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= IP_TIMEOUT_MS;
-      if (isFresh && host.troubles.has("ip of heartbeat")) return "both started it at once";
+      const isSlow = host.troubles.has("ip of heartbeat");
+      if (isFresh && isSlow && isUnguarded) return "both started it at once";
     }
     for (const each of [host, other]) {
       if (each.isPaused) return `${each.name} stands still`;
