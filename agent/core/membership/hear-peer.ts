@@ -31,8 +31,9 @@ export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
 
 /** Remembers a token that is newer than all that came from the same incarnation. */
 export function noteWord(state: Membership, token: Token, now: Instant): Membership {
-  // Ignore a replayed token of another incarnation while the peer itself is alive.
-  if (token.incarnation !== state.peer?.incarnation && isPeerLive(state, now)) return state;
+  // Another incarnation is a replay while the peer is heard. Later it may be its deaf successor.
+  const isHeard = isPeerLive(state, now) && !state.isSuspected;
+  if (token.incarnation !== state.peer?.incarnation && isHeard) return state;
   const { word, settings } = state;
   if (token.incarnation === word?.incarnation && token.sequence <= word.sequence) return state;
   const isAfterSilence = word === null || now - word.at >= hearingMs(settings);
