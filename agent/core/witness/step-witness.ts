@@ -9,6 +9,7 @@ import type {
 } from "../model/index.ts";
 import {
   isPeerGone,
+  mayKeep,
   peerPassesAt,
   type Separation,
   type Witness,
@@ -189,7 +190,7 @@ function decideQuestion(
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
   const { how, won = null, afterRing } = state.separation ?? {};
-  if (won !== null && isUnaware(state, records)) {
+  if (won !== null && mayKeep(state, now) && isUnaware(state, records)) {
     return { expected: records, write: { own: write(won), peer: write("none") } };
   }
   const { own } = records;

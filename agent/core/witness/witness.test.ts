@@ -220,6 +220,23 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [false, true]);
   });
 
+  test("a former winner whose lease is over does not pass its successor after such a loss", () => {
+    const pair = whole();
+    pair.part("tokenLost");
+    pair.facts.a = { ...WANTS, life: "11", wouldTakeOver: () => false };
+    pair.facts.b = { ...WANTS, hasOwn: true };
+    pair.run(10_000);
+    assert.deepEqual(pair.rights(), ["none", "lease"]);
+    pair.cut.add("b");
+    pair.facts.a = { ...WANTS, life: "11", hasOwn: true };
+    pair.run(10_000);
+    pair.forget();
+    pair.run(5000);
+    pair.cut.delete("b");
+    pair.run(5000);
+    assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [true, false]);
+  });
+
   test("after a cut the node that serves goes on, and the other one takes nothing", () => {
     const pair = whole();
     pair.part("tokenLost");
