@@ -8,6 +8,8 @@ import { IP_TIMEOUT_MS } from "../world/kernel.ts";
 
 /** A service network that has healed may still be taken for cut by a probe begun before. */
 const PROBE_AGE_MAX_MS = 500;
+/** From the last question of a start until the kernel has the address. */
+const ADDING_MS = 2;
 /** A host that has just gone on has not noticed yet. */
 export const WAKING_MS = 100;
 
@@ -70,9 +72,9 @@ export class Excuses {
       const isUnknown = (isUnguarded || !this.#sim.wasPeerSeen(host)) && !network.isServiceOpen;
       if (isKeptThere && !isKeptHere && isUnknown) return "kept in maintenance";
       // The other host began after this one had asked for the address (docs/decisions/0004).
-      const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= IP_TIMEOUT_MS;
-      const isSlow = host.troubles.has("ip of heartbeat");
-      if (isFresh && isSlow && isUnguarded) return "both started it at once";
+      const addsMs = host.troubles.has("ip of heartbeat") ? IP_TIMEOUT_MS : ADDING_MS;
+      const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
+      if (isFresh && isUnguarded) return "both started it at once";
     }
     for (const each of [host, other]) {
       if (each.isPaused) return `${each.name} stands still`;
