@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
+import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import type { ClusterStatus } from "../model/index.ts";
 import { findGoodCopy } from "./copy-command.ts";
+import { listFindings } from "./list-findings.ts";
 
 type Difference = ClusterStatus["drift"]["differences"][number];
 
@@ -35,6 +38,23 @@ suite("files to copy from the node where nothing is wrong", () => {
     const problem = 'certificate "/tls/a.crt": expires in 9 days';
     assert.equal(copyFor(problem, [certificate, conf, key]), both);
     assert.equal(copyFor(problem, [certificate, conf]), one);
+  });
+
+  test("a start that has failed for the file takes a cleanup after the copy", () => {
+    const failure = exampleObstacle("web", "/web.conf:9: unknown", { code: "forbidden" });
+    const ready = { state: "ready", reason: "", checkedAtWallMs: 1, findings: [] } as const;
+    const findings = listFindings({
+      ...EXAMPLE_STATUS,
+      readiness: [
+        { ...ready, node: "ip1", state: "notReady", findings: [failure] },
+        { ...ready, node: "ip2" },
+      ],
+      drift: { ...EXAMPLE_STATUS.drift, differences: [differs("file", "/web.conf")] },
+    });
+    assert.equal(
+      findings.find(({ code }) => code === "standby-not-ready")?.fix,
+      "on ip2: scp -p /web.conf ip1:/web.conf; then lbctl resource cleanup web node=ip1",
+    );
   });
 
   test("a file goes alone, and nothing goes that the other node does not have", () => {

@@ -279,13 +279,16 @@ function tellProblem(
   const { resource, severity, text: problem } = finding;
   const found = `${resource}: ${problem}`;
   const copy = findGoodCopy(status, { node, resource, problem });
+  // A failure keeps the resource off the node, also once its cause has gone.
+  const cleanup =
+    finding.code === "forbidden" ? `; then lbctl resource cleanup ${resource} node=${node}` : "";
   // `lbctl` works on either node.
   const at = (where: string, command: string): string =>
     command === "" || command.startsWith("lbctl ") ? command : `on ${where}: ${command}`;
   const told = (where: string) =>
     copy === ""
       ? { fix: at(where, finding.fix), lookAt: at(where, finding.lookAt) }
-      : { fix: copy, lookAt: "" };
+      : { fix: `${copy}${cleanup}`, lookAt: "" };
   if (severity === "warns") {
     const sharing = status.readiness.filter(({ findings }) =>
       findings.some((one) => one.resource === resource && one.text === problem),
