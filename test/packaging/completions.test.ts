@@ -52,7 +52,8 @@ suite("completion of lbctl", function () {
   const run = (program: string, words: readonly string[]) => {
     const environment = {
       PATH: `${generated.folder}:${process.env["PATH"]}`,
-      HOME: "/nonexistent",
+      // fish makes its folders there.
+      HOME: join(generated.folder, "home"),
     };
     const cwd = join(generated.folder, "completion");
     return spawnSync(program, words, { cwd, encoding: "utf8", env: environment });
