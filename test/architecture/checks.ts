@@ -12,7 +12,7 @@ import {
   type SourceFile,
 } from "./source.ts";
 
-const FILE_LINES_MAX = 500;
+const FILE_LINES_MAX = 1000;
 const LINE_COLUMNS_MAX = 100;
 
 /** Names that say nothing about what they name. */
