@@ -8,12 +8,10 @@ import {
   isAsideSettled,
 } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
+import { holdAside } from "../../proto/hold-aside.ts";
 import type { AgentClient, AsideWish } from "../agent-client/connect.ts";
-import { CtlError, EXIT, orError, refused } from "../ctl-error.ts";
+import { CtlError, EXIT, refused } from "../ctl-error.ts";
 
-/** A command that is killed leaves its host aside for this long. */
-const LEASE_MS = 10_000;
-const RENEW_MS = 2000;
 /** Longest wait for a peer that has stepped aside first. */
 const WAIT_MS = 60_000;
 
@@ -60,21 +58,19 @@ export async function whileAside<Result>(
   print: (line: string) => void,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const order = { ...wanted, id: randomUUID(), forMs: LEASE_MS, waitMs: WAIT_MS };
-  let shown = "";
-  const end = await stepAside(agent, order, (progress) => {
-    const line = describeProgress(order.node, progress);
-    if (line !== "" && line !== shown) print(line);
-    shown = line;
-  });
-  if (end.phase !== "aside") throw new AsideRefusal(order.node, end);
-  // An agent that has gone is noticed by the work.
-  const renewing = setInterval(() => void orError(agent.stepAside(order)), RENEW_MS);
+  const order = { ...wanted, id: randomUUID(), waitMs: WAIT_MS };
+  const held = holdAside((forMs) => agent.stepAside({ ...order, forMs }));
   try {
-    return await work();
+    for (let shown = ""; ; ) {
+      const progress = await held.ask();
+      const line = describeProgress(order.node, progress);
+      if (line !== "" && line !== shown) print(line);
+      shown = line;
+      if (progress.phase === "aside") return await work().finally(held.release);
+      if (isAsideSettled(progress)) throw new AsideRefusal(order.node, progress);
+    }
   } finally {
-    clearInterval(renewing);
-    await orError(agent.stepAside({ ...order, forMs: 0 }));
+    held.forget();
   }
 }
 

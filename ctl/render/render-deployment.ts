@@ -7,12 +7,15 @@ import {
   type ShownPlan,
   type StepNote,
   type StopCode,
+  type Unseen,
 } from "../../agent/core/deployment/index.ts";
 import { visibleLine } from "../../base/index.ts";
 import { renderWallTime } from "./wall-time.ts";
 
 /** Changed files that the list of revisions names for each. */
 const CHANGES_SHOWN = 5;
+
+const UNSEEN_SHOWN = 10;
 
 const INPUT_STOPS: readonly StopCode[] = [
   "notServer",
@@ -38,7 +41,13 @@ const ANSWERS: Readonly<Record<string, string>> = {
 
 const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
 /** Stops that `--force` overrules. */
-const DOUBTFUL: readonly StopCode[] = ["cannotLeave", "memberDown", "pageBroken", "pageGone"];
+const DOUBTFUL: readonly StopCode[] = [
+  "cannotLeave",
+  "noName",
+  "memberDown",
+  "pageBroken",
+  "pageGone",
+];
 
 /** The cause, and what to do. */
 const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonly string[]>> = {
@@ -90,12 +99,27 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   cannotLeave: ({ node, subject }) => [
     `${node} cannot give its clients to the other host: ${subject}.`,
   ],
+  noName: ({ node, subject }, id) => [
+    `${node} cannot resolve ${subject}.`,
+    `Add it to /etc/hosts or DNS on both hosts, then run: lbctl resource deploy ${id}`,
+  ],
   memberDown: (stop) => [renderWorse(stop)],
   pageBroken: (stop) => [renderWorse(stop)],
   pageGone: (stop) => [renderWorse(stop)],
   peerLost: ({ node }) => [`Contact with ${node} was lost.`],
   interrupted: ({ node }) => [`The deployment was interrupted on ${node}.`],
   cancelled: () => ["The command was ended."],
+};
+
+const UNSEEN: Readonly<Record<Unseen["why"], string>> = {
+  login: "access is refused",
+  limit: "rate limit",
+  action: "looks like an action",
+  uneven: "its answers vary",
+  failing: "failed before too",
+  unasked: "could not be probed",
+  tcp: "TCP backend",
+  udp: "UDP backend",
 };
 
 const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
@@ -130,7 +154,10 @@ export function renderStop(stop: DeployStop, id: string, undone?: number): strin
   const next = mayForce ? `To overrule: ${again} --force` : `To try it again: ${again}`;
   const end =
     undone === 0
-      ? ["Nothing was changed.", ...(mayForce ? ["To overrule, add --force."] : advice)]
+      ? [
+          "Nothing was changed.",
+          ...(mayForce && advice.length === 0 ? ["To overrule, add --force."] : advice),
+        ]
       : [`Revision ${undone} was taken back.`, next];
   return visibleLine([cause, ...end].join(" "));
 }
@@ -168,6 +195,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
       ({ node, path }) => `Changed by hand on ${node}, and replaced now: ${path}`,
     ),
     ...plan.outside.map(renderOutside),
+    ...renderUnseen("Cannot be compared", plan.unseen),
     ...(plan.needsRestart
       ? ["A reload is not enough for this change: the server is restarted."]
       : []),
@@ -178,6 +206,15 @@ export function renderDeployPlan(plan: ShownPlan): string {
           `Pages are compared on ${second}, after its clients have met the change.`,
         ]),
   ].join("\n");
+}
+
+/** One sentence with the pages and backends that a deployment does not see; none if it sees all. */
+export function renderUnseen(head: string, unseen: readonly Unseen[]): readonly string[] {
+  const named = unseen
+    .slice(0, UNSEEN_SHOWN)
+    .map(({ subject, why }) => `${subject} (${UNSEEN[why]})`);
+  const more = unseen.length > named.length ? `, and ${unseen.length - named.length} more` : "";
+  return named.length === 0 ? [] : [visibleLine(`${head}: ${named.join(", ")}${more}.`)];
 }
 
 /** A file that the server reads, and that no deployment copies. */

@@ -281,6 +281,7 @@ const NO_CONFIG = {
   modules: MODULES,
   certificates: [],
   files: [],
+  readLines: () => [],
 };
 
 function at(path: string): string[] {

@@ -19,6 +19,7 @@ import { listServerCompared } from "./readiness/list-compared.ts";
 import { reloadServer } from "./reload-server.ts";
 import { describeKnownServer, describeServer, findParent, type Server } from "./server.ts";
 import { findFittingUnit } from "./server-environment.ts";
+import { findApacheNeeds } from "./server-needs.ts";
 import { type ApacheSettings, neededFiles, readApacheSettings } from "./settings.ts";
 import { makeRunFolders, startServer, testConfig } from "./start-server.ts";
 import { findStatusPlace } from "./status-page.ts";
@@ -66,7 +67,14 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
     const facts = (await describeServer(context, settings, true)).config?.facts;
     return facts === undefined ? null : { listeners: facts.served, groups: facts.memberGroups };
   },
-  describeFiles: ({ configFile }) => ({ configs: [configFile], startOnly: START_ONLY }),
+  describeFiles: (settings, context) => ({
+    configs: [settings.configFile],
+    startOnly: START_ONLY,
+    readNeeds: async () => {
+      const { config } = await describeServer(context, settings, true);
+      return config && findApacheNeeds(config.readLines(), config);
+    },
+  }),
   listCompared: listServerCompared,
 };
 

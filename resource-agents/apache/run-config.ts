@@ -30,6 +30,8 @@ export interface RunConfig extends RunDump {
   /** In the order of reading. */
   readonly files: readonly string[];
   readonly facts: ConfigFacts;
+  /** Reads its lines again: they are too many to keep. */
+  readonly readLines: () => readonly Directive[];
 }
 
 /** The facts that the server reports about itself. */
@@ -111,14 +113,15 @@ export async function readRunConfig(
   const words = options.flatMap((word) => word.replace(/^-D/, "").split(/\s+/));
   const defines = new Map([...dump.defines].filter(([name]) => words.includes(name)));
   const surroundings = { modules: dump.modules, defines, environment: variables };
-  const directives = await readJudged(
-    (holds) => readDirectives(included, { ...surroundings, holds }),
-    ask,
-  );
+  let readLines = (): Directive[] => [];
+  const directives = await readJudged((holds) => {
+    readLines = () => readDirectives(included, { ...surroundings, holds });
+    return readLines();
+  }, ask);
   const serverRoot = dump.serverRoot ?? dirname(settings.configFile);
   const facts = findConfigFacts(directives, serverRoot, dump.modules);
   const files = included.map(({ path }) => path);
-  const config = { ...dump, files, facts };
+  const config = { ...dump, files, facts, readLines };
   const keyFiles = facts.certificatePairs.flatMap((pair) => [
     pair.certificateFile,
     pair.keyFile ?? pair.certificateFile,

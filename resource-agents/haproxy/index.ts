@@ -6,6 +6,7 @@ import { checkHaproxyReadiness, listHaproxyCompared } from "./check-readiness.ts
 import { checkDeep, explainServing, findHaproxyDeep } from "./check-server.ts";
 import { HAPROXY_METADATA } from "./metadata.ts";
 import { findHaproxyProcesses, findMaster, findMasterOrLeft } from "./processes.ts";
+import { readHaproxyLines } from "./read-config.ts";
 import { prepareReload } from "./reload-server.ts";
 import {
   describeHaproxy,
@@ -15,6 +16,7 @@ import {
   prepareStart,
   testHaproxyConfig,
 } from "./server.ts";
+import { findHaproxyNeeds } from "./server-needs.ts";
 import { neededFiles, readHaproxySettings } from "./settings.ts";
 
 /** The resource agent for an HAProxy server. */
@@ -50,6 +52,14 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
     const { served, memberGroups } = (await describeHaproxy(context, settings)).config;
     return { listeners: served, groups: memberGroups };
   },
-  describeFiles: ({ configPaths }) => ({ configs: configPaths, hostOnly: /^\s*localpeer\s/m }),
+  describeFiles: (settings, context) => ({
+    configs: settings.configPaths,
+    hostOnly: /^\s*localpeer\s/m,
+    readNeeds: async () => {
+      const { config } = await describeHaproxy(context, settings);
+      const { lines } = await readHaproxyLines(context, settings, config.files);
+      return findHaproxyNeeds(lines, config);
+    },
+  }),
   listCompared: listHaproxyCompared,
 });

@@ -63,14 +63,30 @@ const cached = new Map<string, { readonly stamps: FileStamps; readonly config: H
 /** Reads the configuration; again only after a change. Only an `.if` costs a child process. */
 export async function readHaproxyConfig(
   context: Pick<ResourceAgentContext, "run">,
-  { binary, configPaths, environment, folder }: HaproxySettings,
+  settings: HaproxySettings,
 ): Promise<HaproxyConfig> {
+  const { binary, configPaths, environment, folder } = settings;
   const key = JSON.stringify([binary, configPaths, environment, folder]);
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
   const files = configPaths.flatMap((path) => listFiles(path, CONFIG_NAME));
   // Stamped before they are read, so that a file that changes meanwhile is read again.
   const stamps = stampFiles([binary, ...configPaths, ...files]);
+  const { lines, isAnswered } = await readHaproxyLines(context, settings, files);
+  const config = summarize(lines, files);
+  // A list or a folder of certificates changes without the configuration.
+  const sources = stampFiles([...config.namedFiles, ...listCertificatePaths(lines, config.global)]);
+  if (cached.size >= CACHED_MAX) cached.clear();
+  if (isAnswered) cached.set(key, { stamps: new Map([...sources, ...stamps]), config });
+  return config;
+}
+
+/** The lines that count. `isAnswered`: the server has judged all conditions. */
+export async function readHaproxyLines(
+  context: Pick<ResourceAgentContext, "run">,
+  { binary, environment, folder }: HaproxySettings,
+  files: readonly string[],
+) {
   let isAnswered = true;
   const holds = async (condition: string, variables: Readonly<Record<string, string>>) => {
     const options = { environment: variables, timeoutMs: CONDITION_TIMEOUT_MS };
@@ -80,12 +96,7 @@ export async function readHaproxyConfig(
     return result?.kind === "exited" && result.stderr === "" ? result.status === 0 : null;
   };
   const lines = await parseHaproxyConfig(files, { environment, folder, holds });
-  const config = summarize(lines, files);
-  // A list or a folder of certificates changes without the configuration.
-  const sources = stampFiles([...config.namedFiles, ...listCertificatePaths(lines, config.global)]);
-  if (cached.size >= CACHED_MAX) cached.clear();
-  if (isAnswered) cached.set(key, { stamps: new Map([...sources, ...stamps]), config });
-  return config;
+  return { lines, isAnswered };
 }
 
 /** The files of a folder whose names are wanted, sorted; any other path stands for itself. */

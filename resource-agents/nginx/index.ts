@@ -6,10 +6,12 @@ import { reloadedBut } from "../server-process/config-complaint.ts";
 import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
 import { masterAgent, type ReloadLook } from "../server-process/master-agent.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
+import { readBuild } from "./build.ts";
 import { checkNginxReadiness, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
 import { NGINX_METADATA } from "./metadata.ts";
 import { findMaster, findMasterOrLeft, findServingWorkers } from "./processes.ts";
+import { readNginxTree } from "./read-config.ts";
 import {
   describeKnownNginx,
   describeNginx,
@@ -21,6 +23,7 @@ import {
   processesOf,
   testNginxConfig,
 } from "./server.ts";
+import { findNginxNeeds } from "./server-needs.ts";
 import { askForDefaultConfig, neededFiles, readNginxSettings } from "./settings.ts";
 
 /** A reload refuses another key for a zone of limits. */
@@ -64,7 +67,12 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
     const { served, memberGroups } = (await describeNginx(context, settings)).config;
     return { listeners: served, groups: memberGroups };
   },
-  describeFiles: ({ configFile }) => ({ configs: [configFile], startOnly: START_ONLY }),
+  describeFiles: (settings, context) => ({
+    configs: [settings.configFile],
+    startOnly: START_ONLY,
+    readNeeds: async () =>
+      findNginxNeeds(readNginxTree(settings, await readBuild(context, settings.binary))),
+  }),
   listCompared: listNginxCompared,
 });
 

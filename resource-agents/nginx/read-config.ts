@@ -94,6 +94,15 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   const key = JSON.stringify([settings.configFile, settings.options, build.prefix, build.pidFile]);
   const known = cached.get(key);
   if (known !== undefined && areUnchanged(known.stamps)) return known.config;
+  const { directives, ...reader } = readNginxTree(settings, build);
+  const config = summarize(directives, reader, build);
+  if (cached.size >= CACHED_MAX) cached.clear();
+  cached.set(key, { stamps: reader.stamps, config });
+  return config;
+}
+
+/** Reads all directives, with those of the included files in their places. */
+export function readNginxTree(settings: NginxSettings, build: NginxBuild) {
   const reader: Reader = {
     prefix: optionValue(settings.options, "-p") ?? build.prefix,
     folder: dirname(settings.configFile),
@@ -102,10 +111,7 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   };
   const ofFiles = readFileTree(settings.configFile, reader, 0);
   const ofOptions = parseNginxConfig(optionValue(settings.options, "-g") ?? "");
-  const config = summarize([...ofOptions, ...ofFiles], reader, build);
-  if (cached.size >= CACHED_MAX) cached.clear();
-  cached.set(key, { stamps: reader.stamps, config });
-  return config;
+  return { ...reader, directives: [...ofOptions, ...ofFiles] };
 }
 
 /** The places where the server listens for TCP. */

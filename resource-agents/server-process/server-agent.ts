@@ -93,7 +93,7 @@ export interface ServerKind<Settings extends StopSettings, Server> {
   readonly checkReadiness: WithSettings<Settings, readonly Obstacle[]>;
   readonly findDeep: WithSettings<Settings, DeepFinding>;
   readonly describeServed: WithSettings<Settings, ServedParts | null>;
-  readonly describeFiles: (settings: Settings) => ServerFiles;
+  readonly describeFiles: (settings: Settings, context: ResourceAgentContext) => ServerFiles;
   readonly listCompared: WithSettings<Settings, readonly ComparedItem[]>;
 }
 
@@ -141,7 +141,7 @@ export function serverAgent<Settings extends StopSettings, Server>(
     findDeep: checked(kind.findDeep, () => ({ checks: null, groups: null })),
     describeServed: checked(kind.describeServed, () => null),
     describeFiles: checked<ServerFiles | null>(
-      async (_context, settings) => kind.describeFiles(settings),
+      async (context, settings) => kind.describeFiles(settings, context),
       () => null,
     ),
     describeLoaded: checked(

@@ -6,4 +6,34 @@ export interface ServerFiles {
   readonly startOnly?: RegExp;
   /** Lines that must differ between the hosts. */
   readonly hostOnly?: RegExp;
+  /** Null: the server refuses its files. */
+  readonly readNeeds: () => Promise<ServerNeeds | null>;
 }
+
+/** Facts of a configuration that the server's own test does not check. */
+export interface ServerNeeds {
+  /** Names that are used and not defined, such as `balancer://shop`. */
+  readonly undefinedNames: readonly string[];
+  readonly files: readonly NeededFile[];
+  /** Backends that get no HTTP. A connection to one of them may count as a failed login. */
+  readonly plainBackends: readonly PlainBackend[];
+  /** The time between two requests of one client that the strictest rate limit allows. */
+  readonly gapMs: number;
+  /** Paths behind a login, and paths whose rate limit leaves no room for probes. */
+  readonly closedPaths: readonly { readonly path: string; readonly why: "login" | "limit" }[];
+}
+
+/** `data` is read for requests, as passwords are. `content` is served, and may be absent. */
+export interface NeededFile {
+  readonly path: string;
+  readonly kind: "config" | "module" | "data" | "content";
+}
+
+export interface PlainBackend {
+  readonly host: string;
+  readonly port: number;
+  readonly isUdp: boolean;
+}
+
+/** A path that allows fewer requests than one in this time is not probed. */
+export const GAP_MAX_MS = 1000;

@@ -272,11 +272,11 @@ for (const server of SERVERS) {
 
     if (server !== "apache") return;
 
-    test("the command that a stop names deploys the edit that was taken back", async () => {
+    test("a new member that is down can be overruled", async () => {
       const [active] = await byRole(site);
       const slip = `echo 'ProxyPass /t9/ http://${MEMBER}:8089/' >>${t1}`;
-      const line = await refused(active, `${slip}; ${DEPLOY}`, { status: 1, says: [":8089"] });
-      await change(0, `${/lbctl .*--force$/.exec(line)} --yes`);
+      await refused(active, `${slip}; ${DEPLOY}`, { status: 1, says: [":8089", "--force"] });
+      await change(0, `${DEPLOY} --force`);
       assert.match(site.second.readFile(t1) ?? "", /t9/);
       await change(1, "lbctl resource rollback webserver --yes");
     });
@@ -342,6 +342,7 @@ for (const server of IS_LONG ? SERVERS.slice(0, 1) : []) {
         });
       });
       assert.deepEqual(failed, []);
+      await must(active, `sed -i s/:8089/:8082/ ${t1}`);
       const before = await filesOf(site);
       const slip = `sed -i '${site.slips.scheme[1]}' ${t1}; ${DEPLOY}`;
       await refused(active, slip, { status: 1, says: ["/t1/ gave 200"] });

@@ -1,9 +1,26 @@
-/** The pages that a deployment asks for, and its verdict on the answers. */
+/**
+ * The pages that a deployment probes, and its verdict on the answers. One bad answer only starts a
+ * trial: the page is probed again, with the new files and, where a host still has them, with the
+ * former ones. New files are blamed for what repeats, and what the former files do not show.
+ */
 import type { NodeName } from "../model/index.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 
 /** Most pages that are asked for; those that are new or gone come first. */
 const PAGES_MAX = 2000;
+/** Bad answers that convict. Chance puts so many on one side once in 65,536 trials. */
+export const CONVICTING = 16;
+/** Bad answers in a row after which a page counts as failing with the former files too. */
+const FAILING = 5;
+/** Pages in one round of a trial. */
+const TRIED_MAX = 8;
+const REFUSALS = [401, 403, 407, 429];
+/** Words of a path by which a request, even `HEAD`, may do something. */
+const ACTIONS = [
+  ..."(?:log|sign)[_-]?(?:out|off) delete remove purge flush reset restart reload".split(" "),
+  ..."shutdown jobs? cron run exec trigger send unsubscribe (?:web)?hooks?".split(" "),
+];
+const ACTION = new RegExp(`[/_.-](?:${ACTIONS.join("|")})(?:$|[/_.-])`, "i");
 
 /** One page at one listener. `host` is the listener's, as in `ServedListener`. */
 export interface AskedPage {
@@ -50,49 +67,167 @@ export function joinPages(old: readonly AskedPage[], next: readonly AskedPage[])
   return all.sort((a, b) => rank(a) - rank(b)).slice(0, PAGES_MAX);
 }
 
-/** The answers to a list of pages by the host that serves, and by the new revision on `node`. */
-export interface PageAnswers {
-  readonly node: NodeName;
-  readonly pages: readonly AskedPage[];
-  readonly before: readonly PageAnswer[];
-  readonly after: readonly PageAnswer[];
-  /** The pages that the new revision names. */
-  readonly named: readonly AskedPage[];
+/** Something that a deployment has not compared, and why. */
+export interface Unseen {
+  /** A URL, or a backend. */
+  readonly subject: string;
+  readonly why: "login" | "limit" | "action" | "uneven" | "failing" | "unasked" | "tcp" | "udp";
 }
 
-/**
- * Pages that got worse. `pageBroken` is never intended. `pageGone` may be: `isRemoved` tells that
- * the new files do not name it any more.
- */
-export function listWorse({ node, pages, before, after, named }: PageAnswers) {
-  const [keys, ports] = [new Set(named.map(keyOf)), new Set(named.map(({ port }) => port))];
+/** Takes out the pages that must not be probed, unless the operator has named them. */
+export function sparePages(
+  all: readonly AskedPage[],
+  closed: readonly { readonly path: string; readonly why: "login" | "limit" }[],
+  wishes: readonly PageWish[],
+) {
+  const limited = new Set(closed.flatMap(({ path, why }) => (why === "limit" ? [path] : [])));
+  const whyNot = ({ path, speaks }: AskedPage): Unseen["why"] | null => {
+    if (speaks === "tcp" || wishes.some((wish) => wish.path === path)) return null;
+    return limited.has(path) ? "limit" : ACTION.test(path) ? "action" : null;
+  };
+  return {
+    pages: all.filter((page) => whyNot(page) === null),
+    spared: all.flatMap((page) => {
+      const why = whyNot(page);
+      return why === null ? [] : [{ page, why }];
+    }),
+  };
+}
+
+/** One entry for each path of a site and each reason, although several ports may have the path. */
+export function listUnseen(all: readonly { page: AskedPage; why: Unseen["why"] }[]): Unseen[] {
+  const once = new Map<string, Unseen>();
+  for (const { page, why } of all) {
+    const key = `${why} ${page.site} ${page.path === "/" ? page.port : page.path}`;
+    if (!once.has(key)) once.set(key, { subject: renderPage(page), why });
+  }
+  return [...once.values()];
+}
+
+type Answer = NonNullable<PageAnswer>;
+
+/** All answers to one page so far: with the former files, and with the new ones. */
+export interface Trial {
+  readonly page: AskedPage;
+  readonly before: readonly Answer[];
+  readonly after: readonly Answer[];
+}
+
+/** The circumstances of a comparison. */
+export interface Comparing {
+  /** The host that has loaded the new files. */
+  readonly node: NodeName;
+  /** The pages that the new revision names. */
+  readonly named: readonly AskedPage[];
+  /** A backend is down that the former files had too. After a reload the server trusts it again. */
+  readonly hasDownBackend: boolean;
+  /** No time is left for another round. */
+  readonly isLast: boolean;
+}
+
+/** A page that got worse. `pageGone` may be intended: `isRemoved`, the new files do not name it. */
+export type Worse = DeployStop & { readonly isRemoved?: boolean };
+
+type Verdict =
+  | { readonly kind: "same" | "again" }
+  | { readonly kind: "unseen"; readonly why: Unseen["why"] }
+  | { readonly kind: "worse"; readonly stop: Worse };
+
+/** The verdicts so far. They are final when `again`, the trials of the next round, is empty. */
+export function judgeTrials(trials: readonly Trial[], facts: Comparing) {
+  const keys = new Set(facts.named.map(keyOf));
+  const ports = new Set(facts.named.map(({ port }) => port));
   // One name loses its certificate while another gets one: the wrong file may have been copied.
-  const isSwapped = before.some(
-    (old, at) => old?.outcome === "wrongName" && after[at]?.outcome !== "wrongName",
+  const isSwapped = trials.some(
+    ({ before, after }) => before[0]?.outcome === "wrongName" && after[0]?.outcome !== "wrongName",
   );
-  return pages.flatMap((page, at): readonly (DeployStop & { readonly isRemoved: boolean })[] => {
-    const old = before[at] ?? null;
-    // A server that cannot be asked yet will not listen where its files do not say so.
-    const next = after[at] ?? (ports.has(page.port) ? null : { outcome: "refused" });
-    if (old === null || next === null || !isAnswer(old)) return [];
-    const isFlawed =
-      ["expired", "wrongName"].includes(next.outcome) && next.outcome !== old.outcome;
-    const isNamed = keys.has(keyOf(page));
-    const isGone = isFlawed || ((old.status ?? 0) < 400 && (next.status ?? 0) >= 400);
-    const code = !isAnswer(next) || (isFlawed && isNamed) ? "pageBroken" : "pageGone";
-    if (code === "pageGone" && !isGone) return [];
-    const answers = [show(old), isFlawed ? next.outcome : show(next)] as const;
-    const isRemoved = !isNamed && !(isFlawed && isSwapped);
-    return [{ code, node, subject: renderPage(page), answers, isRemoved }];
-  });
+  const judgeAll = (isLast: boolean) =>
+    trials.map((trial) => {
+      const [isNamed, hasPort] = [keys.has(keyOf(trial.page)), ports.has(trial.page.port)];
+      return { trial, ...judgeTrial(trial, { ...facts, isLast, isNamed, hasPort, isSwapped }) };
+    });
+  const first = judgeAll(facts.isLast);
+  // One broken page decides, and the others are only listed.
+  const isDecided = first.some((one) => one.kind === "worse" && one.stop.code === "pageBroken");
+  const all = isDecided ? judgeAll(true) : first;
+  return {
+    again: all.flatMap((one) => (one.kind === "again" ? [one.trial] : [])).slice(0, TRIED_MAX),
+    worse: all.flatMap((one) => (one.kind === "worse" ? [one.stop] : [])),
+    blamed: all.flatMap((one) => (one.kind === "worse" ? [one.trial.page] : [])),
+    unseen: all.flatMap((one) => (one.kind === "unseen" ? [{ ...one.trial, why: one.why }] : [])),
+  };
+}
+
+function judgeTrial(
+  trial: Trial,
+  facts: Comparing & Readonly<Record<"isNamed" | "hasPort" | "isSwapped", boolean>>,
+): Verdict {
+  const { page, before } = trial;
+  const { node, isNamed, hasPort, isLast } = facts;
+  // A server that cannot be asked yet will not listen where its files do not say so.
+  const after = trial.after.length === 0 && !hasPort ? [{ outcome: "refused" }] : trial.after;
+  if (before.length === 0 || after.length === 0) return { kind: "unseen", why: "unasked" };
+  const [best] = before.filter(isAnswer).sort((a, b) => (a.status ?? 0) - (b.status ?? 0));
+  const isRefused = after.every(({ status = 0 }) => REFUSALS.includes(status));
+  const same: Verdict = isRefused ? { kind: "unseen", why: "login" } : { kind: "same" };
+  if (best === undefined) {
+    if (after.every(isAnswer) || !isNamed) return same;
+    const isSure = isLast || Math.max(before.length, after.length - CONVICTING) >= FAILING;
+    return isSure ? { kind: "unseen", why: "failing" } : { kind: "again" };
+  }
+  const isBad = (one: Answer): boolean =>
+    !isAnswer(one) || isFlawed(best, one) || ((best.status ?? 0) < 400 && (one.status ?? 0) >= 400);
+  const [oldBad, bad] = [before.filter(isBad).length, after.filter(isBad)];
+  const [next] = bad;
+  if (next === undefined) return same;
+  const hasFlaw = isFlawed(best, next);
+  const code = !isAnswer(next) || (hasFlaw && isNamed) ? "pageBroken" : "pageGone";
+  const answers = [show(best), hasFlaw ? next.outcome : show(next)] as const;
+  const isRemoved = !isNamed && !(hasFlaw && facts.isSwapped);
+  const stop = { code, node, subject: renderPage(page), answers, isRemoved } as const;
+  const isExplained = hasFlaw || !hasPort || (isRemoved && code === "pageGone");
+  const counts = { oldBad, oldAll: before.length, newBad: bad.length, newAll: after.length };
+  const found = isExplained ? "worse" : weigh(counts, facts);
+  if (found === "uneven") return { kind: "unseen", why: found };
+  return found === "worse" ? { kind: found, stop } : { kind: found };
+}
+
+/** Weighs the bad answers of a page that has had at least one with the new files. */
+function weigh(
+  counts: Readonly<Record<"oldBad" | "oldAll" | "newBad" | "newAll", number>>,
+  { hasDownBackend, isLast }: Comparing,
+): "worse" | "uneven" | "again" {
+  const { oldBad, oldAll, newBad, newAll } = counts;
+  if (newBad === newAll) {
+    if (newBad < CONVICTING && !isLast) return "again";
+    return oldBad * 2 < oldAll ? "worse" : "uneven";
+  }
+  if (oldBad > 0 || hasDownBackend) return "uneven";
+  if (newBad >= CONVICTING) return oldAll >= CONVICTING ? "worse" : "uneven";
+  // One backend in eight may be broken. Without fresh former answers only a large share counts.
+  const share = oldAll + CONVICTING / 2 >= newAll ? 10 : 2;
+  return isLast || newAll > CONVICTING / 2 + newBad * share ? "uneven" : "again";
+}
+
+/** What follows from pages and backends that got worse, and that nobody has accepted yet. */
+export function decideAfterCompare(worse: readonly Worse[], isForced: boolean) {
+  const broken = worse.find(({ code }) => code !== "pageGone");
+  const stop = broken ?? worse.find(({ isRemoved }) => !isRemoved) ?? worse[0];
+  if (stop === undefined || isForced) return { kind: "goOn" } as const;
+  const areRemoved = worse.every(({ isRemoved }) => isRemoved);
+  return { kind: broken === undefined ? "ask" : "stop", stop, areRemoved } as const;
+}
+
+function isFlawed(old: Answer, next: Answer): boolean {
+  return ["expired", "wrongName"].includes(next.outcome) && next.outcome !== old.outcome;
 }
 
 /** True when the server has dealt with the request, whatever it thinks of it. */
-export function isAnswer({ outcome }: NonNullable<PageAnswer>): boolean {
+function isAnswer({ outcome }: Answer): boolean {
   return ["ok", "notFound", "expired", "wrongName"].includes(outcome);
 }
 
-function show({ outcome, status }: NonNullable<PageAnswer>): string {
+function show({ outcome, status }: Answer): string {
   return status === undefined || status === 0 ? outcome : String(status);
 }
 
@@ -101,6 +236,7 @@ function renderPage({ host, port, speaks, site, path }: AskedPage): string {
   return `${speaks}://${name}:${port}${speaks === "tcp" ? "" : path}`;
 }
 
-function keyOf(page: AskedPage): string {
+/** The same for the same page at the same listener. */
+export function keyOf(page: AskedPage): string {
   return `${page.host} ${renderPage(page)}`;
 }

@@ -6,7 +6,7 @@ import type {
   OperationRequest,
   ResourceId,
 } from "../model/index.ts";
-import type { PageWish } from "./compare-answers.ts";
+import type { PageWish, Unseen } from "./compare-answers.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 import type { FileChange, RevisionList } from "./revision.ts";
 import type { DeployStep } from "./step-deployment.ts";
@@ -66,6 +66,8 @@ export interface ShownPlan {
   readonly needsRestart: boolean;
   /** False: the first host runs no server on which the revision could be tried. */
   readonly isTried: boolean;
+  /** The pages and new backends that cannot be compared, as far as that is known already. */
+  readonly unseen: readonly Unseen[];
 }
 
 /** Facts about a step. */
@@ -96,7 +98,7 @@ export type DeployNews =
   | { readonly kind: "note"; readonly note: StepNote }
   | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }
   | { readonly kind: "overruled" | "retrying"; readonly stop: DeployStop }
-  | { readonly kind: "done"; readonly revision: number }
+  | { readonly kind: "done"; readonly revision: number; readonly unseen: readonly Unseen[] }
   | { readonly kind: "stopped"; readonly stop: DeployStop; readonly revision: number };
 
 /** From the agent to `lb-deploy`. `client` comes with a socket. */

@@ -20,6 +20,7 @@ export type StopCode =
   | "testFailed"
   | "loadFailed"
   | "cannotLeave"
+  | "noName"
   | "memberDown"
   | "pageBroken"
   | "pageGone"

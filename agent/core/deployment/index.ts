@@ -1,11 +1,18 @@
 export {
   type AskedPage,
-  isAnswer,
+  CONVICTING,
+  decideAfterCompare,
   joinPages,
+  judgeTrials,
+  keyOf,
   listPages,
-  listWorse,
+  listUnseen,
   type PageAnswer,
   type PageWish,
+  sparePages,
+  type Trial,
+  type Unseen,
+  type Worse,
 } from "./compare-answers.ts";
 export {
   DEPLOY_SOCKET,
@@ -20,6 +27,7 @@ export {
   type ToDeployer,
 } from "./deploy-protocol.ts";
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
+export { decideAfterRefusal, decideLeave, type Leaving } from "./leave-host.ts";
 export {
   byPath,
   type FileEntry,

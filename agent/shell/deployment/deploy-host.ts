@@ -1,6 +1,7 @@
 /** What one host answers, to itself and to the other one, and how it gets the other's objects. */
 import * as fs from "node:fs";
 import type { ServedParts } from "../../../resource-agents/contract.ts";
+import type { ServerNeeds } from "../../../resource-agents/server-process/server-files.ts";
 import {
   type AskedPage,
   type Deployment,
@@ -13,7 +14,14 @@ import {
 } from "../../core/deployment/index.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { withOpen } from "./held-folders.ts";
-import { askMembers, askPages, type HostPlaces, type Member, openServer } from "./local-server.ts";
+import {
+  askMembers,
+  askPages,
+  type HostPlaces,
+  type Member,
+  openServer,
+  resolveNames,
+} from "./local-server.ts";
 import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
 import { findFiles, scanFiles } from "./scan-files.ts";
 
@@ -41,13 +49,21 @@ export interface Survey {
   readonly problem: string;
   readonly served: ServedParts;
   readonly pid: number;
+  /** Null: the server refuses its files. Absent: the host runs release 0.2.0. */
+  readonly needs?: ServerNeeds | null;
 }
 
 interface Questions {
   readonly list: [{ readonly resource: string }, RevisionList];
   readonly survey: [{ readonly resource: string; readonly names: readonly string[] }, Survey];
   readonly served: [{ readonly resource: string }, ServedParts];
-  readonly pages: [{ readonly pages: readonly AskedPage[]; readonly times: number }, PageAnswer[]];
+  readonly needs: [{ readonly resource: string }, ServerNeeds | null];
+  /** `times` is for release 0.2.0, which repeats each page so often. */
+  readonly pages: [
+    { readonly pages: readonly AskedPage[]; readonly times: 1; readonly gapMs?: number },
+    PageAnswer[],
+  ];
+  readonly names: [{ readonly names: readonly string[] }, boolean[]];
   readonly members: [{ readonly members: readonly Member[] }, string[]];
   /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
   readonly read: [
@@ -75,7 +91,9 @@ const ANSWERS: {
     store.readList((await link.describe(resource)).order.resource),
   survey,
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
-  pages: (_host, { pages, times }) => askPages(pages, times),
+  needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
+  pages: (_host, { pages, gapMs = 0 }) => askPages(pages, gapMs),
+  names: (_host, { names }) => resolveNames(names),
   members: (_host, { members }) => askMembers(members),
   read: async ({ store }, { digests, from }) => {
     const bytes = Buffer.allocUnsafe(READ_BYTES_MAX);
@@ -158,5 +176,6 @@ async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey
     .filter((name) => !host.closed.some((folder) => isWithin(name, folder)))
     .map((name) => [name, digestFile(fs.realpathSync(name))]);
   const [served, pid] = [await server.readServed(), await server.findPid()];
-  return { scope, names, files, outside: Object.fromEntries(digests), problem, served, pid };
+  const needs = await server.readNeeds();
+  return { scope, names, files, outside: Object.fromEntries(digests), problem, served, pid, needs };
 }

@@ -1,30 +1,34 @@
 /** The steps that the leader does for either host: stepping aside, and comparing the answers. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ServedParts } from "../../../resource-agents/contract.ts";
+import { type HeldAside, holdAside } from "../../../proto/hold-aside.ts";
 import {
-  type AskedPage,
   type DeployStop,
-  joinPages,
-  listPages,
-  listWorse,
-  type PageAnswer,
+  decideAfterCompare,
+  decideAfterRefusal,
+  decideLeave,
+  keyOf,
+  type Leaving,
+  listUnseen,
+  type Trial,
+  type Unseen,
+  type Worse,
 } from "../../core/deployment/index.ts";
-import { type AsideOrder, isAsideSettled } from "../../core/model/index.ts";
+import { type ApiReply, isAsideSettled } from "../../core/model/index.ts";
 import { ask, type Host } from "./deploy-host.ts";
 import type { Doing } from "./host-steps.ts";
+import {
+  chooseBackends,
+  findDown,
+  listUntried,
+  planProbes,
+  probeFormer,
+  runTrials,
+} from "./probe-hosts.ts";
 import { Stopped } from "./stopped.ts";
 
-/** A leader that is killed leaves a host aside for this long. */
-const LEASE_MS = 10_000;
-const RENEW_MS = 2000;
 /** Old workers may take connections for a moment after a reload. */
 const SETTLE_MS = 200;
-/** After a reload a server trusts members that are down, until its checks have found them. */
-const RECHECKS_MAX = 8;
-const RECHECK_MS = 1000;
-const TIMES_MAX = 8;
-const MEMBERS_MAX = 500;
 
 /** The operator, as far as the steps need one. */
 export interface Operator {
@@ -35,11 +39,15 @@ export interface Operator {
 
 /** The memory of one deployment. A leader that restarts goes back, and needs none of it. */
 export class Leader {
+  /** All that was compared on neither host so far. */
+  unseen: readonly Unseen[] = [];
   readonly #host: Host;
   readonly #operator: Operator;
-  #aside: { readonly order: AsideOrder; readonly timer: NodeJS.Timeout } | null = null;
+  #aside: HeldAside<ApiReply> | null = null;
   /** The pages, with the answers that clients got before. */
-  #known: { readonly pages: readonly AskedPage[]; readonly before: PageAnswer[] } | null = null;
+  #former: readonly Trial[] | null = null;
+  readonly #seen = new Set<string>();
+  #uneven: readonly (Trial & Pick<Unseen, "why">)[] = [];
   readonly #accepted = new Set<string>();
 
   constructor(host: Host, operator: Operator) {
@@ -47,149 +55,116 @@ export class Leader {
     this.#operator = operator;
   }
 
-  /** Keeps clients away from a host, where that costs them less than a reload in place. */
+  /** Keeps clients away from a host, where the core wants that. */
   async leave(doing: Doing, node: string, isRepeat = false): Promise<void> {
     const { plan, deployment, note } = doing;
     const { link } = this.#host;
     const { holders, handsOver } = await link.describe(plan.resource);
-    const isHolder = holders.includes(node);
-    const isForward = deployment.stop === null;
-    if (plan.hosts.some(({ pid }) => pid === 0) || (!isHolder && node !== plan.first)) return;
-    if (isHolder && !handsOver && !plan.needsRestart && (node !== plan.first || !isForward)) {
-      return note("stays", "", node);
-    }
-    await this.release();
-    const order: AsideOrder = {
-      id: randomUUID(),
-      node,
-      cause: "deployment",
-      by: plan.wish.by,
-      forMs: LEASE_MS,
-      waitMs: 0,
-      drainMs: isForward ? plan.wish.drainMs : 0,
+    const facts: Leaving = {
+      isHolder: holders.includes(node),
+      isFirst: node === plan.first,
+      isForward: deployment.stop === null,
+      hasTwin: plan.hosts.every(({ pid }) => pid !== 0),
+      handsOver,
+      needsRestart: plan.needsRestart,
+      isForced: plan.wish.isForced,
     };
-    const timer = setInterval(() => void link.request({ kind: "stepAside", order }), RENEW_MS);
-    this.#aside = { order, timer };
-    for (let left = 0; !isForward || !this.#operator.isGone(); ) {
-      const reply = await link.request({ kind: "stepAside", order });
-      if (reply.kind !== "aside") throw new Stopped("peerLost", "", { node: this.#host.peer });
-      const { phase, reason, text, connections } = reply.progress;
-      if (phase === "draining" && connections !== left) note("draining", connections, node);
-      left = connections;
-      if (!isAsideSettled(reply.progress)) continue;
-      if (phase === "aside")
-        return isHolder ? note("handedOver", "", this.#other(node)) : undefined;
-      await this.release();
-      if (reason === "peer-not-ready" && isHolder && !isRepeat) {
-        // The last inspection of the other host may be one of its former files.
-        await link.request({ kind: "inspectNow", node: this.#other(node) });
-        return this.leave(doing, node, true);
-      }
-      if (reason === "peer-aside") throw new Stopped("busy", text);
-      if (!isHolder) return;
-      // Its clients would meet untried files, or a restart. Only a constraint always says no.
-      const isHarmful = isForward && (node === plan.first || plan.needsRestart);
-      if (isHarmful && reason !== "address-stays" && !plan.wish.isForced) {
-        throw new Stopped("cannotLeave", text, { node });
-      }
-      return note("stays", text, node);
-    }
+    const wanted = decideLeave(facts);
+    if (wanted !== "stepAside") return wanted === "stays" ? note("stays", "", node) : undefined;
+    const end = await this.#stepAside(doing, node);
+    if (end?.phase === "aside" && facts.isHolder) note("handedOver", "", this.#other(node));
+    if (end === null || end.phase === "aside") return;
+    await this.release();
+    const next = decideAfterRefusal(facts, end.reason, isRepeat);
+    if (next === "busy") throw new Stopped(next, end.text);
+    if (next === "cannotLeave") throw new Stopped(next, end.text, { node });
+    if (next === "stays") note(next, end.text, node);
+    if (next !== "inspectAgain") return;
+    await link.request({ kind: "inspectNow", node: this.#other(node) });
+    return this.leave(doing, node, true);
   }
 
   /** Lets the host that is aside have addresses again. */
   async release(): Promise<void> {
-    if (this.#aside === null) return;
-    const { order, timer } = this.#aside;
+    const held = this.#aside;
     this.#aside = null;
-    clearInterval(timer);
-    await this.#host.link.request({ kind: "stepAside", order: { ...order, forMs: 0 } });
+    await held?.release();
   }
 
   /** Compares what a host answers now with what clients got before. */
-  async compare(doing: Doing, node: string): Promise<void> {
-    const { plan, note } = doing;
+  async compare({ plan, note }: Doing, node: string): Promise<void> {
     const host = this.#host;
-    const runs = (name: string) => plan.hosts.some((one) => one.node === name && one.pid !== 0);
-    const served = await ask(host, node, { kind: "served", resource: plan.resource });
+    const { resource, wish, revision } = plan;
+    const ifRuns = (name: string) =>
+      plan.hosts.some((one) => one.node === name && one.pid !== 0) ? name : null;
+    const own = plan.hosts[node === host.node ? 0 : 1];
+    const served = await ask(host, node, { kind: "served", resource });
     // The leader's files are the new ones, except in a rollback.
-    const olds = plan.hosts.slice(plan.revision.restores === 0 ? 1 : 0).map((one) => one.served);
-    const oldMembers = new Map(olds.flatMap(listMembers));
-    const isNew = plan.revision.files !== plan.inForce;
-    const added = listMembers(served).filter(([name]) => isNew && !oldMembers.has(name));
-    await this.#judge(plan.wish.isForced, await this.#findDown(node, added));
-    const { paths } = await host.link.describe(plan.resource);
-    const wishes = [
-      ...plan.wish.checks,
-      ...paths.map((path) => ({ port: null, site: null, path })),
-    ];
-    const named = listPages(served.listeners, wishes);
-    const sizes = served.groups.map(({ members }) => members.length);
-    const times = Math.min(TIMES_MAX, Math.max(1, ...sizes));
-    const askAt = async (at: string, pages: readonly AskedPage[]): Promise<PageAnswer[]> =>
-      runs(at) ? ask(host, at, { kind: "pages", pages, times }) : [];
-    if (this.#known === null) {
-      const pages = joinPages(
-        listPages(
-          olds.flatMap((one) => one.listeners),
-          wishes,
-        ),
-        named,
-      );
-      this.#known = { pages, before: await askAt(this.#other(node), pages) };
-    }
-    const { pages, before } = this.#known;
-    for (let tries = 1; ; tries++) {
-      await sleep(tries === 1 ? SETTLE_MS : RECHECK_MS);
-      const own = await askAt(node, pages);
-      // A listener at an address of the service can be asked only on the host that has it.
-      const others =
-        node !== plan.first && own.includes(null) ? await askAt(plan.first, pages) : [];
-      const after = pages.map((_page, at) => own[at] ?? others[at] ?? null);
-      const worse = listWorse({ node, pages, before, after, named });
-      const mayPass = tries < RECHECKS_MAX && worse.some(({ answers }) => answers?.[1] === "503");
-      const staying = listMembers(served).filter(([name]) => oldMembers.has(name));
-      const isFirst = node === plan.first || runs(plan.first);
-      if (mayPass && isFirst && (await this.#findDown(node, staying)).length > 0) continue;
-      await this.#judge(plan.wish.isForced, worse);
-      const count = after.filter((answer, at) => answer !== null && before[at]).length;
-      if (count > 0) note("compared", count, node);
-      if (count < pages.length && runs(node)) note("unasked", pages.length - count, node);
-      return;
-    }
-  }
-
-  async #findDown(node: string, all: ReturnType<typeof listMembers>): Promise<DeployStop[]> {
-    const named = [...new Map(all)].slice(0, MEMBERS_MAX);
-    const members = named.map(([, member]) => member);
-    const outcomes = await ask(this.#host, node, { kind: "members", members });
-    return named.flatMap(([subject], at) => {
-      const answers = ["", outcomes[at] ?? "ok"] as const;
-      return answers[1] === "ok" ? [] : [{ code: "memberDown", node, subject, answers }];
-    });
+    const isRollback = revision.restores !== 0;
+    const olds = plan.hosts.slice(isRollback ? 0 : 1);
+    const isRead = isRollback && own.needs !== undefined;
+    const needs = isRead ? await ask(host, node, { kind: "needs", resource }) : plan.hosts[0].needs;
+    const next = { served, needs: needs ?? null };
+    const added = revision.files === plan.inForce ? [] : chooseBackends(olds, next, "new");
+    // The plan has tried the backends of files that were on a disk at that time.
+    if (isRollback) await this.#judge(wish.isForced, await findDown(host, own, added));
+    const probing = planProbes(olds, next, plan.wishes);
+    const [fresh, twin] = [ifRuns(node), ifRuns(this.#other(node))];
+    const [former] = await Promise.all([
+      this.#former ?? probeFormer(host, twin, { ...probing, hasTwin: fresh !== null }),
+      sleep(SETTLE_MS),
+    ]);
+    const findDownBackend = async () =>
+      (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
+    const sides = { node, fresh, twin, isTwinFresh: node !== plan.first, findDownBackend };
+    const { worse, blamed, unseen } = await runTrials(host, former, probing, sides);
+    await this.#judge(wish.isForced, worse);
+    // What was accepted on the first host is not tried again.
+    this.#former = former.filter(({ page }) => !blamed.includes(page));
+    const missed = new Set(unseen.map(({ page }) => keyOf(page)));
+    for (const { page } of former) if (!missed.has(keyOf(page))) this.#seen.add(keyOf(page));
+    this.#uneven = [...this.#uneven, ...unseen.filter(({ why }) => why === "uneven")];
+    const never = unseen.filter(({ page }) => !this.#seen.has(keyOf(page)));
+    const pages = listUnseen([...this.#uneven, ...never, ...probing.spared]);
+    this.unseen = [...pages, ...listUntried(added)];
+    if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
+    if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
   }
 
   /** Throws for the first fault that neither `--force` nor the operator accepts. */
-  async #judge(isForced: boolean, all: readonly (DeployStop & { isRemoved?: boolean })[]) {
-    const keyOf = ({ code, subject }: DeployStop): string => `${code} ${subject}`;
-    const fresh = all.filter((stop) => !this.#accepted.has(keyOf(stop)));
-    const broken = fresh.find(({ code }) => code !== "pageGone");
-    const stop = broken ?? fresh.find(({ isRemoved }) => !isRemoved) ?? fresh[0];
-    if (stop === undefined) return;
-    const areRemoved = fresh.every(({ isRemoved }) => isRemoved);
-    if (isForced) for (const each of fresh) this.#operator.overrule(each);
-    else if (broken !== undefined || !(await this.#operator.agrees(fresh, areRemoved))) {
-      throw new Stopped(stop.code, "", stop);
+  async #judge(isForced: boolean, all: readonly Worse[]): Promise<void> {
+    const nameOf = ({ code, subject }: DeployStop): string => `${code} ${subject}`;
+    const fresh = all.filter((stop) => !this.#accepted.has(nameOf(stop)));
+    const next = decideAfterCompare(fresh, isForced);
+    if (next.kind === "goOn") for (const each of fresh) this.#operator.overrule(each);
+    else if (next.kind === "stop" || !(await this.#operator.agrees(fresh, next.areRemoved))) {
+      throw new Stopped(next.stop.code, "", next.stop);
     }
-    for (const each of fresh) this.#accepted.add(keyOf(each));
+    for (const each of fresh) this.#accepted.add(nameOf(each));
+  }
+
+  /** The end of the order; null: the operator has gone meanwhile. */
+  async #stepAside({ plan, deployment, note }: Doing, node: string) {
+    await this.release();
+    const isForward = deployment.stop === null;
+    const times = { waitMs: 0, drainMs: isForward ? plan.wish.drainMs : 0 };
+    const order = { id: randomUUID(), node, cause: "deployment", by: plan.wish.by } as const;
+    const held = holdAside((forMs) =>
+      this.#host.link.request({ kind: "stepAside", order: { ...order, ...times, forMs } }),
+    );
+    this.#aside = held;
+    for (let left = 0; !isForward || !this.#operator.isGone(); ) {
+      const reply = await held.ask();
+      if (reply.kind !== "aside") throw new Stopped("peerLost", "", { node: this.#host.peer });
+      const { phase, connections } = reply.progress;
+      if (phase === "draining" && connections !== left) note("draining", connections, node);
+      left = connections;
+      if (isAsideSettled(reply.progress)) return reply.progress;
+    }
+    return null;
   }
 
   #other(node: string): string {
     return node === this.#host.node ? this.#host.peer : this.#host.node;
   }
-}
-
-function listMembers({ groups }: ServedParts) {
-  return groups.flatMap(({ members }) =>
-    members.map((member) => [`${member.host}:${member.port}`, member] as const),
-  );
 }

@@ -1,14 +1,20 @@
 /** The server of this host, as its resource agent sees it, and the questions to it. */
 import { X509Certificate } from "node:crypto";
+import { lookup } from "node:dns/promises";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isSameAddress, secretValues, withoutSecrets } from "../../../base/index.ts";
 import type {
   ServedGroup,
   ServedListener,
   ServedParts,
 } from "../../../resource-agents/contract.ts";
-import { readInterfaces } from "../../../resource-agents/host-checks/index.ts";
+import {
+  isInTheWay,
+  readInterfaces,
+  readListening,
+} from "../../../resource-agents/host-checks/index.ts";
 import {
   findBuiltInResourceAgent,
   ipCommandTable,
@@ -18,11 +24,11 @@ import {
   type AskedPage,
   type DeployedServer,
   type FileScope,
-  isAnswer,
   isWithin,
   type PageAnswer,
 } from "../../core/deployment/index.ts";
 import { renderResourceAgentName } from "../../core/model/index.ts";
+import { withinMs } from "../clock/index.ts";
 import { questionContext, reasonLine } from "../executor/index.ts";
 import { MemberSample, ServerLine } from "../service-questions/index.ts";
 import { Stopped } from "./stopped.ts";
@@ -42,6 +48,9 @@ const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not asked. */
 const ASKING_MAX_MS = 60_000;
 const AT_ONCE = 8;
+
+/** The time from which this host's server may get the next probe. */
+let nextProbeAtMs = 0;
 
 /** The server behind a balancer. */
 export type Member = ServedGroup["members"][number];
@@ -118,31 +127,45 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
   };
 }
 
-/** Asks this host's server for each page, so many times that each member gets its turn. */
-export function askPages(pages: readonly AskedPage[], times: number): Promise<PageAnswer[]> {
+/**
+ * Probes this host's server once for each entry, `gapMs` apart. A listener without HTTP gets no
+ * connection, which it would pass on to a backend: the kernel knows whether its port is open.
+ */
+export function askPages(pages: readonly AskedPage[], gapMs: number): Promise<PageAnswer[]> {
   const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const open = pages.some(({ speaks }) => speaks === "tcp") ? readListening() : [];
   const endsAtMs = performance.now() + ASKING_MAX_MS;
-  return inTurns(pages, async ({ host, path, ...target }) => {
+  return inTurns(pages, async ({ host, path, ...target }): Promise<PageAnswer> => {
     const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
     const isHere = ip.startsWith("127.") || own.some(({ address }) => isSameAddress(address, ip));
-    let answer: PageAnswer = null;
-    for (let turn = 0; isHere && turn < times && performance.now() < endsAtMs; turn++) {
-      const line = new ServerLine({ ...target, ip });
-      const askOnce = () => line.ask({ path, waitMs: ANSWER_MAX_MS, tellsStatus: true });
-      const first = await askOnce();
-      // A server may leave connections waiting while it replaces its workers.
-      const isLate = first === null || ["stalled", "noAnswer"].includes(first.outcome);
-      answer = (isLate ? await askOnce() : first) ?? answer;
-      if (answer !== null && !isAnswer(answer)) break;
+    const atMs = Math.max(nextProbeAtMs, performance.now());
+    if (!isHere || atMs > endsAtMs) return null;
+    if (target.speaks === "tcp") {
+      const isOpen = open.some((socket) => isInTheWay(socket, { ip, port: target.port }));
+      return { outcome: isOpen ? "ok" : "refused" };
     }
-    return answer;
+    nextProbeAtMs = atMs + gapMs;
+    if (gapMs > 0) await sleep(atMs - performance.now());
+    return new ServerLine({ ...target, ip }).ask({
+      path,
+      waitMs: ANSWER_MAX_MS,
+      tellsStatus: true,
+    });
   });
 }
 
-/** Connects to each member: the outcome of the service watch, "ok" where nothing is known. */
+/** Connects to each backend: the outcome of the service watch, "ok" where nothing is known. */
 export function askMembers(members: readonly Member[]): Promise<string[]> {
   return inTurns(members, async (member) => {
     return (await new MemberSample({ name: "", members: [member] }).ask())?.outcome ?? "ok";
+  });
+}
+
+/** For each name, whether this host finds an address for it. */
+export function resolveNames(names: readonly string[]): Promise<boolean[]> {
+  return inTurns(names, async (name) => {
+    const found = lookup(name).catch(() => null);
+    return (await withinMs(found, ANSWER_MAX_MS)) !== null;
   });
 }
 

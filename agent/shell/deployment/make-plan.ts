@@ -4,19 +4,30 @@ import { existsSync } from "node:fs";
 import {
   byPath,
   type DeployedServer,
+  type DeployStop,
   type DeployWish,
   type FileEntry,
   isExcluded,
   joinRevisions,
+  judgeTrials,
   listChanges,
   listEdits,
-  listPages,
-  listWorse,
+  listUnseen,
+  type PageWish,
   type Revision,
   type ShownPlan,
   withoutEdits,
 } from "../../core/deployment/index.ts";
 import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
+import {
+  chooseBackends,
+  findDown,
+  listUntried,
+  planProbes,
+  probe,
+  probeFormer,
+  runTrials,
+} from "./probe-hosts.ts";
 import { checkFiles } from "./put-files.ts";
 import { isRestartDue, readText, showChange } from "./read-changes.ts";
 import { Stopped } from "./stopped.ts";
@@ -32,6 +43,8 @@ export type PlannedHost = Survey & { readonly node: string; readonly fallback: s
 export interface Plan {
   readonly resource: string;
   readonly wish: DeployWish;
+  /** The pages of `--check` and of the service watch. */
+  readonly wishes: readonly PageWish[];
   readonly revision: Revision;
   /** The list that both hosts get; it has `revision` as stopped. */
   readonly revisions: readonly Revision[];
@@ -60,9 +73,7 @@ export async function makePlan(host: Host, wish: DeployWish) {
   const wanted = restored === undefined ? [] : singles.map(({ path }) => path);
   const here = await ask(host, node, { kind: "survey", resource, names: wanted });
   if (restored === undefined && here.problem !== "") throw new Stopped("testFailed", here.problem);
-  const ports = here.served.listeners.flatMap(({ port, speaks }) => (speaks === "tcp" ? [] : port));
-  const unheard = wish.checks.find(({ port }) => port !== null && !ports.includes(port));
-  if (unheard !== undefined && !restored) throw new Stopped("badCheck", String(unheard.port));
+  if (restored === undefined) checkWishes(wish, here);
   const names = [...here.names, ...singles.map(({ path }) => path)];
   const there = await ask(host, peer, { kind: "survey", resource, names });
   await fetchRevision(host, there.files);
@@ -105,23 +116,82 @@ export async function makePlan(host: Host, wish: DeployWish) {
     const differing = new Set(listChanges(read(one.files), next).map(({ path }) => path));
     return one.edits.flatMap(({ path }) => (differing.has(path) ? [{ node: one.node, path }] : []));
   });
+  const wishes = listWishes(wish, cluster);
+  const isNew = restored === undefined && files !== current?.files;
+  const { objections, unseen } = await lookAhead(host, { hosts, wishes, first, isNew });
+  if (objections[0] && !wish.isForced) throw new Stopped(objections[0].code, "", objections[0]);
   const shown: ShownPlan = {
     resource,
     revision: listed.revision.number,
     restores: listed.revision.restores,
     nodes: order.map((one) => one.node),
-    changes: changes.slice(0, NAMED_MAX).map(({ path, how }, at) => {
-      const lines = at < SHOWN_MAX ? showChange(store, path, old, target) : [];
-      return { path, how, lines };
-    }),
-    changeCount: changes.length,
+    ...showChanges(host, changes, [old, target]),
     replaced: replaced.slice(0, NAMED_MAX),
     outside,
     needsRestart,
     isTried: order[0]?.pid !== 0,
+    unseen,
   };
   const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
-  return { kind: "plan", plan: { ...facts, ...listed } satisfies Plan, shown } as const;
+  return { kind: "plan", plan: { ...facts, ...listed, wishes }, shown, objections } as const;
+}
+
+function checkWishes({ checks }: DeployWish, { served }: Survey): void {
+  const ports = served.listeners.flatMap(({ port, speaks }) => (speaks === "tcp" ? [] : port));
+  const unheard = checks.find(({ port }) => port !== null && !ports.includes(port));
+  if (unheard !== undefined) throw new Stopped("badCheck", String(unheard.port));
+}
+
+function listWishes({ checks }: DeployWish, { paths }: DeployedServer): readonly PageWish[] {
+  return [...checks, ...paths.map((path) => ({ port: null, site: null, path }))];
+}
+
+function showChanges(
+  { store }: Host,
+  all: Revision["changes"],
+  sides: readonly [ReturnType<typeof byPath>, ReturnType<typeof byPath>],
+) {
+  const changes = all.slice(0, NAMED_MAX).map(({ path, how }, at) => {
+    return { path, how, lines: at < SHOWN_MAX ? showChange(store, path, ...sides) : [] };
+  });
+  return { changes, changeCount: all.length };
+}
+
+/** Tries the new backends from both hosts, and finds the pages that no comparison will see. */
+async function lookAhead(
+  host: Host,
+  given: Pick<Plan, "hosts" | "wishes" | "first"> & { readonly isNew: boolean },
+) {
+  const { hosts, wishes, first, isNew } = given;
+  const [here, there] = hosts;
+  const added = isNew ? chooseBackends([there], here, "new") : [];
+  const { pages, spared, named, gapMs } = planProbes([there], here, wishes);
+  const serving = hosts.find(({ node, pid }) => node !== first && pid !== 0)?.node ?? null;
+  const [answers, ...down] = await Promise.all([
+    probe(host, serving, { pages, times: 1, gapMs }),
+    ...hosts.map((one) => findDown(host, one, added)),
+  ]);
+  const trials = pages.map((page, at) => ({
+    page,
+    before: answers[at] ?? [],
+    after: answers[at] ?? [],
+  }));
+  const { unseen } = judgeTrials(trials, {
+    node: first,
+    named,
+    hasDownBackend: false,
+    isLast: true,
+  });
+  const logins = (here.needs?.closedPaths ?? []).filter(({ why }) => why === "login");
+  const guarded = named.flatMap((page) =>
+    logins.filter(({ path }) => page.path.startsWith(path)).map(({ why }) => ({ page, why })),
+  );
+  const refused = unseen.filter(({ why }) => why === "login");
+  const objections: readonly DeployStop[] = down.flat();
+  return {
+    objections,
+    unseen: [...listUnseen([...refused, ...guarded, ...spared]), ...listUntried(added)],
+  };
 }
 
 /** The lists of both hosts, with the revision in force and the one that a rollback wants. */
@@ -172,12 +242,12 @@ async function chooseFallback(
   // Before the first revision, the peer's files count only if they serve as well as this host.
   if (there.problem !== "") return here.files;
   if (first === node || there.pid === 0) return there.files;
-  const pages = listPages(here.served.listeners, []);
-  const askAt = (at: string) => ask(host, at, { kind: "pages", pages, times: 1 });
-  const [before, after] = await Promise.all([askAt(node), askAt(peer)]);
-  return listWorse({ node, pages, before, after, named: pages }).length > 0
-    ? here.files
-    : there.files;
+  const probing = { ...planProbes([], here, []), times: 1 };
+  const former = await probeFormer(host, node, { ...probing, hasTwin: true });
+  const sides = { node, fresh: peer, twin: node, isTwinFresh: false };
+  const findDownBackend = async () => false;
+  const { worse } = await runTrials(host, former, probing, { ...sides, findDownBackend });
+  return worse.length > 0 ? here.files : there.files;
 }
 
 /** The new revision, after one for the files of each host that no revision has. */

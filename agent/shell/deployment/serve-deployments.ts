@@ -119,6 +119,8 @@ class DeploymentDriver {
         // A server that is still starting could be neither asked nor reloaded.
         await until({ host, plan: wish }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
         const made = await makePlan(host, wish);
+        for (const stop of made.kind === "plan" ? made.objections : [])
+          tell({ kind: "overruled", stop });
         if (made.kind === "same") tell(made);
         else if (await agrees({ kind: "plan", plan: made.shown })) {
           refuseSecond();
@@ -255,7 +257,9 @@ class DeploymentDriver {
     await this.#inspectAgain();
     const revision = mustRestore(deployment, node) ? plan.revision.number : 0;
     led?.client.tell(
-      stop === null ? { kind: "done", revision } : { kind: "stopped", stop, revision },
+      stop === null
+        ? { kind: "done", revision, unseen: led.leader.unseen }
+        : { kind: "stopped", stop, revision },
     );
     led?.client.socket.end();
   }

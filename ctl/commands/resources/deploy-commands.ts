@@ -19,6 +19,7 @@ import {
   renderOutside,
   renderRevisions,
   renderStop,
+  renderUnseen,
   renderWorse,
 } from "../../render/render-deployment.ts";
 import { whoAsks } from "../../session.ts";
@@ -142,14 +143,16 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       return (await terminal.ask?.("Is that intended? [y/N] ")) === true;
     }
     case "overruled":
-      terminal.err(`Warning: ${renderWorse(news.stop)}`);
+      terminal.err(`Warning: ${renderStop(news.stop, id)}`);
       return null;
     case "retrying":
       terminal.err(`Warning: ${renderStop(news.stop, id)} Trying again.`);
       return null;
-    case "done":
-      terminal.out(`Revision ${news.revision} of ${id} is in force on both hosts.`);
+    case "done": {
+      const done = `Revision ${news.revision} of ${id} is in force on both hosts.`;
+      terminal.out([done, ...renderUnseen("Not compared", news.unseen)].join(" "));
       return "end";
+    }
     case "stopped":
       throw (isInputStop(news.stop) ? refused : failed)(renderStop(news.stop, id, news.revision));
   }

@@ -1,0 +1,82 @@
+/** What an httpd configuration needs and `httpd -t` does not check. */
+import { resolve } from "node:path";
+import { GAP_MAX_MS, type NeededFile, type ServerNeeds } from "../server-process/server-files.ts";
+import type { Directive } from "./directives.ts";
+import type { RunConfig } from "./run-config.ts";
+
+/** A name with a variable or a back reference is known only at the time of a request. */
+const BALANCER = /^balancer:\/\/([^/$%?]+)(?:\/|$)/i;
+const USES_BALANCER = /^(?:proxypass(?:match|reverse)?|rewriterule|sethandler)$/;
+const FILE_KINDS: readonly (readonly [RegExp, NeededFile["kind"]])[] = [
+  [/^auth(?:user|group)file$/, "data"],
+  [/^(?:loadmodule|loadfile)$/, "module"],
+  [/^(?:documentroot|alias|scriptalias|authdbm(?:user|group)file)$/, "content"],
+];
+
+/** The needs of a configuration, from its directives. */
+export function findApacheNeeds(
+  directives: readonly Directive[],
+  { files, serverRoot }: Pick<RunConfig, "files" | "serverRoot">,
+): ServerNeeds {
+  const named = directives.flatMap(fileOf).filter(({ path }) => !/[$%]/.test(path));
+  const logins = directives.flatMap(({ name, args, sections }) => {
+    const path = sections.findLast((one) => one.name === "location")?.args[0];
+    const isOn = name === "authtype" && args[0]?.toLowerCase() !== "none";
+    return isOn && path?.startsWith("/") ? [{ path, why: "login" } as const] : [];
+  });
+  return {
+    undefinedNames: findUndefined(directives),
+    files: [
+      ...files.map((path) => ({ path, kind: "config" }) as const),
+      ...named.map(({ path, kind }) => ({ path: resolve(serverRoot ?? "/", path), kind })),
+    ],
+    plainBackends: [],
+    gapMs: findGapMs(directives),
+    closedPaths: logins,
+  };
+}
+
+/** A virtual host sees its own balancers and those of the main server. */
+function findUndefined(directives: readonly Directive[]): readonly string[] {
+  const nameIn = (word: string) => BALANCER.exec(word.replace(/^proxy:/, ""))?.[1]?.toLowerCase();
+  const hostOf = ({ sections }: Directive) =>
+    sections.find(({ name }) => name === "virtualhost")?.id ?? "";
+  const hostsOf = new Map<string, Set<string>>();
+  for (const one of directives.filter(({ name }) => /^(?:balancermember|proxyset)$/.test(name))) {
+    const section = one.sections.findLast(({ name }) => name === "proxy")?.args[0] ?? "";
+    const name = nameIn(one.args[0] ?? "") ?? nameIn(section) ?? "";
+    hostsOf.set(name, (hostsOf.get(name) ?? new Set()).add(hostOf(one)));
+  }
+  const missing = directives.flatMap((one) => {
+    const names = USES_BALANCER.test(one.name) ? one.args.flatMap((arg) => nameIn(arg) ?? []) : [];
+    return names.filter((name) => {
+      const hosts = hostsOf.get(name);
+      return (
+        hosts === undefined || (hostOf(one) !== "" && !hosts.has("") && !hosts.has(hostOf(one)))
+      );
+    });
+  });
+  // mod_cluster's backends register their balancers while the server runs.
+  if (directives.some(({ name }) => name === "enablemcpmreceive")) return [];
+  return [...new Set(missing)].map((name) => `balancer://${name}`);
+}
+
+function fileOf({ name, args }: Directive): readonly NeededFile[] {
+  const map =
+    name === "rewritemap" ? /^(?:txt|rnd|prg):(\S+)/i.exec(args[1] ?? "")?.[1] : undefined;
+  if (map !== undefined) return [{ path: map, kind: "data" }];
+  const [, kind] = FILE_KINDS.find(([names]) => names.test(name)) ?? [];
+  const path = args.at(-1);
+  return kind === undefined || path === undefined ? [] : [{ path, kind }];
+}
+
+/** The limits of mod_evasive: so many requests in so many seconds. */
+function findGapMs(directives: readonly Directive[]): number {
+  const numberOf = (wanted: string): number =>
+    Number(directives.findLast(({ name }) => name === wanted)?.args[0] ?? 0);
+  const gaps = ["page", "site"].map((what) => {
+    const count = numberOf(`dos${what}count`);
+    return count > 0 ? ((numberOf(`dos${what}interval`) || 1) * 1000) / count : 0;
+  });
+  return Math.min(GAP_MAX_MS, Math.ceil(Math.max(...gaps)));
+}

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { readDirectives } from "./apache/directives.ts";
+import { findApacheNeeds } from "./apache/server-needs.ts";
+import { parseHaproxyConfig } from "./haproxy/parse-config.ts";
+import { findHaproxyNeeds } from "./haproxy/server-needs.ts";
+import { parseNginxConfig } from "./nginx/parse-config.ts";
+import { findNginxNeeds } from "./nginx/server-needs.ts";
+
+suite("what a configuration needs beyond its server's test", () => {
+  let folder = "";
+  const written = (name: string, text: string): string => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const apache = (text: string) => {
+    const files = [{ path: written("httpd.conf", text), depth: 0, line: 0 }];
+    const around = { modules: new Set<string>(), defines: new Map(), environment: {} };
+    return findApacheNeeds(readDirectives(files, around), { files: [], serverRoot: "/etc/httpd" });
+  };
+  const nginx = (text: string) =>
+    findNginxNeeds({ directives: parseNginxConfig(text), files: [], prefix: "/p", folder: "/f" });
+  const haproxy = async (text: string) => {
+    const around = { environment: {}, folder, holds: async () => null };
+    const lines = await parseHaproxyConfig([written("haproxy.cfg", text)], around);
+    return findHaproxyNeeds(lines, { files: [], namedFiles: [] });
+  };
+
+  suiteSetup(() => {
+    folder = mkdtempSync(join(tmpdir(), "needs-"));
+  });
+  suiteTeardown(() => rmSync(folder, { recursive: true }));
+
+  test("httpd: a balancer has members where it is used", () => {
+    const { undefinedNames } = apache(`BalancerMember balancer://Main http://a
+      ProxyPass /a balancer://main/a
+      <VirtualHost *:80>
+        <Proxy "balancer://own/">
+          BalancerMember http://b
+        </Proxy>
+        ProxyPass /b balancer://own
+        RewriteRule ^/(.*) balancer://t$1/ [P]
+        RewriteRule ^/c balancer://typo/c [P]
+      </VirtualHost>
+      <VirtualHost *:81>
+        ProxyPass /a balancer://main/a
+        ProxyPass /b balancer://own
+      </VirtualHost>`);
+    assert.deepEqual(undefinedNames, ["balancer://typo", "balancer://own"]);
+  });
+
+  test("httpd: passwords, maps, modules, roots, logins and limits", () => {
+    const needs = apache(`LoadModule x_module modules/mod_x.so
+      DocumentRoot /srv/www
+      RewriteMap old txt:/srv/old.map
+      RewriteMap low int:tolower
+      DOSPageCount 4
+      <Location /staff>
+        AuthType Basic
+        AuthUserFile conf/users
+      </Location>`);
+    assert.deepEqual(
+      needs.files.map(({ kind, path }) => `${kind} ${path}`),
+      [
+        "module /etc/httpd/modules/mod_x.so",
+        "content /srv/www",
+        "data /srv/old.map",
+        "data /etc/httpd/conf/users",
+      ],
+    );
+    assert.deepEqual([needs.gapMs, needs.closedPaths], [250, [{ path: "/staff", why: "login" }]]);
+  });
+
+  test("nginx: upstreams in variables, and named locations", () => {
+    const text = `upstream app { server a:80; } map $host $pool { default app; b.example poo1; }
+      server { location / { proxy_pass http://$pool; error_page 502 = @sorry; }
+        location /a { proxy_pass http://ap$request_uri; try_files $uri @back; }
+        location /b { proxy_pass http://10.0.0.1$uri; } location /c { proxy_pass http://app$n; }
+        location @back { proxy_pass http://$host; } }`;
+    const missing = ["upstream poo1", "upstream ap", "location @sorry"];
+    assert.deepEqual(nginx(`http { ${text} }`).undefinedNames, missing);
+    assert.deepEqual(nginx(`http { resolver ::1; ${text} }`).undefinedNames, missing.slice(2));
+  });
+
+  test("nginx: limits and logins are inherited", () => {
+    const needs = nginx(`http { limit_req_zone $a zone=each:1m rate=5r/s;
+      limit_req_zone $a zone=few:1m rate=3r/m; limit_req zone=each burst=10;
+      server { auth_basic x; auth_basic_user_file users; root html; location / { auth_basic off; }
+        location /staff { } location = /login { limit_req zone=few; } } }`);
+    const closed = needs.closedPaths.map(({ path, why }) => `${path} ${why}`);
+    assert.deepEqual([needs.gapMs, closed], [200, ["/staff login", "/login limit"]]);
+    assert.deepEqual(
+      needs.files.map(({ path }) => path),
+      ["/f/users", "/p/html"],
+    );
+  });
+
+  test("nginx: a backend counts as UDP when no TCP listener uses it", () => {
+    const { plainBackends } = nginx(`stream { upstream dns { server a:53; }
+      upstream both { server b:53; } server { listen 53 udp; proxy_pass dns; }
+      server { listen 54 udp; listen 54; proxy_pass both; }
+      server { listen 3; proxy_pass c:3; } }`);
+    assert.deepEqual(
+      plainBackends.map(({ host, isUdp }) => `${host} ${isUdp}`),
+      ["a true", "b false", "c false"],
+    );
+  });
+
+  test("HAProxy: backends in maps, modes by their defaults, and rates", async () => {
+    written("hosts.map", "# host backend\nshop.example shop\nblog.example bolg\n");
+    const needs = await haproxy(`defaults web\n mode http\ndefaults\nfrontend web from web
+      stick-table type ip size 1k store gpc0,conn_rate(10s)
+      tcp-request connection reject if { sc0_conn_rate gt 20 }
+      use_backend be_%[req.hdr(host),lower,map(hosts.map,none)]
+      backend be_shop from web\n server a a:80\nbackend db\n server d d:3306
+      backend be_none\n mode http\n server n n:80`);
+    assert.deepEqual(
+      [needs.undefinedNames, needs.plainBackends, needs.gapMs],
+      [["backend be_bolg"], [{ host: "d", port: 3306, isUdp: false }], 500],
+    );
+  });
+});
