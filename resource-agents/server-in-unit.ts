@@ -1,6 +1,7 @@
 /** Gives `systemd:httpd` and its relatives the checks of the built-in agent of that server. */
 import { OCF_STATUS } from "../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
+import { writeDropIn } from "./server-process/unit-limits.ts";
 
 /** The agent and the parameters that stand for each unit. */
 const SERVERS: Readonly<Record<string, readonly [string, Record<string, string>]>> = {
@@ -33,6 +34,10 @@ export function withServerChecks(
   };
   return {
     ...own,
+    start: async (context) => {
+      await writeDropIn(context, unit, null);
+      return own.start(context);
+    },
     // What can fail or move a resource is for those that have chosen it.
     monitor: async (context) => {
       const result = await own.monitor(context);
@@ -51,7 +56,7 @@ export function withServerChecks(
     describeLoaded: async (context) => (await ask(context, server.describeLoaded)) ?? null,
     checkReadiness: async (context) => [
       ...((await own.checkReadiness?.(context)) ?? []),
-      ...((await ask(context, server.checkReadiness)) ?? []).filter(
+      ...((await ask({ ...context, usesUnit: true }, server.checkReadiness)) ?? []).filter(
         ({ code }) => code !== "server-starts-itself",
       ),
     ],

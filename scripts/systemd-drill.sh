@@ -155,15 +155,17 @@ build_tree() {
 tree=${base:-$work/base}/$suite
 if [ "$installed" = yes ]; then tree=$tree-bare; fi
 if [ "$release" = el ]; then
-  tree=${tree%/*}/el options=(--dpkgopt=force-unsafe-io)
+  tree=${tree%/*}/like-el options=(--dpkgopt=force-unsafe-io)
   packages=systemd,systemd-sysv,dbus,procps,iproute2,iputils-arping,iputils-ping,nftables,kmod,curl
   packages+=,nodejs,apache2-bin,media-types,logrotate,network-manager,firewalld,dnf,rpm,dnsmasq-base
+  packages+=,nginx,haproxy
 fi
 if [ "$guest" = yes ]; then
   tree=$tree-guest
   packages=systemd,systemd-sysv,dbus,udev,kmod,procps,iproute2,iputils-arping,iputils-ping,nftables
-  packages+=,nodejs,apache2,haproxy,logrotate,openssh-server,libpam-systemd
+  packages+=,nodejs,apache2,nginx,haproxy,logrotate,openssh-server,libpam-systemd
   packages+=,linux-image-amd64,tiny-initramfs,selinux-policy-default,policycoreutils
+  packages+=,policycoreutils-python-utils
   . packaging/vagrant/leave-out.sh
 fi
 make_once "$tree" build_tree

@@ -62,7 +62,9 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
   if (server.config?.pidFile != null) removeForeignPidFile(context, server.config.pidFile);
   const args = ["-f", settings.configFile, ...options, "-k", "start"];
   const log = markLog(server.config?.errorLog ?? null);
-  const how = { binary: settings.binary, args, environment, reloadSignal: "SIGUSR1" } as const;
+  const { binary, gracefulMs } = settings;
+  const signals = { reloadSignal: "SIGUSR1", gracefulSignal: "SIGWINCH" } as const;
+  const how = { binary, args, environment, gracefulMs, ...signals };
   const unit = findFittingUnit(settings);
   let result = await launchServer(context, how, unit);
   for (let again = 0; again < PORT_RETRIES_MAX && isPortInUse(result); again++) {

@@ -5,7 +5,7 @@ import { signalAll, untilGone } from "../server-process/processes/end-processes.
 import { endServer, type Family } from "../server-process/processes/end-server.ts";
 import { allOf, isStopped } from "../server-process/processes/find-processes.ts";
 import { readPidFile } from "../server-process/processes/run-files.ts";
-import { stopUnits } from "../server-process/server-unit.ts";
+import { prepareUnitStop } from "../server-process/server-unit.ts";
 import { findServerProcesses } from "./processes.ts";
 import type { Server } from "./server.ts";
 import { findFittingUnit } from "./server-environment.ts";
@@ -27,7 +27,8 @@ const WORKERS_KILLED_MS = 500;
  */
 export async function stopServer(server: Server): Promise<ResourceAgentResult> {
   const { context, settings } = server;
-  await stopUnits(context, () => findServerProcesses(settings), findFittingUnit(settings));
+  const unit = findFittingUnit(settings);
+  const stopUnit = prepareUnitStop(context, () => findServerProcesses(settings), unit);
   const ended: number[] = [];
   const result = await endServer(context, {
     find: () => {
@@ -35,16 +36,23 @@ export async function stopServer(server: Server): Promise<ResourceAgentResult> {
       ended.push(...allOf(found).map(({ pid }) => pid));
       return found;
     },
-    askToEnd: (family, endsAt) => askToEnd(server, family, endsAt),
+    stopUnit,
+    askToEnd: (family, endsAt) => askToEnd(server, family, endsAt, stopUnit),
   });
   if (result.status === OCF_STATUS.ok) removeOwnPidFile(server, ended);
   return result;
 }
 
 /** Sends SIGWINCH, then SIGTERM. True when the parent and its workers have ended. */
-async function askToEnd(server: Server, family: Family, endsAt: number): Promise<boolean> {
+async function askToEnd(
+  server: Server,
+  family: Family,
+  endsAt: number,
+  stopUnit: () => Promise<void>,
+): Promise<boolean> {
   const { parent, workers } = family;
   const graceful = await endWorkers(server, family, endsAt);
+  await stopUnit();
   if (graceful === "notAsked") return terminate(server, family, endsAt);
   // Workers that were asked once ignore a second request, so waiting longer would not help.
   signalAll([parent], "SIGTERM");

@@ -15,10 +15,18 @@ import { checkPlaces } from "../server-process/check-places.ts";
 import { compareFiles, compareHost, comparePairs } from "../server-process/compared-items.ts";
 import { verifyWith } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
+import type { ServerProcess } from "../server-process/processes/find-processes.ts";
+import { findOpenFilesAtStart, readOpenFiles } from "../server-process/unit-limits.ts";
 import { readBuild } from "./build.ts";
-import { isConfigTest } from "./processes.ts";
+import { findServingWorkers, isConfigTest } from "./processes.ts";
 import { boundListens } from "./read-config.ts";
-import { describeNginx, type NginxServer, processesOf, testNginxConfig } from "./server.ts";
+import {
+  describeNginx,
+  findFittingUnit,
+  type NginxServer,
+  processesOf,
+  testNginxConfig,
+} from "./server.ts";
 import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 
 /** Finds what would make a start on this node fail. Runs `nginx -t`, which changes nothing. */
@@ -47,9 +55,30 @@ export async function checkNginxReadiness(
       logFolders.filter((folder) => folder !== pidFolder),
       "warns",
     )),
+    ...(await checkOpenFiles(server, processes.parent)),
     ...checkLogs(context, processes.parent),
     ...(unit === null ? [] : [unit]),
   ];
+}
+
+/** nginx does not raise its limit by itself, and fails requests when a worker reaches it. */
+async function checkOpenFiles(server: NginxServer, master: ServerProcess | null) {
+  const { context, settings, config } = server;
+  const { connectionsMax: wanted, openFilesMax: own } = config;
+  const [worker] = master === null ? [] : findServingWorkers(settings, master);
+  const now = worker === undefined ? Number.NaN : readOpenFiles(worker);
+  const unit = findFittingUnit(server);
+  const atStart = Number.isNaN(own) ? await findOpenFilesAtStart(context, unit) : own;
+  const limit = atStart < wanted ? atStart : now;
+  if (!(limit < wanted)) return [];
+  const problem = `worker_connections ${wanted}: a worker may open only ${limit} files`;
+  if (!(atStart < wanted)) {
+    return [warns(problem, `lbctl resource restart ${context.resource.replace(/:\d+$/, "")}`)];
+  }
+  if (Number.isNaN(own) && context.usesUnit === true && unit !== null) {
+    return [warns(`${problem}; raise LimitNOFILE of ${unit}`, `systemctl edit ${unit}`)];
+  }
+  return [warns(`${problem}; set worker_rlimit_nofile ${2 * wanted}`)];
 }
 
 async function checkConfig(server: NginxServer): Promise<Obstacle[]> {

@@ -58,6 +58,9 @@ export interface NginxConfig {
   /** The values of `daemon` and `master_process`; null: not set. */
   readonly daemon: string | null;
   readonly masterProcess: string | null;
+  /** The values of `worker_connections` and `worker_rlimit_nofile`; NaN: not set. */
+  readonly connectionsMax: number;
+  readonly openFilesMax: number;
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
@@ -187,6 +190,8 @@ function summarize(
     errorLog: /^(?:stderr|syslog:|memory:)/.test(errorLog) ? null : ofPrefix(errorLog),
     daemon: main("daemon"),
     masterProcess: main("master_process"),
+    connectionsMax: Number(all.find(({ name }) => name === "worker_connections")?.args[0]),
+    openFilesMax: Number(main("worker_rlimit_nofile") ?? Number.NaN),
     listens: findListens(directives),
     served: findServed(directives),
     statusPage: findStatusPage(directives),

@@ -16,7 +16,7 @@ import { endMaster } from "./processes/end-server.ts";
 import { isAlive, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 import { removeForeignPidFile } from "./processes/run-files.ts";
 import { type ServerKind, type StopSettings, serverAgent } from "./server-agent.ts";
-import { askToReload, launchServer, stopUnits } from "./server-unit.ts";
+import { askToReload, launchServer, prepareUnitStop } from "./server-unit.ts";
 import { startUntilServing } from "./start-until-serving.ts";
 
 /**
@@ -28,7 +28,6 @@ const INTO_BACKGROUND =
   "do kill -0 $! 2>&- || { wait $!; exit; }; sleep 0.01; done";
 
 interface MasterSettings extends StopSettings {
-  readonly binary: string;
   readonly environment: Readonly<Record<string, string>>;
 }
 
@@ -124,11 +123,12 @@ async function launch<Settings extends StopSettings, Server extends MasterServer
   if ("status" in words) return words;
   const { pidFile } = kind.filesOf(server);
   removeForeignPidFile(context, pidFile);
-  const { binary, environment } = settings;
+  const { binary, environment, gracefulMs } = settings;
+  const { reloadSignal, gracefulSignal } = kind;
   const command = kind.staysInForeground?.(server)
     ? { binary: "/bin/sh", args: ["-c", INTO_BACKGROUND, pidFile, binary, ...words] }
     : { binary, args: words };
-  const how = { ...command, environment, reloadSignal: kind.reloadSignal };
+  const how = { ...command, environment, reloadSignal, gracefulSignal, gracefulMs };
   const result = await launchServer(context, how, kind.findUnit(server));
   if (isDone(result)) return null;
   // The test runs only after a failed start; it distinguishes a broken file from a port in use.
@@ -144,9 +144,10 @@ async function stop<Settings extends StopSettings, Server extends MasterServer>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
-  await stopUnits(server.context, () => kind.findProcesses(server), kind.findUnit(server));
+  const find = (): ServerProcesses => kind.findProcesses(server);
   return endMaster(server.context, {
-    find: () => kind.findProcesses(server),
+    find,
+    stopUnit: prepareUnitStop(server.context, find, kind.findUnit(server)),
     gracefulSignal: kind.gracefulSignal,
     gracefulMs: server.settings.gracefulMs,
     pidFile: kind.filesOf(server).pidFile,

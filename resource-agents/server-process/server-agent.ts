@@ -35,6 +35,7 @@ import {
   type ServerProcesses,
 } from "./processes/find-processes.ts";
 import type { SettingsResult, WithSettings } from "./read-parameters.ts";
+import { checkSelinux, compareSelinux, hasSelinux, type UsedPorts } from "./selinux.ts";
 import type { ServerFiles } from "./server-files.ts";
 import { MONITOR_PARAMETERS } from "./server-parameters.ts";
 import { findRunningUnit } from "./server-unit.ts";
@@ -46,6 +47,7 @@ export const DEEP_CHECK_LEVEL = 10;
 const UNIT_STOP_MS = 1000;
 
 export interface StopSettings {
+  readonly binary: string;
   /** Longest time that requests may take to finish at a stop. */
   readonly gracefulMs: number;
 }
@@ -120,7 +122,13 @@ export function serverAgent<Settings extends StopSettings, Server>(
     monitor: action((context, settings) => monitorServer(kind, context, settings)),
     validate: action(kind.validate),
     reload: async () => SUCCEEDED,
-    reloadService: action(kind.reload),
+    reloadService: action(async (context, settings) => {
+      // httpd ends when it cannot open a port at a reload.
+      const denials = await findDenials(kind, context, settings);
+      const denial = denials.find(({ severity }) => severity === "blocks");
+      if (denial === undefined) return kind.reload(context, settings);
+      return failed(OCF_STATUS.error, `not reloaded: ${denial.problem}; ${denial.remedy}`);
+    }),
     reloadableParameters: MONITOR_PARAMETERS,
     watches: async (context) => {
       const read = kind.readSettings(context);
@@ -131,6 +139,7 @@ export function serverAgent<Settings extends StopSettings, Server>(
       async (context, settings) => [
         ...(await kind.checkReadiness(context, settings)),
         ...(await findSecondServer(kind, context, settings)),
+        ...(await findDenials(kind, context, settings)),
       ],
       (all) => all.map((problem) => blocks(problem)),
     ),
@@ -148,7 +157,41 @@ export function serverAgent<Settings extends StopSettings, Server>(
       (context, settings) => describeLoaded(kind, context, settings),
       () => null,
     ),
-    listCompared: checked(kind.listCompared, () => []),
+    listCompared: checked(
+      (context, settings) => listCompared(kind, context, settings),
+      () => [],
+    ),
+  };
+}
+
+async function listCompared<Settings extends StopSettings, Server>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+): Promise<readonly ComparedItem[]> {
+  const items = await kind.listCompared(context, settings);
+  if (!hasSelinux()) return items;
+  const ports = portsOf(await kind.describeServed(context, settings));
+  return [...items, ...compareSelinux(kind.name === "haproxy" ? "haproxy" : "httpd", ports)];
+}
+
+async function findDenials<Settings extends StopSettings, Server>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+): Promise<readonly Obstacle[]> {
+  if (!hasSelinux()) return [];
+  const ports = portsOf(await kind.describeServed(context, settings));
+  // A deployment has no word of the cluster on units.
+  const parent = kind.findParent(settings);
+  const usesUnit = context.usesUnit ?? (parent !== null && findRunningUnit(parent) !== null);
+  return checkSelinux({ ...context, usesUnit }, { binary: settings.binary, ...ports });
+}
+
+function portsOf(served: ServedParts | null): UsedPorts {
+  return {
+    listeners: served?.listeners.map(({ port }) => port) ?? [],
+    backends: served?.groups.flatMap(({ members }) => members.map(({ port }) => port)) ?? [],
   };
 }
 

@@ -16,6 +16,7 @@ import {
 } from "../host-checks/index.ts";
 import { signalAll } from "./processes/end-processes.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
+import { type GracefulStop, OPEN_FILES, renderStop, TASKS, writeDropIn } from "./unit-limits.ts";
 
 const DISTRIBUTION_UNIT = /^(?:httpd|apache2|nginx|haproxy)\.service$/;
 /** Longest wait for systemd where the action can go on without it. */
@@ -24,7 +25,7 @@ const ANSWER_MAX_MS = 5000;
 const NOT_LOADED = 5;
 
 /** How a server is started without its distribution's unit. */
-export interface Launch {
+export interface Launch extends GracefulStop {
   readonly binary: string;
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -49,6 +50,7 @@ export async function launchServer(
   const { binary, args, environment } = launch;
   if (context.usesUnit !== true) return context.run(binary, args, { environment });
   const unit = fitting ?? (await writeOwnUnit(context, launch));
+  if (fitting !== null) await writeDropIn(context, fitting, launch);
   const since = `--since=@${(Date.now() / 1000).toFixed(3)}`;
   const result = await context.run("systemctl", ["start", "--", unit]);
   // Recoveries must not add up to systemd's limit of starts: the cluster counts failures.
@@ -61,19 +63,28 @@ export async function launchServer(
 }
 
 /**
- * Tells systemd that the server is to stop, so that it does not start it again. Does not wait: a
- * unit's own stop lasts as long as any client stays, so the caller ends the processes.
+ * Finds the server's units, and gives the function that tells systemd, once, that they are to stop,
+ * so that it does not start them again. systemd cuts requests, so call it when they had their time.
+ * It does not wait: a unit's own stop lasts as long as any client stays.
  */
-export async function stopUnits(
+export function prepareUnitStop(
   context: ResourceAgentContext,
   find: () => ServerProcesses,
   fitting: string | null,
-): Promise<void> {
-  if (!existsSync(RUNTIME_UNITS)) return;
+): () => Promise<void> {
+  if (!existsSync(RUNTIME_UNITS)) return async () => {};
   // A unit without processes may be about to start or restart.
   const unit = fitting ?? ownUnitOf(context);
   const home = context.usesUnit === true || isUnitActive(handoverUnitOf(unit)) ? [unit] : [];
   const units = new Set([...home, ...allOf(find()).flatMap((one) => findRunningUnit(one) ?? [])]);
+  let stopped: Promise<void> | undefined;
+  return () => {
+    stopped ??= stopUnits(context, units);
+    return stopped;
+  };
+}
+
+async function stopUnits(context: ResourceAgentContext, units: ReadonlySet<string>): Promise<void> {
   if (units.size === 0) return;
   // Without dependencies: lb-handover@ is for the stops of others, and waits for this agent.
   const words = ["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...units];
@@ -110,8 +121,9 @@ EnvironmentFile=${environmentFile}
 ExecStart=${[launch.binary, ...launch.args].map(quote).join(" ")}
 ExecReload=/bin/sh -c 'kill -s ${launch.reloadSignal.replace(/^SIG/, "")} $$MAINPID'
 KillMode=mixed
-TasksMax=16384
-LimitNOFILE=65536
+TasksMax=${TASKS}
+LimitNOFILE=${OPEN_FILES}
+${renderStop(launch).join("\n")}
 `;
 }
 

@@ -12,6 +12,9 @@ export interface UnitEnvironment {
   readonly files: readonly string[];
 }
 
+/** The drop-in of `unit-limits.ts`. It sorts first, so that all others override it. */
+export const OWN_DROP_IN = "00-lb-cluster.conf";
+
 /** A continued line, and a word with its quoted parts (systemd.syntax(7)). */
 const CONTINUED = /\\\n(?:[ \t]*[#;].*\n)*/g;
 const WORD = /(?:"(?:\\[\s\S]|[^"\\])*"|'(?:\\[\s\S]|[^'\\])*'|\\[\s\S]|[^\s"'\\])+/g;
@@ -77,6 +80,12 @@ export function readUnitCommand(unit: string, root = "/"): UnitCommand | null {
   return { words, pidFile: lastOf("PIDFile") || null };
 }
 
+/** The last value that a service's files give to a setting; null: none. */
+export function readUnitSetting(unit: string, wanted: string, root = "/"): string | null {
+  const settings = listUnitFiles(unit, root).flatMap(readServiceSettings);
+  return settings.findLast(({ name }) => name === wanted)?.value || null;
+}
+
 /** The unit's file and its drop-ins; none when it is absent or masked. */
 function listUnitFiles(unit: string, root: string): string[] {
   const fragment = UNIT_FOLDERS.map((folder) => join(root, folder, unit)).find(existsSync);
@@ -94,6 +103,8 @@ function listDropIns(unit: string, root: string): string[] {
       }
     }
   }
+  // It exists only where the server has run since the boot, so it must not count as a difference.
+  found.delete(OWN_DROP_IN);
   const paths = [...found.values()].filter((path) => !isMask(path));
   return paths.sort((a, b) => (basename(a) < basename(b) ? -1 : 1));
 }

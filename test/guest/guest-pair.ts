@@ -11,6 +11,7 @@ const RESOURCES = [
   "webserver ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf" +
     " statusurl=http://localhost/server-status",
   "proxy ocf:lb:haproxy conffile=/etc/haproxy/lab.cfg",
+  "front ocf:heartbeat:nginx configfile=/etc/nginx/lab.conf",
 ];
 
 export interface GuestPair {
@@ -26,7 +27,7 @@ export function type(host: Machine | Guest, line: string, input = ""): Promise<s
   return host.must(["sh", "-ec", line], { input });
 }
 
-/** Builds the cluster by lbctl, with the address, httpd and HAProxy on ip1. */
+/** Builds the cluster by lbctl, with the address and all three servers on ip1. */
 export async function foundCluster(pair: GuestPair): Promise<string> {
   const { peer, guest } = pair;
   await type(peer, `lbctl cluster setup webcluster ip1 ip2 --token ${TOKEN_MS}`);

@@ -38,13 +38,19 @@ printf '%s\n' 'AuthorizedKeysFile /etc/ssh/authorized_keys' 'LoginGraceTime 0' \
 sed -i 's/^SELINUX=.*/SELINUX=enforcing/' "$root/etc/selinux/config"
 # Without auditd denials go to the kernel's log, which must not drop any.
 echo 'kernel.printk_ratelimit = 0' >"$root/etc/sysctl.d/lab.conf"
-systemctl --root="$root" --quiet disable apache2 haproxy getty@tty1 \
+systemctl --root="$root" --quiet disable apache2 nginx haproxy getty@tty1 \
   {apt-daily,apt-daily-upgrade,dpkg-db-backup,fstrim,logrotate}.timer
 systemctl --root="$root" --quiet mask serial-getty@ttyS0 user@ ldconfig systemd-hwdb-update \
   systemd-journal-catalog-update
 # Not the file of its distribution's unit, so that HAProxy runs in one that the cluster writes.
 printf '\nfrontend lab\n  bind :8080\n  http-request return status 200\n' |
   cat "$root/etc/haproxy/haproxy.cfg" - >"$root/etc/haproxy/lab.cfg"
+# The same for nginx.
+cat >"$root/etc/nginx/lab.conf" <<'END'
+pid /run/nginx.pid;
+events {}
+http { server { listen 443; return 200; } }
+END
 
 # The guest is up to fifty times slower than a host.
 mkdir -p "$units"/{lb-agent,lab-network}.service.d "$units.conf.d"

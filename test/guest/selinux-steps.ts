@@ -3,17 +3,21 @@ import assert from "node:assert/strict";
 import { type GuestPair, moveTo, type Step, type, until, untilServedBy } from "./guest-pair.ts";
 
 /** What a denial names when it concerns the cluster. Debian's boot has some of its own. */
-const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|haproxy|logrotate/;
+const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|nginx|haproxy|logrotate/;
 /** Debian's own script for logrotate looks at /proc, and does without. */
 const OF_DEBIAN = /logrotate_t:s0 tcontext=\S+:proc_t:s0 tclass=filesystem/;
+const PORTS = "/etc/apache2/ports.conf";
+const DEPLOY = "lbctl resource deploy webserver --yes";
 const LOG = "/var/log/apache2/access.log";
 
 export const SELINUX_STEPS: readonly Step[] = [
   ["httpd dies on ip1: the guest serves, and its servers are confined", failOverToGuest],
   ["logrotate makes httpd write to a new file", rotateLogs],
   ["confined members of haclient read, and those of haadmin change", useAsMembers],
-  ["httpd dies in the guest: ip1 serves", failOverToPeer],
+  ["a deployment keeps httpd confined and serving", deploy],
   ["nothing of all that was denied", findDenials],
+  ["a port without a label stops a deployment, until the advice is typed", deployUnlabelled],
+  ["httpd dies in the guest: ip1 serves", failOverToPeer],
   ["doctor names a server that runs unconfined", runUnconfined],
 ];
 
@@ -23,10 +27,11 @@ async function failOverToGuest(pair: GuestPair): Promise<string> {
   await type(pair.peer, "kill -KILL $(pidof apache2)");
   await untilServedBy(pair, "ip2");
   // Not by name: the agent also runs these programs, to test their files.
-  const pids = "$(cat /sys/fs/cgroup/system.slice/{apache2,lb-server-proxy}.service/cgroup.procs)";
+  const pids =
+    "$(cat /sys/fs/cgroup/system.slice/{apache2,lb-server-{proxy,front}}.service/cgroup.procs)";
   const labels = await pair.guest.must(["bash", "-c", `ps -o comm=,label= ${pids}`]);
   const domains = new Set(labels.split("\n").map((line) => line.replace(/ .*_r:(\w+).*/, " $1")));
-  assert.deepEqual([...domains].sort(), ["apache2 httpd_t", "haproxy haproxy_t"]);
+  assert.deepEqual([...domains].sort(), ["apache2 httpd_t", "haproxy haproxy_t", "nginx httpd_t"]);
   assert.deepEqual(await askDoctor(pair), ["selinux-proxy"]);
   return [...domains].join(", ");
 }
@@ -55,6 +60,31 @@ async function useAsMembers({ guest }: GuestPair): Promise<string> {
   assert.match(await guest.must(["id", "-Z"], {}, "changer"), /:staff_t:/);
   await guest.must(change, {}, "changer");
   return "as user_t and staff_t";
+}
+
+async function deploy(pair: GuestPair): Promise<string> {
+  await type(pair.peer, `echo '# deployed' >>${PORTS}; ${DEPLOY}`);
+  await untilServedBy(pair, "ip2");
+  assert.match(await type(pair.guest, `ls -Z ${PORTS}; cat ${PORTS}`), /httpd_config_t.*deployed/s);
+  return "the file has its label";
+}
+
+async function deployUnlabelled(pair: GuestPair): Promise<string> {
+  const { peer, guest } = pair;
+  const listen = `grep -q 18088 ${PORTS} || echo 'Listen 18088' >>${PORTS}`;
+  const refused = await peer.run(["sh", "-c", `${listen}; ${DEPLOY} 2>&1`]);
+  assert.notEqual(refused.status, 0);
+  assert.match(refused.stdout, /port 18088: SELinux/);
+  await untilServedBy(pair, "ip2");
+  const found = await type(guest, `${listen}; lbctl resource check webserver 2>&1 || true`);
+  const advice = /semanage port -a .* 18088/.exec(found)?.[0] ?? assert.fail(found);
+  await type(guest, advice);
+  await type(peer, `${listen}; ${DEPLOY}`);
+  await type(guest, "ss -ltn | grep -q :18088");
+  await until("drift has the label", async () =>
+    (await peer.run(["lbctl", "drift"])).stdout.includes("SELinux label of port 18088"),
+  );
+  return advice;
 }
 
 async function failOverToPeer(pair: GuestPair): Promise<string> {

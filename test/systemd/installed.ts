@@ -33,6 +33,7 @@ import {
   useTwoReleases,
 } from "./replace-package.ts";
 import { moveIntoUnits, tryServers } from "./servers.ts";
+import { UNDER_LOAD } from "./under-load.ts";
 
 /** One thing that is done to the pair, in this order; later ones build on the earlier ones. */
 export interface Step {
@@ -90,6 +91,7 @@ export function stepsWith(
         "nginx, HAProxy and httpd in their units: restart, update and logrotate lose nothing",
       run: tryServers,
     },
+    UNDER_LOAD,
     ...upgrade("", present, next),
     {
       name: "other-protocol",

@@ -22,6 +22,8 @@ export interface Family {
 
 export interface ServerEnding {
   readonly find: () => ServerProcesses;
+  /** Keeps systemd from starting it again, and may cut its requests. May be called repeatedly. */
+  readonly stopUnit: () => Promise<void>;
   /** Signals the family and waits, at most until `endsAt`. True when all of it has ended. */
   readonly askToEnd: (family: Family, endsAt: number) => Promise<boolean>;
 }
@@ -34,16 +36,18 @@ export interface ServerEnding {
  */
 export async function endServer(
   context: ResourceAgentContext,
-  { find, askToEnd }: ServerEnding,
+  { find, stopUnit, askToEnd }: ServerEnding,
 ): Promise<ResourceAgentResult> {
   const endsAt = deadlineOf(context);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const found = find();
     const { parent, others: workers } = found;
     const all = allOf(found);
-    if (all.length === 0) return SUCCEEDED;
     const canBeAsked = parent !== null && context.followsHang !== true && !isStopped(parent);
-    if (canBeAsked && (await askToEnd({ parent, workers }, endsAt))) continue;
+    const hasEnded = canBeAsked && (await askToEnd({ parent, workers }, endsAt));
+    await stopUnit();
+    if (all.length === 0) return SUCCEEDED;
+    if (hasEnded) continue;
     signalAll(all, "SIGKILL");
     if (!(await untilGone(context, all, endsAt))) break;
   }
@@ -53,7 +57,7 @@ export async function endServer(
 }
 
 /** A server with a master process, such as nginx or HAProxy. */
-export interface MasterEnding extends Pick<ServerEnding, "find"> {
+export interface MasterEnding extends Pick<ServerEnding, "find" | "stopUnit"> {
   /** The signal that tells the master to finish its requests and end. */
   readonly gracefulSignal: NodeJS.Signals;
   /** Longest time that requests may take to finish; at most a third of the action's time. */
@@ -67,7 +71,7 @@ export interface MasterEnding extends Pick<ServerEnding, "find"> {
  */
 export async function endMaster(
   context: ResourceAgentContext,
-  { find, gracefulSignal, gracefulMs, pidFile }: MasterEnding,
+  { find, stopUnit, gracefulSignal, gracefulMs, pidFile }: MasterEnding,
 ): Promise<ResourceAgentResult> {
   const askToEnd = async ({ parent, workers }: Family, endsAt: number): Promise<boolean> => {
     const all = [parent, ...workers];
@@ -78,12 +82,13 @@ export async function endMaster(
       signalAll(workers.filter(isStopped), "SIGKILL");
       if (await untilGone(context, all, Math.min(startedAt + graceMs, endsAt))) return true;
     }
+    await stopUnit();
     signalAll([parent], "SIGTERM");
     signalAll(workers.filter(isStopped), "SIGKILL");
     const killedAt = startedAt + graceMs + Math.min(TERMINATE_MAX_MS, context.timeoutMs / 3);
     return untilGone(context, all, Math.min(killedAt, endsAt));
   };
-  const result = await endServer(context, { find, askToEnd });
+  const result = await endServer(context, { find, stopUnit, askToEnd });
   if (result.status === OCF_STATUS.ok) removeStalePidFile(pidFile);
   return result;
 }

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { messageOf } from "../../../base/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
-import { readLink, readText } from "../../host-checks/index.ts";
+import { readLink, readText, statOf } from "../../host-checks/index.ts";
 import { isLiveId } from "./find-processes.ts";
 
 /** Reads the process id in a PID file; null when there is none. */
@@ -15,11 +15,13 @@ export function readPidFile(path: string): number | null {
 
 /**
  * Removes the PID file before a start, when the server is known not to run. It would mislead
- * people, and httpd takes any live process in it for itself and refuses to start.
+ * people, and httpd takes any live process in it for itself and refuses to start. An empty one,
+ * which `nginx -t` leaves, has an SELinux label that the confined server may not write to.
  */
 export function removeForeignPidFile({ log }: ResourceAgentContext, path: string): void {
-  if (readPidFile(path) === null) return;
-  log(`pid file "${path}": names no process of this server, removed`);
+  if (statOf(path)?.isFile() !== true) return;
+  if (readPidFile(path) !== null)
+    log(`pid file "${path}": names no process of this server, removed`);
   rmSync(path, { force: true });
 }
 

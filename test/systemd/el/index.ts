@@ -5,6 +5,7 @@ import { STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
 import { fromCases, type Step } from "../installed.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Pair, show } from "../pair.ts";
+import { UNDER_LOAD } from "../under-load.ts";
 import { askDoctor, meetBehindFirewalls, runFixes, tryZones } from "./doctor-steps.ts";
 import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
@@ -34,6 +35,14 @@ export const EL_STEPS: readonly Step[] = [
   },
   { name: "doctor", promise: "it finds nothing that endangers the pair", run: askDoctor },
   { name: "habits", promise: "logrotate, a restart, an update: no failed request", run: useHabits },
+  {
+    ...UNDER_LOAD,
+    run: async (pair) => {
+      for (const machine of pair.machines)
+        await show(pair, machine, "dnf install -qy nginx haproxy");
+      return UNDER_LOAD.run(pair);
+    },
+  },
   { name: "upgrade", promise: "no reload of the firewall, and no failed request", run: upgrade },
   { ...REBOOT, run: (pair) => REBOOT.run({ ...pair, form: "warm" }) },
   { name: "igmp", promise: "with the packaged service a switch keeps a group", run: tryQueries },

@@ -18,7 +18,7 @@ gpg --quiet --batch --passphrase '' --quick-generate-key lab@localhost rsa2048 s
 SOURCE_DATE_EPOCH=$(date +%s) bash scripts/package.sh --output "$work/packages" --without-node \
   --sign lab@localhost
 
-rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $here/httpd" --define "tree $tree" \
+rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $here" --define "tree $tree" \
   "$here/stand-ins.spec" >"$work/log" 2>&1 || { tail -n 20 "$work/log" >&2; exit 2; }
 install -D -t "$layer/srv/el" "$work"/rpm/RPMS/*/*.rpm
 put /srv/el/modules.yaml <<'END'
@@ -35,6 +35,8 @@ echo 'disable *' | put /usr/lib/systemd/system-preset/99-default-disable.preset
 # Without udev NetworkManager leaves a veth alone.
 printf '[main]\nno-auto-default=*\n[device-lab]\nmatch-device=interface-name:eth*\nmanaged=1\n' |
   put /etc/NetworkManager/conf.d/lab.conf
-for path in /etc/debian_version /usr/bin/apt-get /usr/bin/arping /usr/sbin/apache2; do
+for path in /etc/debian_version /usr/bin/apt-get /usr/bin/arping /usr/sbin/{apache2,nginx,haproxy} \
+  {/usr/lib/systemd/system,/etc/systemd/system/multi-user.target.wants}/{nginx,haproxy}.service \
+  /etc/{init.d,default,logrotate.d}/{nginx,haproxy}; do
   hide "$path"
 done

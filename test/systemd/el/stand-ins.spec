@@ -1,5 +1,6 @@
-# What the installation page takes from Enterprise Linux. httpd is Debian's, at the paths of
-# Enterprise Linux, and iputils has Debian's arping. The others are empty: the tree has their files.
+# What the installation page takes from Enterprise Linux. The servers are Debian's, with the paths
+# and units of Enterprise Linux, and iputils has Debian's arping. The others are empty: the tree has
+# their files.
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _binary_payload w0.ufdio
@@ -16,6 +17,16 @@ AutoReqProv: no
 Summary: Stand-in
 AutoReqProv: no
 %description -n iputils
+
+%package -n nginx
+Summary: Stand-in
+AutoReqProv: no
+%description -n nginx
+
+%package -n haproxy
+Summary: Stand-in
+AutoReqProv: no
+%description -n haproxy
 
 %package -n nodejs
 Summary: Stand-in
@@ -44,10 +55,12 @@ for name in %{modules}; do
   echo "LoadModule ${name}_module modules/mod_$name.so"
 done >etc/httpd/conf.modules.d/00-base.conf
 echo 'd /run/httpd 710 root apache' >usr/lib/tmpfiles.d/httpd.conf
-install -D -m 644 -t etc/httpd/conf %{_sourcedir}/httpd.conf
-install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/httpd.service %{_sourcedir}/httpd.socket
-install -D -m 644 %{_sourcedir}/logrotate etc/logrotate.d/httpd
-install -D -t usr/sbin %{tree}/usr/bin/arping
+install -D -m 644 -t etc/httpd/conf %{_sourcedir}/httpd/httpd.conf
+install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/*/*.service %{_sourcedir}/*/*.socket
+install -D -m 644 %{_sourcedir}/httpd/logrotate etc/logrotate.d/httpd
+install -D -t usr/sbin %{tree}/usr/bin/arping %{tree}/usr/sbin/nginx %{tree}/usr/sbin/haproxy
+mkdir -p etc/nginx etc/haproxy/conf.d etc/sysconfig
+echo 'OPTIONS=""' >etc/sysconfig/haproxy
 
 %post
 getent passwd apache >/dev/null || useradd --system --user-group apache
@@ -68,6 +81,17 @@ systemctl try-restart --no-block httpd.service
 
 %files -n iputils
 /usr/sbin/arping
+
+%files -n nginx
+/etc/nginx
+/usr/lib/systemd/system/nginx.service
+/usr/sbin/nginx
+
+%files -n haproxy
+/etc/haproxy
+/etc/sysconfig/haproxy
+/usr/lib/systemd/system/haproxy.service
+/usr/sbin/haproxy
 
 %files -n nodejs
 
