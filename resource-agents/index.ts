@@ -12,8 +12,11 @@ import { IPADDR2_AGENT } from "./ipaddr2/index.ts";
 import { type KnownResourceAgents, openKnownResourceAgents } from "./known-agents.ts";
 import { MAILTO_AGENT } from "./mailto/index.ts";
 import { NGINX_AGENT } from "./nginx/index.ts";
+import { NOTIFY_AGENT } from "./notify/index.ts";
 import { PING_AGENT } from "./ping/index.ts";
+import { ROUTE_AGENT } from "./route/index.ts";
 import { SYS_INFO_AGENT } from "./sysinfo/index.ts";
+import { TRACK_AGENT } from "./track/index.ts";
 
 export { runCommand, waitMs } from "./child-process.ts";
 export {
@@ -56,6 +59,9 @@ const AGENTS: readonly ResourceAgent[] = [
   SYS_INFO_AGENT,
   HEALTH_CPU_AGENT,
   MAILTO_AGENT,
+  TRACK_AGENT,
+  NOTIFY_AGENT,
+  ROUTE_AGENT,
 ];
 
 /** The built-in agent of a full name such as `ocf:heartbeat:IPaddr2`, or null. Case matters. */

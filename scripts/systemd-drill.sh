@@ -173,7 +173,7 @@ make_once "$tree" build_tree
 # Whether the Node.js of the hosts' Debian is new enough for the package.
 has_node() {
   local least found
-  least=$(sed -n 's/.*nodejs (>= \([0-9]*\)).*/\1/p' packaging/deb/control)
+  least=$(sed -n 's/.*nodejs (>= \([0-9]*\).*/\1/p' packaging/deb/control)
   found=$(chroot "$tree" apt-cache show nodejs | awk '/^Version: / && !seen++ { print int($2) }')
   [ "${found:-0}" -ge "$least" ]
 }

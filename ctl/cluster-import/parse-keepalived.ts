@@ -1,4 +1,7 @@
-/** Parses keepalived.conf: a statement on each line, blocks in braces, and included files. */
+/**
+ * Parses keepalived.conf: a statement on each line, blocks in braces, included files, `$NAME=` and
+ * lines for one host, `@ID`.
+ */
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { Problem } from "../../agent/core/model/index.ts";
@@ -21,27 +24,54 @@ interface Parsing {
   readonly problems: Problem[];
   /** The blocks that are open, the whole file first. A block may go on in an included file. */
   readonly open: Statement[];
+  /** The config id of the host that reads the file, and all that the file has named so far. */
+  readonly id: string;
+  readonly ids: Set<string>;
+  readonly definitions: Map<string, string>;
   includesLeft: number;
+  replacementsLeft: number;
 }
 
 /** Most included files; that also ends a file that includes itself. */
 const INCLUDES_MAX = 200;
+/** Most replacements of a `$NAME`, and the longest result; these end one that contains itself. */
+const REPLACEMENTS_MAX = 20_000;
+const LINE_MAX = 20_000;
 const DEPTH_MAX = 16;
 /** A comment, a brace, or a word: it may have quoted parts and `${NAME}`. */
-const TOKEN = /[#!].*|[{}]|(?:"[^"]*"|'[^']*'|\$\{\w+\}|[^\s{}#!])+/g;
+const TOKEN = /[#!].*|[{}]|(?:"(?:\\.|[^"\\])*"|'[^']*'|\$\{\w+\}|[^\s{}#!])+/g;
+const QUOTED = /"((?:\\.|[^"\\])*)"|'([^']*)'/g;
+const BEFORE_COMMENT = /^(?:"(?:\\.|[^"\\])*"|'[^']*'|[^#!])*/;
+const DEFINITION = /^\$([A-Za-z_]\w*)=(.*)$/s;
+const USE = /\$\{(\w+)\}|\$(\w+)(?=\s|$)/g;
 const INCLUDE = /^\s*include[rmwba]?\s+["']?([^\s"'#!]+)/;
 
 /** The statements of the file. `read` gives the text of an included file, or throws. */
-export function parseKeepalived(file: string, text: string, read: Parsing["read"]) {
+export function parseKeepalived(file: string, text: string, read: Parsing["read"], id: string) {
   const root: Statement = { keyword: "", values: [], children: [], line: 0, place: "" };
-  const parsing: Parsing = { read, problems: [], open: [root], includesLeft: INCLUDES_MAX };
+  const parsing: Parsing = {
+    read,
+    problems: [],
+    open: [root],
+    id,
+    ids: new Set(),
+    definitions: new Map([["_INSTANCE", id]]),
+    includesLeft: INCLUDES_MAX,
+    replacementsLeft: REPLACEMENTS_MAX,
+  };
   parseText(parsing, { file, text }, null);
   const { problems, open } = parsing;
   const unclosed = problems.length === 0 ? open[1] : undefined;
   if (unclosed !== undefined) {
     problems.push(badOldConfig(unclosed.place, unclosed.keyword, "a } is missing in this block"));
   }
-  return { root, problems };
+  return { root, problems, ids: [...parsing.ids] };
+}
+
+/** The words of a script, as keepalived splits them: at blanks outside of quotes. */
+export function splitScript(text: string): string[] {
+  const words = text.replaceAll('\\"', '"').match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [];
+  return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
 export function allOf(parent: Statement | undefined, keyword: string): readonly Statement[] {
@@ -63,12 +93,57 @@ type Place = Pick<Statement, "line" | "place">;
 /** Stops at the first problem, because the rest could not be read with certainty. */
 function parseText(parsing: Parsing, given: { file: string; text: string }, from: Place | null) {
   const prefix = from === null ? "" : `line ${from.line}: ${given.file}: `;
-  for (const [index, text] of given.text.split(/\r\n|\r|\n/).entries()) {
-    if (parsing.problems.length > 0) return;
+  const lines = given.text
+    .split(/\r\n|\r|\n/)
+    .map((line) => BEFORE_COMMENT.exec(line)?.[0].trim() ?? "");
+  for (let index = 0; index < lines.length && parsing.problems.length === 0; index++) {
     const at = { line: from?.line ?? index + 1, place: `${prefix}line ${index + 1}` };
-    const pattern = INCLUDE.exec(text)?.[1];
-    if (pattern === undefined) parseLine(parsing, text, at);
-    else include(parsing, resolve(dirname(given.file), pattern), at);
+    let text = lines[index] ?? "";
+    // A definition goes on after a backslash.
+    while (/^(?:@\S+\s+)?\$\w+=/.test(text) && text.endsWith("\\") && index + 1 < lines.length) {
+      text = `${text.slice(0, -1)}\n${lines[++index]}`;
+    }
+    expandLine(parsing, text, { ...at, folder: dirname(given.file) });
+  }
+}
+
+/** Applies conditions and definitions to a line, and parses the lines that result. */
+function expandLine(parsing: Parsing, given: string, from: Place & { folder: string }): void {
+  const { folder, ...at } = from;
+  const { definitions, problems } = parsing;
+  const waiting = [given];
+  for (
+    let text = waiting.pop();
+    text !== undefined && problems.length === 0;
+    text = waiting.pop()
+  ) {
+    const [, not, id, rest = ""] = /^@(\^?)(\S+)\s*(.*)$/s.exec(text) ?? [];
+    const [, name, value = ""] = DEFINITION.exec(text) ?? [];
+    definitions.set("_PWD", resolve(folder));
+    const use = [...text.matchAll(USE)].find((one) => definitions.has(one[1] ?? one[2] ?? ""));
+    if (id !== undefined) {
+      parsing.ids.add(id);
+      if ((id === parsing.id) === (not === "")) waiting.push(rest);
+    } else if (name !== undefined) definitions.set(name, value.trim());
+    else if (use === undefined) {
+      const pattern = INCLUDE.exec(text)?.[1];
+      if (pattern === undefined) parseLine(parsing, text, at);
+      else include(parsing, resolve(folder, pattern), at);
+    } else if (parsing.replacementsLeft-- <= 0 || text.length > LINE_MAX) {
+      problems.push(badOldConfig(at.place, use[0], "too many replacements; does it name itself?"));
+    } else {
+      const filled = [
+        text.slice(0, use.index),
+        definitions.get(use[1] ?? use[2] ?? ""),
+        text.slice(use.index + use[0].length),
+      ].join("");
+      waiting.push(
+        ...filled
+          .split("\n")
+          .map((line) => line.trim())
+          .reverse(),
+      );
+    }
   }
 }
 
@@ -95,16 +170,21 @@ function include(parsing: Parsing, pattern: string, at: Place): void {
 function parseLine({ open, problems }: Parsing, text: string, at: Place): void {
   const refuse = (found: string, expected: string): void =>
     void problems.push(badOldConfig(at.place, found, expected));
-  const special = /^\s*([@$~][\w^{}.-]{0,40})/.exec(text)?.[1];
+  const special = /^\s*([$~][\w^{}.-]{0,40})/.exec(text)?.[1];
   if (special !== undefined) {
-    refuse(special, "conditions, variables and sequences are not read; write them out in a copy");
+    refuse(
+      special,
+      special.startsWith("$") ? "is not defined" : "is not read; write it out in a copy",
+    );
     return;
   }
   let values: string[] | null = null;
   for (const token of text.match(TOKEN) ?? []) {
     if (/^[#!]/.test(token) || problems.length > 0) return;
     const siblings = open.at(-1)?.children ?? [];
-    const word = token.replace(/"([^"]*)"|'([^']*)'/g, "$1$2");
+    const word = token
+      .replace(QUOTED, "$1$2")
+      .replace(/\$\{_(HASH|BANG)\}/g, (_, name) => (name === "HASH" ? "#" : "!"));
     if (token === "{") {
       // The brace may stand on the line after its keyword.
       const owner = siblings.at(-1);

@@ -8,6 +8,13 @@ import { type FilePart, inFile, type OldFiles } from "./read-old-files.ts";
 import { countElements, readServices, SERVICE_ELEMENTS_MAX } from "./read-rgmanager.ts";
 import { KIND_NAMES } from "./recognize-file.ts";
 
+const BARE_HOST = {
+  servers: [],
+  hasScriptUser: false,
+  readScript: () => "",
+  isUnsafe: () => false,
+};
+
 /** The configuration with its lines; `cib` is null when the files hold no resources. */
 export interface ResourcePlan {
   readonly cib: Cib | null;
@@ -29,7 +36,7 @@ export function planResources(
   if (keepalived !== null) {
     const reading: FileReading = { lines: new ImportLines(), problems: [] };
     const hosts = local === null ? [] : [local, ...(nodes ?? []).filter((each) => each !== local)];
-    const made = readKeepalived({ ...reading, ...keepalived, nodes: hosts });
+    const made = readKeepalived({ ...reading, host: BARE_HOST, ...keepalived, nodes: hosts });
     const { file } = keepalived;
     const part = { file, what: KIND_NAMES.keepalived, lines: reading.lines.lines };
     const problems = reading.problems.length > 0 ? reading.problems : checkCib(made, hosts);

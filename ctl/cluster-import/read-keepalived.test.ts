@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
 import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
-import { planResources, readOldFiles } from "./index.ts";
+import { planResources, preferredNode, readOldFiles } from "./index.ts";
 
 const CHECK = `vrrp_script runs {
   script "/usr/bin/killall -0 haproxy"
@@ -51,8 +51,15 @@ suite("keepalived.conf", () => {
     const read = readOldFiles(given, 0);
     if (read.kind === "refused")
       return { cib: null, part: null, nodes: [], problems: read.problems };
+    const host = {
+      servers: ["haproxy"],
+      hasScriptUser: false,
+      readScript: () => "",
+      isUnsafe: () => false,
+    };
+    const keepalived = { ...(read.files.keepalived ?? assert.fail()), host };
     return {
-      ...planResources(read.files, ["a", "b"], new Map(), "b"),
+      ...planResources({ ...read.files, keepalived }, ["a", "b"], new Map(), "b"),
       nodes: read.files.cluster.nodes,
     };
   }
@@ -68,12 +75,23 @@ suite("keepalived.conf", () => {
       ]),
       [
         ["web", "IPaddr2", { ip: "192.0.2.20", cidr_netmask: "24", nic: "eth0" }],
+        ["runs", "track", { script: "/usr/bin/killall -0 haproxy" }],
         ["haproxy", "haproxy", {}],
+        [
+          "notify-web",
+          "notify",
+          { ip: "192.0.2.20", master: "/bin/tell hush", tracks: "runs", nic: "eth0" },
+        ],
       ],
     );
     assert.deepEqual(
       cib?.constraints.map(({ id }) => id),
-      ["colocation-web-haproxy-clone", "order-haproxy-clone-web"],
+      [
+        "no-fault-web",
+        "colocation-web-haproxy-clone",
+        "order-haproxy-clone-web",
+        "order-notify-web-clone-web",
+      ],
     );
   });
 
@@ -81,7 +99,7 @@ suite("keepalived.conf", () => {
     const lines = plan(withLine("use_vmac")).part?.lines ?? [];
     assert.deepEqual(
       lines.filter(({ kind }) => kind === "dropped").map(({ subject }) => subject),
-      ["runs interval 3", "web use_vmac", "web authentication", "web notify_master /bin/tell"],
+      ["web use_vmac", "web authentication"],
     );
     assert.doesNotMatch(JSON.stringify(lines), /hush/);
   });
@@ -94,7 +112,7 @@ suite("keepalived.conf", () => {
     const { cib, problems } = plan(
       `vrrp_sync_group all {\ngroup {\nweb\ninner\n}\n}\n${PLAIN}${inner}`,
     );
-    assert.deepEqual([problems, cib?.constraints.length], [[], 2]);
+    assert.deepEqual([problems, cib?.constraints.length], [[], 5]);
     const [group] = cib?.resources ?? [];
     assert.deepEqual(
       group?.kind === "group" && group.members.map((each) => each.parameters).slice(1),
@@ -134,11 +152,8 @@ suite("keepalived.conf", () => {
     ["nopreempt with the higher priority", [PLAIN, withLine("nopreempt", higher)], []],
   ] as const) {
     test(`${name}: prefers ${preferred[0] ?? "no node"}`, () => {
-      const { constraints } = plan(...texts).cib ?? assert.fail();
-      assert.deepEqual(
-        constraints.flatMap((each) => (each.kind === "location" ? [each.node] : [])),
-        preferred,
-      );
+      const node = preferredNode(plan(...texts).cib ?? assert.fail(), "web");
+      assert.equal(node, preferred[0] ?? null);
     });
   }
 
@@ -160,7 +175,7 @@ suite("keepalived.conf", () => {
   for (const [text, cause] of [
     [PLAIN.slice(0, -2), /line 5: vrrp_instance: a \} is missing/],
     [`${PLAIN}}`, /line 20: \}/],
-    [withLine("@lb1 nopreempt"), /line 8: @lb1/],
+    [withLine("~SEQ(N, 3) nopreempt"), /line 8: ~SEQ/],
     [PLAIN.replace("20/24", "300"), /line 13: 192\.0\.2\.300/],
     [PLAIN.replace("/24", " 192.0.2.21"), /line 13: 192\.0\.2\.21/],
     ["include gone.conf", /gone\.conf: the file is missing/],

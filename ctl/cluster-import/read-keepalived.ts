@@ -1,41 +1,85 @@
 /**
- * Reads the keepalived.conf of a pair. An instance or sync group becomes its addresses, and a check
- * that looks for a server becomes a clone of that server, which the addresses need.
+ * Reads the keepalived.conf of a pair. An instance or sync group becomes its addresses and routes.
+ * Priorities and tracked checks become positive scores: a negative sum would forbid a host, and the
+ * addresses must always have one.
  */
 import { firstCib } from "../../agent/core/configuration/index.ts";
-import type { Cib, Constraint, NodeName, Resource } from "../../agent/core/model/index.ts";
+import type { Cib, NodeName, Primitive, Rule } from "../../agent/core/model/index.ts";
 import { INFINITY_SCORE } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import { idPool } from "../cib-xml/index.ts";
+import {
+  compare,
+  type KeepalivedFiles,
+  makePrimitive,
+  needClone,
+  orderAfter,
+  type Reading,
+  readNumber,
+  ruleOf,
+} from "./keepalived-reading.ts";
 import { dropOthers } from "./keepalived-reasons.ts";
-import { makePrimitive, readAddress, serverOf } from "./keepalived-resources.ts";
-import { badOldConfig, type FileReading, type OldNode } from "./old-cluster.ts";
+import {
+  GARPS,
+  MAIL,
+  MAIL_SWITCHES,
+  readAddress,
+  readAnnouncements,
+  readMail,
+  readRoutes,
+} from "./keepalived-resources.ts";
+import {
+  CHECKS,
+  NOTIFIES,
+  readNotifies,
+  readTrack,
+  readTracks,
+  reportChecks,
+  TRACKS,
+  type Track,
+  type Tracking,
+} from "./keepalived-scripts.ts";
+import { badOldConfig, type FileReading, ImportLines, type OldNode } from "./old-cluster.ts";
 import { allOf, entriesOf, type Statement, valueIn } from "./parse-keepalived.ts";
 
-/** The file of this host, and that of the other host if it was given. */
-export interface KeepalivedFiles {
-  readonly file: string;
-  readonly own: Statement;
-  readonly other: Statement | undefined;
+type Given = FileReading & KeepalivedFiles & Pick<Reading, "nodes" | "host">;
+
+/** How an instance chooses its host. */
+interface Election {
+  /** This host's priority less the other's; 0: the address stays where it is. */
+  readonly lead: number;
+  /** False: priorities move nothing. */
+  readonly preempts: boolean;
+  readonly delaySeconds: number;
 }
 
-interface Reading extends FileReading, KeepalivedFiles {
-  /** This host first; empty while the nodes are unknown. */
-  readonly nodes: readonly NodeName[];
-  readonly takeId: (...parts: readonly string[]) => string;
-  readonly addresses: Set<string | undefined>;
-  readonly resources: Resource[];
-  readonly constraints: Constraint[];
+interface Service extends Pick<Tracking, "delay"> {
+  readonly id: string;
+  /** The score of one step of priority. */
+  readonly step: number;
+  readonly tracks: readonly Track[];
 }
 
-const IPADDR2 = { standard: "ocf", provider: "heartbeat", type: "IPaddr2" } as const;
-const PREFERENCE = 100;
-const PRIORITY_DEFAULT = "100";
+/** Above all priorities, and below the preference of the service watch. */
+const NO_FAULT_SCORE = 50_000;
+const PRIORITY_DEFAULT = 100;
 const ADDRESSES = ["virtual_ipaddress", "virtual_ipaddress_excluded"];
-const CHECKS = ["vrrp_script", "vrrp_track_process"];
-const TRACKS = ["track_script", "track_process"];
 const UNICAST = ["unicast_src_ip", "unicast_peer"];
-const ELECTION = ["state", "priority", "nopreempt", "preempt"];
+const ELECTION = ["state", "priority", "nopreempt", "preempt", "preempt_delay"];
+const GROUP_WEIGHTS = ["sync_group_tracking_weight", "global_tracking"];
+const OF_BOTH = [...TRACKS, ...NOTIFIES, "smtp_alert"];
+const OF_INSTANCE = [
+  "interface",
+  "virtual_routes",
+  ...ADDRESSES,
+  ...UNICAST,
+  ...ELECTION,
+  ...GARPS,
+];
+const OF_GLOBALS = [
+  ...[...GARPS, "garp_interval"].map((keyword) => `vrrp_${keyword}`),
+  ...[...MAIL, ...MAIL_SWITCHES, "script_user", "enable_script_security"],
+];
 
 /** The hosts by their unicast addresses. The files have no names for them. */
 export function readUnicastNodes({ own, other }: KeepalivedFiles): readonly OldNode[] {
@@ -48,19 +92,53 @@ export function readUnicastNodes({ own, other }: KeepalivedFiles): readonly OldN
 }
 
 /** The configuration, with a report line for each setting. `nodes` has this host first. */
-export function readKeepalived(given: FileReading & KeepalivedFiles & Pick<Reading, "nodes">): Cib {
-  const { own, lines, problems, nodes } = given;
+export function readKeepalived(given: Given): Cib {
+  const { own, other, lines, problems, nodes } = given;
+  const aside = { lines: new ImportLines(), problems: [], nodes: [] };
+  const there = other && readFile({ ...given, ...aside, own: other, other: own }, null);
+  const reading = readFile(given, there?.made ?? null);
+  const { resources, constraints, made } = reading;
+  problems.push(
+    ...(there?.problems ?? []).map((one) => ({ ...one, path: `other host: ${one.path}` })),
+  );
+  for (const key of there === undefined ? [] : new Set([...made.keys(), ...there.made.keys()])) {
+    if (!made.has(key)) lines.drop(key, "only the other host's file has it", null);
+    else if (!there?.made.has(key)) lines.change(key, "the other host gets it too", null);
+  }
+  if (given.ids !== undefined) {
+    const [here, peer] = given.ids.map((id) => (id === "" ? "none of them" : `@${id}`));
+    lines.carry("@ lines", `this host is ${here}, the other ${peer}; --config-id changes it`, null);
+  }
+  const alerts = readMail(reading);
+  if (resources.length === 0) {
+    problems.push(badOldConfig("vrrp_instance", "none with an address", "nothing to import"));
+  }
+  lines.change("property stonith-enabled", "false: keepalived has no fencing", null);
   const first = firstCib(nodes.toSorted());
-  const takeId = idPool(first).take;
-  const reading: Reading = {
-    ...given,
-    takeId,
-    addresses: new Set(),
-    resources: [],
-    constraints: [],
-  };
+  const alone = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
+  const properties = { ...first.properties, ...alone };
+  return { ...first, properties, resources, constraints, ...(alerts.length > 0 ? { alerts } : {}) };
+}
+
+/** The node that an imported resource goes back to; null: none. */
+export function preferredNode({ constraints }: Cib, resource: string): NodeName | null {
+  for (const one of constraints) {
+    if (one.kind === "location" && one.resource === resource) return one.node;
+    if (one.kind !== "locationRules" || one.nodes.kind !== "rules") continue;
+    if (one.target.kind !== "resource" || one.target.resource !== resource) continue;
+    const [first] = one.nodes.rules[0]?.rule.conditions ?? [];
+    if (first?.kind === "attribute" && first.attribute === "#uname") return first.value;
+  }
+  return null;
+}
+
+function readFile(given: Given, madeByOther: Reading["madeByOther"]): Reading {
+  const { own, lines, problems, nodes } = given;
+  const takeId = idPool(firstCib(nodes.toSorted())).take;
+  const empty = { made: new Map(), resources: [], constraints: [] };
+  const reading: Reading = { ...given, takeId, madeByOther, ...empty };
   dropOthers(lines, own, ["global_defs", "vrrp_instance", "vrrp_sync_group", ...CHECKS]);
-  for (const block of allOf(own, "global_defs")) dropOthers(lines, block, []);
+  for (const block of allOf(own, "global_defs")) dropOthers(lines, block, OF_GLOBALS);
   const left = new Set(allOf(own, "vrrp_instance"));
   for (const group of allOf(own, "vrrp_sync_group")) {
     const members = entriesOf(group, "group").flatMap(({ keyword, values, place }) =>
@@ -71,18 +149,12 @@ export function readKeepalived(given: FileReading & KeepalivedFiles & Pick<Readi
         return [];
       }),
     );
-    dropOthers(lines, group, ["group", ...TRACKS]);
+    dropOthers(lines, group, ["group", ...OF_BOTH, ...GROUP_WEIGHTS]);
     readService(reading, group, members);
   }
   for (const instance of left) readService(reading, instance, [instance]);
-  const { resources, constraints } = reading;
   reportChecks(reading);
-  if (resources.length === 0) {
-    problems.push(badOldConfig("vrrp_instance", "none with an address", "nothing to import"));
-  }
-  lines.change("property stonith-enabled", "false: keepalived has no fencing", null);
-  const alone = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
-  return { ...first, properties: { ...first.properties, ...alone }, resources, constraints };
+  return reading;
 }
 
 function unicastOf(instance: Statement | undefined): readonly string[] {
@@ -100,145 +172,203 @@ function twinOf(instance: Statement | undefined, other: Statement | undefined) {
 
 /** The addresses that move together: those of a sync group, or of an instance outside of one. */
 function readService(reading: Reading, head: Statement, instances: readonly Statement[]): void {
-  const { lines, takeId, resources, constraints } = reading;
+  const { lines, takeId } = reading;
   const subject = `${head.keyword} ${head.values[0] ?? ""}`;
-  const entries = instances.flatMap((instance) => {
-    dropOthers(lines, instance, ["interface", ...ADDRESSES, ...TRACKS, ...UNICAST, ...ELECTION]);
+  for (const instance of instances) {
+    dropOthers(lines, instance, [...OF_INSTANCE, ...OF_BOTH]);
     for (const { keyword, line } of UNICAST.flatMap((each) => allOf(instance, each))) {
       lines.change(keyword, "the hosts use the addresses of the nodes in cluster.yaml", line);
     }
-    return readAddresses(reading, instance);
-  });
+  }
   const id = takeId(head.values[0] ?? "address");
-  const members = entries.map(({ entry, parameters }) => {
-    const own = entries.length === 1 ? id : takeId("ip", parameters["ip"] ?? "");
-    const words = Object.entries(parameters).map((pair) => pair.join("="));
-    lines.carry(`address ${entry.keyword}`, `${own}: IPaddr2 ${words.join(" ")}`, entry.line);
-    return { ...makePrimitive(own, IPADDR2, parameters), meta: { "allow-migrate": "true" } };
-  });
-  const [only, second] = members;
-  if (only === undefined) {
+  const { addresses, firstOf } = readAddresses(reading, instances, id);
+  const [first] = addresses;
+  if (first === undefined) {
     lines.drop(subject, "has no address of its own", head.line);
     return;
   }
-  resources.push(second === undefined ? only : { kind: "group", id, meta: {}, members });
-  lines.carry(subject, `is the ${second === undefined ? "resource" : "group"} ${id}`, head.line);
-  const [node] = instances.flatMap((instance) => readElection(reading, instance));
-  if (node !== undefined) {
-    const place = { resource: id, node, score: PREFERENCE * members.length };
-    constraints.push({ kind: "location", id: takeId("location", id, node), ...place });
+  const members = [...addresses, ...instances.flatMap((one) => readRoutes(reading, one))];
+  const isAlone = first.id === id;
+  reading.resources.push(isAlone ? first : { kind: "group", id, meta: {}, members });
+  lines.carry(subject, `is the ${isAlone ? "resource" : "group"} ${id}`, head.line);
+  const elections = instances.map((instance) => readElection(reading, instance));
+  const {
+    lead = 0,
+    preempts = true,
+    delaySeconds = 0,
+  } = elections.find((one) => one.lead !== 0) ?? elections[0] ?? {};
+  const nics = addresses.flatMap(({ parameters }) => parameters["nic"] ?? []);
+  const { ip = "" } = first.parameters;
+  const delay = delaySeconds > 0 ? { delay: `${delaySeconds}s`, ip } : {};
+  const tracks = readAllTracks(reading, { head, instances }, { nics, delay });
+  // A step of priority has to outweigh the stickiness of all members.
+  place(reading, { id, step: 2 * members.length, tracks, delay }, { lead, preempts });
+  const faults = [...new Set(tracks.filter(({ weight }) => weight === 0).map((one) => one.id))];
+  for (const block of new Set([head, ...instances])) {
+    const own = (firstOf.get(block) ?? first).parameters;
+    readNotifies(reading, block, {
+      resource: id,
+      ip: own["ip"] ?? ip,
+      nic: own["nic"],
+      tracks: faults,
+    });
   }
-  const tracks = [...new Set([head, ...instances])].flatMap((each) =>
-    TRACKS.flatMap((keyword) => entriesOf(each, keyword)),
-  );
-  const clones = new Set(tracks.flatMap((track) => readTrack(reading, track)));
-  for (const clone of clones) constraints.push(...tieTo(reading, id, clone));
 }
 
-/** Two resources for one address would take it from each other. */
-function readAddresses(reading: Reading, instance: Statement) {
-  const entries = ADDRESSES.flatMap((each) => entriesOf(instance, each));
-  return entries.flatMap((entry) => {
-    const parameters = readAddress(reading, instance, entry);
-    if (reading.addresses.has(parameters["ip"])) {
-      reading.lines.drop(`address ${entry.keyword}`, "is listed twice", entry.line);
-      return [];
-    }
-    reading.addresses.add(parameters["ip"]);
-    return [{ entry, parameters }];
+/** A lone address without routes gets the `id` of its service. */
+function readAddresses(reading: Reading, instances: readonly Statement[], id: string) {
+  const { lines, takeId } = reading;
+  const seen = new Set(reading.made.keys());
+  const entries = instances.flatMap((instance) => {
+    const announced = readAnnouncements(reading, instance);
+    return ADDRESSES.flatMap((each) => entriesOf(instance, each)).flatMap((entry) => {
+      const parameters = { ...readAddress(reading, instance, entry), ...announced.parameters };
+      const key = `address ${entry.keyword.split("/")[0]}`;
+      // Two resources for one address would take it from each other.
+      if (seen.has(key)) {
+        lines.drop(`address ${entry.keyword}`, "is listed twice", entry.line);
+        return [];
+      }
+      seen.add(key);
+      return [{ instance, entry, wanted: { ...announced, key, type: "IPaddr2", parameters } }];
+    });
   });
+  const hasRoutes = instances.some((one) => entriesOf(one, "virtual_routes").length > 0);
+  const firstOf = new Map<Statement, Primitive>();
+  const addresses = entries.map(({ instance, entry, wanted }) => {
+    const isAlone = entries.length === 1 && !hasRoutes;
+    const own = isAlone ? id : takeId("ip", entry.keyword.split("/")[0] ?? "");
+    const words = Object.entries(wanted.parameters).map((pair) => pair.join("="));
+    lines.carry(`address ${entry.keyword}`, `${own}: IPaddr2 ${words.join(" ")}`, entry.line);
+    const made = makePrimitive(reading, { ...wanted, id: own });
+    if (!firstOf.has(instance)) firstOf.set(instance, made);
+    return { ...made, meta: { "allow-migrate": "true" } };
+  });
+  return { addresses, firstOf };
 }
 
-/** The node that the instance goes back to, if there is one and it is known. */
-function readElection({ lines, other, nodes }: Reading, instance: Statement): readonly NodeName[] {
+function readElection(reading: Reading, instance: Statement): Election {
+  const { lines, other, nodes } = reading;
   const twin = twinOf(instance, other);
-  const priorityOf = (each: Statement) => Number(valueIn(each, "priority") ?? PRIORITY_DEFAULT);
+  const numberOf = (each: Statement, name: string) => readNumber(reading, allOf(each, name).at(-1));
+  const priorityOf = (each: Statement) => numberOf(each, "priority") ?? PRIORITY_DEFAULT;
   const isMaster = (each: Statement) => valueIn(each, "state")?.toUpperCase() === "MASTER";
-  const lead =
-    twin === undefined ? Number(isMaster(instance)) : priorityOf(instance) - priorityOf(twin);
+  const own = priorityOf(instance);
+  const lead = twin === undefined ? Number(isMaster(instance)) : Math.trunc(own - priorityOf(twin));
   const winner = lead < 0 && twin !== undefined ? twin : instance;
   const settings = instance.children.filter(({ keyword }) => ELECTION.includes(keyword));
   const words = settings.flatMap(({ keyword, values }) => [keyword, ...values]);
   const subject = [instance.values[0], ...words].join(" ");
   const line = settings[0]?.line ?? instance.line;
   const stays = "resource-stickiness keeps the address where it is";
-  // keepalived ignores nopreempt in an instance that starts as master.
-  if (allOf(winner, "nopreempt").length > 0 && !isMaster(winner)) lines.carry(subject, stays, line);
+  // keepalived ignores nopreempt and preempt_delay in an instance that starts as master.
+  const preempts = isMaster(winner) || allOf(winner, "nopreempt").length === 0;
+  if (!preempts) lines.carry(subject, stays, line);
   else if (lead !== 0) {
     const node = nodes[lead > 0 ? 0 : 1];
     const host = `${lead > 0 ? "this" : "the other"} host${node === undefined ? "" : `, ${node}`}`;
-    lines.carry(subject, `a location constraint brings the address back to ${host}`, line);
-    return node === undefined ? [] : [node];
+    const delaySeconds = isMaster(winner) ? 0 : Math.ceil(numberOf(winner, "preempt_delay") ?? 0);
+    const after = delaySeconds > 0 ? `, after ${delaySeconds} s` : "";
+    lines.carry(subject, `a location constraint brings the address back to ${host}${after}`, line);
+    return { lead, preempts, delaySeconds };
   } else if (twin !== undefined) lines.carry(subject, `equal priorities: ${stays}`, line);
   else lines.change(subject, `${stays}; to compare priorities, add the other host's file`, line);
-  return [];
+  return { lead: 0, preempts, delaySeconds: 0 };
 }
 
-/** The id of the clone that replaces a tracked check, if any. One clone serves all instances. */
-function readTrack(reading: Reading, { keyword, line }: Statement): readonly string[] {
-  const { lines, resources, takeId } = reading;
-  const check = checksOf(reading).find(({ values }) => values[0] === keyword);
-  const agent = check === undefined ? null : serverOf(check);
-  if (agent === null) {
-    if (check === undefined) lines.drop(`track ${keyword}`, "is not defined", line);
-    return [];
-  }
-  let clone = resources.find(
-    (each) =>
-      each.kind === "clone" &&
-      each.child.kind === "primitive" &&
-      each.child.agent.type === agent.type,
-  );
-  if (clone === undefined) {
-    const child = makePrimitive(takeId(agent.type), agent);
-    clone = { kind: "clone", id: takeId(child.id, "clone"), meta: { interleave: "true" }, child };
-    resources.push(clone);
-  }
-  lines.carry(`track ${keyword}`, `a colocation and an order with ${clone.id}`, line);
-  return [clone.id];
-}
-
-function checksOf({ own }: Reading): readonly Statement[] {
-  return CHECKS.flatMap((keyword) => allOf(own, keyword));
-}
-
-function reportChecks(reading: Reading): void {
-  const { lines, own } = reading;
-  const tracks = own.children.flatMap((each) => TRACKS.flatMap((name) => entriesOf(each, name)));
-  for (const check of checksOf(reading)) {
-    const { keyword, values, line } = check;
-    const [subject, server] = [`${keyword} ${values[0] ?? ""}`, serverOf(check)?.type];
-    if (!tracks.some((track) => track.keyword === values[0])) {
-      lines.drop(subject, "no instance tracks it", line);
-    } else if (server === undefined) {
-      lines.drop(
-        subject,
-        'names no server; add yours with "lbctl resource create ... clone"',
-        line,
+function readAllTracks(
+  reading: Reading,
+  { head, instances }: { readonly head: Statement; readonly instances: readonly Statement[] },
+  service: Omit<Tracking, "allowsWeights">,
+): readonly Track[] {
+  const hasWeights = instances.length < 2 || GROUP_WEIGHTS.some((one) => allOf(head, one).length);
+  const all = [...new Set([head, ...instances])].flatMap((block) => {
+    const tracking = { ...service, allowsWeights: hasWeights || block === head };
+    // keepalived also tracks the interface of its advertisements.
+    const isTracked = allOf(block, "dont_track_primary").length === 0;
+    const primary = allOf(block, "interface")
+      .slice(-1)
+      .flatMap(({ values: [keyword = ""], ...rest }) =>
+        isTracked && !service.nics.includes(keyword)
+          ? readTrack(reading, { ...rest, keyword, values: [] }, undefined, tracking)
+          : [],
       );
-    } else {
-      lines.change(
-        subject,
-        `is not run: the cluster runs and watches ${server} on both hosts`,
-        line,
-      );
-      dropOthers(lines, check, ["script", "process"]);
+    return [...primary, ...readTracks(reading, block, tracking)];
+  });
+  return [...new Map(all.map((one) => [`${one.id} ${one.weight}`, one])).values()];
+}
+
+/** Adds the constraints that choose the host of a service. */
+function place(
+  reading: Reading,
+  service: Service,
+  election: Pick<Election, "lead" | "preempts">,
+): void {
+  const { id, step, tracks } = service;
+  const { lines, takeId, constraints } = reading;
+  const passes = (track: Track) => compare(`track-${track.id}`, "ne", "failed");
+  prefer(reading, service, election.lead);
+  const faults = tracks.filter(({ weight }) => weight === 0);
+  if (faults.length > 0) {
+    // One rule for all, so that two hosts with faults are equal.
+    const rule = ruleOf(takeId("no-fault", id, "rule"), faults.map(passes));
+    addRule(reading, { id: takeId("no-fault", id), resource: id, rule, score: NO_FAULT_SCORE });
+  }
+  for (const track of tracks) {
+    const { weight, line } = track;
+    const subject = `track ${track.id}${weight === 0 ? "" : ` weight ${weight}`}`;
+    if (weight === 0) lines.carry(subject, `${id} avoids a host where it fails`, line);
+    else if (!election.preempts) lines.carry(subject, "moves nothing, because of nopreempt", line);
+    else {
+      const own = takeId("weight", id, track.id);
+      const rule = ruleOf(takeId(own, "rule"), [passes(track)]);
+      addRule(reading, { id: own, resource: id, rule, score: weight * step });
+      const alone = "any failure moves the address; to weigh it, add the other host's file";
+      if (reading.other === undefined) lines.change(subject, alone, line);
+      else lines.carry(subject, "counts against the priority of a host where it fails", line);
     }
   }
+  for (const clone of new Set(tracks.flatMap(({ server }) => server ?? []))) {
+    const together = { resource: id, withResource: clone, score: INFINITY_SCORE };
+    constraints.push({ kind: "colocation", id: takeId("colocation", id, clone), ...together });
+    constraints.push(orderAfter(reading, { resource: id, clone }, "Mandatory"));
+  }
 }
 
-function tieTo({ takeId }: Reading, resource: string, clone: string): readonly Constraint[] {
-  const together = { resource, withResource: clone, score: INFINITY_SCORE };
-  const order = {
-    first: clone,
-    firstAction: "start",
-    // biome-ignore lint/suspicious/noThenProperty: the word of the constraint; never awaited.
-    then: resource,
-    thenAction: "start",
-  } as const;
-  const strict = { strength: "Mandatory", isSymmetrical: true } as const;
-  return [
-    { kind: "colocation", id: takeId("colocation", resource, clone), ...together },
-    { kind: "order", id: takeId("order", clone, resource), ...order, ...strict },
-  ];
+/** A host that has just come up is preferred only once its checks have run, and after the delay. */
+function prefer(
+  reading: Reading,
+  { id: resource, step, tracks, delay }: Service,
+  lead: number,
+): void {
+  const node = reading.nodes[lead > 0 ? 0 : 1];
+  const awaited = new Set(tracks.map(({ id }) => id));
+  const isDelayed = delay["delay"] !== undefined;
+  const hasDelay = [...reading.made.values()].some(
+    ({ id, parameters }) => awaited.has(id) && parameters["ip"] === delay["ip"],
+  );
+  if (isDelayed && !hasDelay) {
+    const wanted = { key: `preempt_delay ${delay["ip"]}`, id: "preempt-delay", type: "track" };
+    awaited.add(needClone(reading, { ...wanted, parameters: delay, intervalMs: 1000 }).id);
+  }
+  if (lead === 0 || node === undefined) return;
+  const [id, score] = [reading.takeId("location", resource, node), Math.abs(lead) * step];
+  if (awaited.size === 0) {
+    reading.constraints.push({ kind: "location", id, resource, node, score });
+    return;
+  }
+  const ready = [...awaited].flatMap((track) => [
+    compare(`track-${track}`, "defined"),
+    ...(isDelayed ? [compare(`track-${track}`, "ne", "waiting")] : []),
+  ]);
+  const rule = ruleOf(reading.takeId(id, "rule"), [compare("#uname", "eq", node), ...ready]);
+  addRule(reading, { id, resource, rule, score });
+}
+
+function addRule(
+  { constraints }: Reading,
+  { id, resource, rule, score }: { id: string; resource: string; rule: Rule; score: number },
+): void {
+  const nodes = { kind: "rules", rules: [{ rule, score, role: null }] } as const;
+  constraints.push({ kind: "locationRules", id, target: { kind: "resource", resource }, nodes });
 }

@@ -7,6 +7,7 @@ import {
   readCibDocument,
   type XmlElement,
 } from "../cib-xml/index.ts";
+import type { KeepalivedFiles, KeepalivedHost } from "./keepalived-reading.ts";
 import {
   badOldConfig,
   type FileReading,
@@ -17,7 +18,7 @@ import {
 import { parseKeepalived } from "./parse-keepalived.ts";
 import { readClusterConf } from "./read-cluster-conf.ts";
 import { readCorosync } from "./read-corosync.ts";
-import { type KeepalivedFiles, readUnicastNodes } from "./read-keepalived.ts";
+import { readUnicastNodes } from "./read-keepalived.ts";
 import { KIND_NAMES, type OldFile, recognizeFile } from "./recognize-file.ts";
 
 export interface GivenFile {
@@ -42,7 +43,7 @@ export interface OldFiles {
   readonly cib: { readonly file: string; readonly document: ReadDocument } | null;
   /** The services of rgmanager; null: there are none. */
   readonly services: { readonly file: string; readonly rm: XmlElement } | null;
-  readonly keepalived: KeepalivedFiles | null;
+  readonly keepalived: (KeepalivedFiles & { readonly host?: KeepalivedHost }) | null;
   /** How long a node that starts alone waits for its peer; null: the files do not set it. */
   readonly aloneAfterMs: number | null;
 }
@@ -60,8 +61,15 @@ const QUORUM_TIMEOUT = "CMAN_QUORUM_TIMEOUT";
 /** Most lines that are read. */
 const LINES_MAX = 2000;
 
-/** Reads the files, whatever their order. `clockMs` is the wall clock for rules on dates. */
-export function readOldFiles(given: readonly GivenFile[], clockMs: number): ReadOldFiles {
+/**
+ * Reads the files, whatever their order. `clockMs` is the wall clock for rules on dates.
+ * `configIds` are keepalived's names for this host and, if it is known, for the other.
+ */
+export function readOldFiles(
+  given: readonly GivenFile[],
+  clockMs: number,
+  configIds: readonly string[] = [],
+): ReadOldFiles {
   const problems: Problem[] = [];
   const known: (GivenFile & { readonly content: Known })[] = [];
   for (const each of given) {
@@ -80,17 +88,15 @@ export function readOldFiles(given: readonly GivenFile[], clockMs: number): Read
     keepalived: null,
     aloneAfterMs: null,
   };
-  for (const { file, content, readIncluded = () => "" } of known) {
+  for (const { file, content } of known) {
     if (content.kind === "keepalived") {
-      const { root, problems: found } = parseKeepalived(file, content.text, readIncluded);
-      problems.push(...inFile(file, found));
-      const keepalived =
-        files.keepalived === null
-          ? { file, own: root, other: undefined }
-          : { ...files.keepalived, other: root };
-      const cluster = { ...NOTHING_KNOWN, nodes: readUnicastNodes(keepalived) };
-      files = { ...files, keepalived, cluster };
-      continue;
+      const keepalived = readBothHosts(known, configIds, problems);
+      files = {
+        ...files,
+        keepalived,
+        cluster: { ...NOTHING_KNOWN, nodes: readUnicastNodes(keepalived) },
+      };
+      break;
     }
     if (content.kind === "cib") {
       const document = readCibDocument(content.text, { clockMs });
@@ -105,6 +111,31 @@ export function readOldFiles(given: readonly GivenFile[], clockMs: number): Read
     problems.push(...inFile(file, reading.problems));
   }
   return problems.length > 0 ? { kind: "refused", problems } : { kind: "files", files };
+}
+
+/** One file with lines for single hosts is also the file of the other host. */
+function readBothHosts(
+  [first = { file: "", text: "" }, second]: readonly GivenFile[],
+  [ownId = "", givenId]: readonly string[],
+  problems: Problem[],
+): KeepalivedFiles {
+  const parse = ({ file, text, readIncluded = () => "" }: GivenFile, id: string) => {
+    const read = parseKeepalived(file, text, readIncluded, id);
+    return { ...read, problems: inFile(file, read.problems) };
+  };
+  const own = parse(first, ownId);
+  const named = second === undefined ? own.ids : [...own.ids, ...parse(second, ownId).ids];
+  const others = [...new Set(named)].filter((id) => id !== ownId);
+  const hasOther = second !== undefined || own.ids.length > 0;
+  const otherId = givenId ?? others[0] ?? "";
+  const other = hasOther ? parse(second ?? first, otherId) : undefined;
+  if (givenId === undefined && others.length > 1) {
+    const expected = `this host is "${ownId}"; say which is which by --config-id THIS,OTHER`;
+    const found = others.map((id) => `@${id}`).join(" ");
+    problems.push(badOldConfig(first.file, found, expected));
+  } else problems.push(...(own.problems.length > 0 ? own.problems : (other?.problems ?? [])));
+  const ids = named.length === 0 ? {} : { ids: [ownId, otherId] };
+  return { file: first.file, own: own.root, other: other?.root, ...ids };
 }
 
 function readFile(

@@ -27,7 +27,7 @@ const EXPECTED =
 
 /** A line that only keepalived.conf has, and that need not be its first. */
 const KEEPALIVED_LINE =
-  /^[^\S\r\n]*(?:global_defs|vrrp_\w+|virtual_server|include[rmwba]?)(?![\w:=])/m;
+  /^[^\S\r\n]*(?:@\S+[ \t]+)?(?:global_defs|vrrp_\w+|virtual_server|include[rmwba]?)(?![\w:=])/m;
 
 /** Longest cluster.conf and settings file, in UTF-16 units. */
 const LENGTH_MAX = 1024 * 1024;

@@ -7,12 +7,14 @@ export type {
   ResourceAgentParameter,
 } from "../../resource-agents/contract.ts";
 export {
+  ipCommandTable,
   isResourceAgentStandard,
   type KnownResourceAgents,
   knownResourceAgents,
   metadataName,
   nearestResourceAgent,
   type ResourceAgentSummary,
+  runCommand,
 } from "../../resource-agents/index.ts";
 export { openLocalResourceAgents, readSecretNames } from "./open-agents.ts";
 export {

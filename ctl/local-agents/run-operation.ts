@@ -30,7 +30,10 @@ export interface HandResult {
 interface HandCall {
   readonly agent: ResourceAgent;
   readonly operation: HandOperation;
-  readonly order: OperationRequest;
+  readonly order: Pick<
+    OperationRequest,
+    "resource" | "parameters" | "meta" | "checkLevel" | "timeoutMs"
+  >;
   readonly node: string;
   readonly runFolder: string;
   /** True: each command that the agent runs is listed, and shell agents trace themselves. */

@@ -34,7 +34,7 @@ suite("SELinux for a server", () => {
   });
   teardown(() => rmSync(root, { recursive: true }));
 
-  test("a denied listener blocks, and a denied backend warns, until the policy changes", async () => {
+  test("a denied port blocks and a denied backend warns until the policy changes", async () => {
     const found = [
       "blocks: semanage port -a -t http_port_t -p tcp 8088",
       "warns: setsebool -P haproxy_connect_any on",

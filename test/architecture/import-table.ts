@@ -35,6 +35,8 @@ const SHARED_BY_AGENTS = [
   "resource-agents/find-program.ts",
   "resource-agents/node-attributes.ts",
   "resource-agents/state-file.ts",
+  "resource-agents/track-state.ts",
+  "resource-agents/user-script.ts",
   "resource-agents/server-process/",
   "resource-agents/host-checks/",
   "resource-agents/web-checks/",

@@ -102,6 +102,26 @@ export const RESOURCE_AGENTS_UNDER_TEST: readonly ResourceAgentUnderTest[] = [
     setsAttributes: true,
   },
   {
+    name: "ocf:lb:track",
+    isExternal: false,
+    parameters: () => ({ script: "true" }),
+    canReload: true,
+    setsAttributes: true,
+  },
+  {
+    name: "ocf:lb:notify",
+    isExternal: false,
+    parameters: () => ({ ip: ADDRESS.ip, any: "true" }),
+    required: "ip",
+    canReload: true,
+  },
+  {
+    name: "ocf:lb:route",
+    isExternal: false,
+    parameters: () => ({ route: "198.51.100.0/24 via 10.99.0.2 table 100" }),
+    required: "route",
+  },
+  {
     name: "ocf:heartbeat:Dummy",
     isExternal: true,
     parameters: (host) => ({ state: join(host.folder, "debian-dummy.state") }),

@@ -10,7 +10,7 @@ import { Overlay } from "./overlay.ts";
 /** All that a host needs besides; the rest is for people who want more. */
 const REQUIRED_BY_RPM = [
   "(/usr/bin/node or nodejs24 or lb-cluster-node)",
-  "(nodejs >= 1:20 or nodejs20 or nodejs22 or nodejs24 or lb-cluster-node)",
+  "(nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs24 or lb-cluster-node)",
   "/bin/bash",
   "/bin/sh",
   "iproute",
@@ -23,7 +23,7 @@ const REQUIRED_BY_DEB = [
   "iproute2",
   "iputils-arping",
   "iputils-ping",
-  "nodejs (>= 20) | lb-cluster-node",
+  "nodejs (>= 20.19) | lb-cluster-node",
   "systemd",
 ];
 /**

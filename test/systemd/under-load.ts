@@ -10,7 +10,10 @@ const NGINX = `pid /run/nginx.pid;
 events { worker_connections 8192; }
 http {
   access_log off;
-  server { listen 127.0.0.1:8081 backlog=2048; location /slow { proxy_pass http://127.0.0.1:8082; } }
+  server {
+    listen 127.0.0.1:8081 backlog=2048;
+    location /slow { proxy_pass http://127.0.0.1:8082; }
+  }
 }`;
 const HAPROXY = `defaults
   mode http
@@ -31,7 +34,8 @@ const [count, holdMs, command] = process.argv.slice(1), held = [];
 let good = 0, ended = 0, isFull = false;
 const answer = () => held.forEach((reply) => reply.end());
 const untilClosed = () => {
-  const socket = net.connect(8081, "127.0.0.1", () => socket.end(() => setTimeout(untilClosed, 50)));
+  const again = () => setTimeout(untilClosed, 50);
+  const socket = net.connect(8081, "127.0.0.1", () => socket.end(again));
   socket.on("error", () => setTimeout(answer, +holdMs));
 };
 const look = () => {
@@ -47,8 +51,8 @@ const backend = http.createServer((request, reply) => {
 }).listen({ port: 8082, host: "127.0.0.1", backlog: 2048 }, () => {
   const end = (status) => { good += status == 200; ended += 1; look(); };
   for (let sent = 0; sent < count; sent++) {
-    http.get("http://127.0.0.1:8081/slow?client", { agent: false }, (got) => end(got.resume().statusCode))
-      .on("error", end);
+    http.get("http://127.0.0.1:8081/slow?client", { agent: false })
+      .on("response", (got) => end(got.resume().statusCode)).on("error", end);
   }
 });`;
 const NODE = "PATH=$PATH:/usr/libexec/lb-cluster-node node";

@@ -1,5 +1,6 @@
 /** `cluster import`: creates a cluster from the files of another cluster manager. */
 
+import { hostname } from "node:os";
 import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
 import { visibleLine } from "../../../base/index.ts";
@@ -24,10 +25,11 @@ import { renderJson } from "../../shown-facts.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
 import { renderNextSteps, writeTexts } from "./found-cluster.ts";
+import { findStops } from "./guard-import.ts";
 
 const USAGE =
   "usage: lbctl cluster import FILE... [--dry-run] [--force] [--to FOLDER] " +
-  "[--map OLD=NEW]... [--addr NODE=ADDRESS[,ADDRESS]]...";
+  "[--map OLD=NEW]... [--addr NODE=ADDRESS[,ADDRESS]]... [--config-id THIS[,OTHER]]";
 
 /** Most files in one import: there are no more kinds of files than that. */
 const FILES_MAX = 8;
@@ -58,31 +60,55 @@ export async function importCluster(call: Call, words: readonly string[]): Promi
   };
   const folder = call.text("to");
   if (folder !== undefined) refuseUnlessFolder(folder);
-  const { readOldFiles } = await import("../../cluster-import/index.ts");
+  const files = await readFiles(call, words);
+  const isRunning = folder === undefined && (await probeSocket(call.paths.socket)) === "answers";
+  const isDryRun = call.has("dryRun");
+  if (isRunning && !isDryRun) return importResources(call, files, about);
+  refusePlanning(call);
+  const { keepalived, cluster } = files;
+  if (keepalived !== null && cluster.nodes.length + about.addresses.size === 0) {
+    return showWithoutNodes(call, files);
+  }
+  const plan = await planPair(files, about);
+  if (isDryRun) return showDryRun(call, await withRestarts(call, files, plan), isRunning);
+  await writePair(call, plan, words, about.map);
+}
+
+async function readFiles(call: Call, words: readonly string[]): Promise<OldFiles> {
+  const { lookAtHost, readOldFiles } = await import("../../cluster-import/index.ts");
   const given = words.map((file) => ({
     file: nameOf(file),
     text: readTextFile(file),
     readIncluded: readTextFile,
   }));
-  const read = readOldFiles(given, Date.now());
-  if (read.kind === "refused") throw refusedBy(read.problems);
-  const isRunning = folder === undefined && (await probeSocket(call.paths.socket)) === "answers";
-  const isDryRun = call.has("dryRun");
-  if (isRunning && !isDryRun) return importResources(call, read.files, about);
-  refusePlanning(call);
-  const { keepalived, cluster } = read.files;
-  if (keepalived !== null && cluster.nodes.length + about.addresses.size === 0) {
-    return showWithoutNodes(call, read.files);
+  // keepalived's own default is the first part of the host name.
+  const ids = call.text("configId") ?? hostname().replace(/\..*/, "");
+  if (call.has("configId") && !/^[^\s,]+(?:,[^\s,]+)?$/.test(ids)) {
+    throw refused(`--config-id "${ids}": expected THIS or THIS,OTHER`);
   }
-  const plan = await planPair(read.files, about);
-  if (isDryRun) return showDryRun(call, plan, isRunning);
-  await writePair(call, plan, words, about.map);
+  const read = readOldFiles(given, Date.now(), ids.split(","));
+  if (read.kind === "refused") throw refusedBy(read.problems);
+  const { keepalived } = read.files;
+  if (keepalived === null) return read.files;
+  return { ...read.files, keepalived: { ...keepalived, host: await lookAtHost(call.paths.run) } };
+}
+
+/** Adds a problem for each address of keepalived that serves here, and would be restarted. */
+async function withRestarts<Planned extends Pick<Plan, "cib" | "problems">>(
+  call: Call,
+  { keepalived }: OldFiles,
+  plan: Planned,
+): Promise<Planned> {
+  const { cib, problems } = plan;
+  if (keepalived === null || cib === null || problems.length > 0 || call.has("force")) return plan;
+  const { findRestarts, listAddresses } = await import("../../cluster-import/index.ts");
+  return { ...plan, problems: findRestarts(listAddresses(cib)) };
 }
 
 /** A keepalived.conf without unicast addresses has resources, but not the hosts for them. */
 async function showWithoutNodes(call: Call, files: OldFiles): Promise<void> {
   const { planResources } = await import("../../cluster-import/index.ts");
-  const plan = planResources(files, null, new Map());
+  const plan = await withRestarts(call, files, planResources(files, null, new Map()));
   const [parts, { cib, problems }] = [partOf(plan), plan];
   if (call.isJson() && call.has("dryRun"))
     return showDryRun(call, { parts, config: null, cib, problems }, false);
@@ -230,7 +256,7 @@ async function importResources(call: Call, files: OldFiles, about: NodeOptions):
   await call.withAgent(async (agent) => {
     const { nodes, localNode } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
-    const plan = planResources(files, names, about.map, localNode);
+    const plan = await withRestarts(call, files, planResources(files, names, about.map, localNode));
     if (plan.cib === null) {
       const { problems } = plan;
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);
@@ -243,7 +269,9 @@ async function importResources(call: Call, files: OldFiles, about: NodeOptions):
     const lines = await differences(call, files, about);
     const part = { file: "cluster.yaml", what: "stays as it is", lines };
     const parts = [...partOf(plan), part].filter(({ lines }) => lines.length > 0);
-    report(call, { parts, problems: plan.problems });
+    const isGuarded = files.keepalived !== null && !call.has("force") && !call.isPlanned();
+    const mustLook = isGuarded && plan.problems.length === 0;
+    report(call, { parts, problems: mustLook ? await findStops(agent, plan.cib) : plan.problems });
     await call.apply(agent, [{ kind: "replaceConfiguration", cib: plan.cib }]);
   });
 }

@@ -1,0 +1,219 @@
+/** ocf:lb:track, see README.md of this folder. */
+
+import { uptime } from "node:os";
+import { OCF_STATUS } from "../../base/index.ts";
+import {
+  blocks,
+  describeParameter,
+  failed,
+  type ResourceAgent,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+  textParameter,
+} from "../contract.ts";
+import { writeAttributes } from "../node-attributes.ts";
+import {
+  type Reading,
+  readDuration,
+  readFlag,
+  readInteger,
+  type SettingsResult,
+  settingsUnlessRefused,
+  withSettings,
+} from "../server-process/read-parameters.ts";
+import { describeQuickActions } from "../state-file.ts";
+import {
+  holdsAddress,
+  parseTrackState,
+  plainId,
+  renderTrackState,
+  type TrackState,
+  trackFile,
+} from "../track-state.ts";
+import { checkScripts, readUser, scriptWords, USER_PARAMETER } from "../user-script.ts";
+
+const INTERVAL_DEFAULT_MS = 2000;
+/** Time between SIGTERM and SIGKILL for a script that is late. */
+const KILL_AFTER_MS = 2000;
+/** Part of a monitor's time that is kept for recording the result. */
+const RESERVE_MS = 5000;
+const COUNT_BOUNDS = { min: 1, max: 1_000_000 };
+/** Exit status of `timeout` for a command that was late. */
+const LATE = 124;
+
+const count = (name: string, what: string) =>
+  describeParameter(name, `${what} in a row that change the verdict`, {
+    type: "integer",
+    defaultValue: "1",
+    longDescription: "The first result after a start counts at once.",
+  });
+const flag = (name: string, short: string, longDescription: string) =>
+  describeParameter(name, short, { type: "boolean", defaultValue: "false", longDescription });
+
+const PARAMETERS = [
+  describeParameter("script", "Command line to run at each monitor", {
+    longDescription: "Run by /bin/sh. It passes with exit status 0.",
+  }),
+  describeParameter("interface", "Network interface to watch", {
+    longDescription: "It passes while it is up and has a carrier.",
+  }),
+  USER_PARAMETER,
+  describeParameter("timeout", "Time after which the script has failed", {
+    longDescription: "By default the interval of the monitor. It gets SIGTERM, and then SIGKILL.",
+  }),
+  count("rise", "Successes"),
+  count("fall", "Failures"),
+  flag("init_fail", "Begin as failed", "After a start it needs rise successes."),
+  flag("reverse", "Swap success and failure", "The check passes while the script fails."),
+  describeParameter("delay", "Time for which a check that passes is waiting", {
+    defaultValue: "0",
+    longDescription: "After a start or a failure the attribute is waiting for this long.",
+  }),
+  describeParameter("ip", "Address that ends the delay", {
+    longDescription: "A host that has this address does not wait, and so keeps its preference.",
+  }),
+];
+
+interface TrackSettings {
+  readonly script: string | null;
+  readonly nic: string | null;
+  readonly user: string | null;
+  readonly timeoutMs: number | null;
+  readonly rise: number;
+  readonly fall: number;
+  readonly beginsFailed: boolean;
+  readonly isReversed: boolean;
+  readonly delayMs: number;
+  readonly ip: string | null;
+}
+
+/** The resource agent that tells rules whether a script passes on a node. */
+export const TRACK_AGENT: ResourceAgent = {
+  metadata: {
+    standard: "ocf",
+    provider: "lb",
+    type: "track",
+    version: "1.0",
+    shortDescription: "Records in a node attribute whether a script passes",
+    longDescription:
+      "Runs a script or looks at an interface, and sets the node attribute track-ID to ok, " +
+      "waiting or failed. A location rule then moves the address. Run it as a clone.",
+    parameters: PARAMETERS,
+    actions: describeQuickActions(INTERVAL_DEFAULT_MS),
+  },
+  start: withSettings(readSettings, start),
+  stop,
+  monitor: withSettings(readSettings, monitor),
+  validate: withSettings(readSettings, async () => SUCCEEDED),
+  reload: async () => SUCCEEDED,
+  // A restart would forget the verdict.
+  reloadableParameters: PARAMETERS.map(({ name }) => name),
+  checkReadiness: async (context) => {
+    const read = readSettings(context);
+    if (read.kind === "refused") return read.problems.map((problem) => blocks(problem));
+    const { script, user } = read.settings;
+    return script === null ? [] : checkScripts(context, [script], user);
+  },
+};
+
+/** The state after one more result. `nowMs` is the uptime of the host. */
+export function stepTrack(
+  state: TrackState,
+  passes: boolean,
+  nowMs: number,
+  settings: Pick<TrackSettings, "rise" | "fall" | "beginsFailed" | "delayMs">,
+): TrackState {
+  const verdict = state.verdict === "" && settings.beginsFailed ? "failed" : state.verdict;
+  const hasPassed = verdict === "ok" || verdict === "waiting";
+  const count = passes === hasPassed ? 0 : state.count + 1;
+  const turns = verdict === "" || count >= (passes ? settings.rise : settings.fall);
+  const left = turns ? 0 : count;
+  if (!(turns ? passes : hasPassed)) return { verdict: "failed", count: left, sinceMs: 0 };
+  const sinceMs = hasPassed ? state.sinceMs : nowMs;
+  const waits = verdict !== "ok" && nowMs - sinceMs < settings.delayMs;
+  return { verdict: waits ? "waiting" : "ok", count: left, sinceMs };
+}
+
+/** Does not run the script: a slow one would hold up whatever the cluster starts next. */
+async function start(context: ResourceAgentContext): Promise<ResourceAgentResult> {
+  const file = trackFile(context, context.resource);
+  return typeof (await file.read()) === "string" ? SUCCEEDED : file.write("");
+}
+
+async function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
+  const ended = await trackFile(context, context.resource).remove();
+  // Only an attribute stays behind: no reason to fence a node.
+  const problem = await writeAttributes(context, { [attributeOf(context)]: "" });
+  if (problem !== null) context.log(problem);
+  return ended;
+}
+
+/** A failing check is no failure of this resource: nothing is restarted, and no node is banned. */
+async function monitor(
+  context: ResourceAgentContext,
+  settings: TrackSettings,
+): Promise<ResourceAgentResult> {
+  const file = trackFile(context, context.resource);
+  const known = await file.read();
+  if (typeof known !== "string") return known;
+  const before = parseTrackState(known);
+  let state = before;
+  if (!context.isProbe) {
+    const failure = await runCheck(context, settings);
+    // A monitor that was cancelled has seen nothing.
+    if (context.signal.aborted) return SUCCEEDED;
+    const passes = (failure === null) !== settings.isReversed;
+    state = stepTrack(before, passes, Math.round(uptime() * 1000), settings);
+    const holds = state.verdict === "waiting" && (await holdsAddress(context, settings.ip));
+    if (holds) state = { ...state, verdict: "ok" };
+    if (state.verdict !== before.verdict)
+      context.log(`${state.verdict}: ${failure ?? "it passes"}`);
+  }
+  const text = renderTrackState(state);
+  const written = text === known ? SUCCEEDED : await file.write(text);
+  // Each time, because an agent that has restarted has lost its attributes.
+  const problem = await writeAttributes(context, { [attributeOf(context)]: state.verdict });
+  return problem === null ? written : failed(OCF_STATUS.error, problem);
+}
+
+/** Null when it passes, else why not. The script's output may hold secrets, and is dropped. */
+async function runCheck(
+  context: ResourceAgentContext,
+  { script, nic, user, timeoutMs }: TrackSettings,
+): Promise<string | null> {
+  if (nic !== null) {
+    const nics = await context.addresses.nics();
+    if (!nics.some(({ name, isUp }) => name === nic && isUp)) return `${nic} is down`;
+  }
+  if (script === null) return null;
+  const wantedMs = timeoutMs || context.intervalMs || INTERVAL_DEFAULT_MS;
+  const roomMs = Math.max(context.timeoutMs - RESERVE_MS, context.timeoutMs / 2);
+  const limit = `${Math.min(wantedMs, roomMs) / 1000}s`;
+  const words = [`--kill-after=${KILL_AFTER_MS / 1000}`, limit, ...scriptWords(script, user)];
+  const result = await context.run("timeout", words);
+  if (result.kind === "notSpawned") return result.reason;
+  if (result.kind === "timedOut" || result.status === LATE) return `no result within ${limit}`;
+  return result.status === 0 ? null : `exit status ${result.status}`;
+}
+
+function attributeOf({ resource }: ResourceAgentContext): string {
+  return `track-${plainId(resource)}`;
+}
+
+function readSettings(context: ResourceAgentContext): SettingsResult<TrackSettings> {
+  const reading: Reading = { context, problems: [] };
+  const settings: TrackSettings = {
+    script: textParameter(context, "script"),
+    nic: textParameter(context, "interface"),
+    user: readUser(reading),
+    timeoutMs: readDuration(reading, "timeout"),
+    rise: readInteger(reading, "rise", COUNT_BOUNDS) ?? 1,
+    fall: readInteger(reading, "fall", COUNT_BOUNDS) ?? 1,
+    beginsFailed: readFlag(reading, "init_fail"),
+    isReversed: readFlag(reading, "reverse"),
+    delayMs: readDuration(reading, "delay") ?? 0,
+    ip: textParameter(context, "ip"),
+  };
+  return settingsUnlessRefused(settings, reading);
+}

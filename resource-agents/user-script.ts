@@ -1,0 +1,57 @@
+/** Command lines that an agent is given: run by /bin/sh in /, as the user that they name. */
+
+import { accessSync, constants } from "node:fs";
+import {
+  describeParameter,
+  isDone,
+  type Obstacle,
+  type ResourceAgentContext,
+  textParameter,
+  warns,
+} from "./contract.ts";
+import { type Reading, splitWords } from "./server-process/read-parameters.ts";
+
+export const USER_PARAMETER = describeParameter("user", "User that runs the scripts", {
+  longDescription: "USER or USER:GROUP; root by default.",
+});
+
+/** The parameter `user`; null: root. */
+export function readUser({ context, problems }: Reading): string | null {
+  const user = textParameter(context, "user");
+  if (user !== null && !/^\w[\w.@$-]*(?::\w[\w.@$-]*)?$/.test(user)) {
+    problems.push(`user "${user}": expected USER or USER:GROUP`);
+  }
+  return user;
+}
+
+/** The words of the command that runs the line. With the root `/`, chroot only changes the user. */
+export function scriptWords(line: string, user: string | null): string[] {
+  const become = user === null ? [] : [`--userspec=${user}`];
+  return ["chroot", ...become, "/", "/bin/sh", "-c", line];
+}
+
+/** Finds a user and programs that this host lacks. Runs none of the lines. */
+export async function checkScripts(
+  context: ResourceAgentContext,
+  lines: readonly string[],
+  user: string | null,
+): Promise<Obstacle[]> {
+  // A first word without a slash may be one of the shell's own.
+  const programs = lines.flatMap((line) => splitWords(line)[0] ?? []);
+  const found = [...new Set(programs)]
+    .filter((path) => /^\/[\w./+-]+$/.test(path) && !isExecutable(path))
+    .map((path) => warns(`script "${path}": not found, or not executable`));
+  const [command = "", ...words] = scriptWords(":", user);
+  if (user === null) return found;
+  const result = await context.run(command, words);
+  return isDone(result) ? found : [...found, warns(`user "${user}": not known on this host`)];
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
