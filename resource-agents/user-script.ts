@@ -1,6 +1,7 @@
 /** Command lines that an agent is given: run by /bin/sh in /, as the user that they name. */
 
 import { accessSync, constants } from "node:fs";
+import { messageOf } from "../base/index.ts";
 import {
   describeParameter,
   isDone,
@@ -10,6 +11,13 @@ import {
   warns,
 } from "./contract.ts";
 import { type Reading, splitWords } from "./server-process/read-parameters.ts";
+import { plainId } from "./track-state.ts";
+
+/** Longest time for which a monitor waits for its scripts. */
+const MONITOR_WAIT_MS = 200;
+
+/** The work that monitors have left running, by resource. */
+const running = new Map<string, { readonly ended: Promise<void>; readonly cancel: () => void }>();
 
 export const USER_PARAMETER = describeParameter("user", "User that runs the scripts", {
   longDescription: "USER or USER:GROUP; root by default.",
@@ -28,6 +36,35 @@ export function readUser({ context, problems }: Reading): string | null {
 export function scriptWords(line: string, user: string | null): string[] {
   const become = user === null ? [] : [`--userspec=${user}`];
   return ["chroot", ...become, "/", "/bin/sh", "-c", line];
+}
+
+/**
+ * Begins the work of a monitor, unless that of an earlier one is still running, and waits only a
+ * moment. The cluster makes no new plan during a first monitor, so a slow script would delay a
+ * failover. `cancelled` resolves when the resource stops.
+ */
+export async function inBackground(
+  context: ResourceAgentContext,
+  work: (cancelled: Promise<void>) => Promise<void>,
+): Promise<void> {
+  const id = plainId(context.resource);
+  if (running.has(id)) return;
+  let cancel = (): void => {};
+  const cancelled = new Promise<void>((resolve) => {
+    cancel = resolve;
+  });
+  const ended = work(cancelled)
+    .catch((error: unknown) => context.log(messageOf(error)))
+    .finally(() => running.delete(id));
+  running.set(id, { ended, cancel });
+  await (context.isSupervised ? Promise.race([ended, context.wait(MONITOR_WAIT_MS)]) : ended);
+}
+
+/** Cancels the work of `inBackground`, and waits for its end. */
+export async function endBackground({ resource }: ResourceAgentContext): Promise<void> {
+  const work = running.get(plainId(resource));
+  work?.cancel();
+  await work?.ended;
 }
 
 /** Finds a user and programs that this host lacks. Runs none of the lines. */

@@ -57,11 +57,7 @@ const FILES: readonly (readonly [string, string | string[], string[], Partial<Ke
     [
       "a script with all its settings",
       tracked('script "/bin/c -x";interval 3;timeout 2;rise 4;fall 5;user mon www;init_fail'),
-      [
-        WEB,
-        "track script=/bin/c -x user=mon:www timeout=2000ms rise=4 fall=5 init_fail=true",
-        FAULT,
-      ],
+      [WEB, "track script=/bin/c -x user=mon:www timeout=2s rise=4 fall=5 init_fail=true", FAULT],
     ],
     [
       "a script that asks a container",
@@ -82,6 +78,16 @@ const FILES: readonly (readonly [string, string | string[], string[], Partial<Ke
       "a script for a server that runs here",
       tracked('script "pidof haproxy"'),
       [WEB, "track script=pidof haproxy", "haproxy", FAULT],
+    ],
+    [
+      "a server that a notify script restarts",
+      tracked('script "pidof haproxy"', 'notify_master "systemctl restart haproxy"'),
+      [
+        WEB,
+        "track script=pidof haproxy",
+        "notify ip=192.0.2.20 master=systemctl restart haproxy tracks=c nic=eth0",
+        FAULT,
+      ],
     ],
     [
       "arguments stay text",

@@ -53,7 +53,6 @@ export interface Wanted {
   readonly type: string;
   readonly parameters: NameValues;
   readonly intervalMs?: number;
-  readonly timeoutMs?: number;
 }
 
 const MONITOR_MS = 10_000;
@@ -65,8 +64,10 @@ export function agentOf(type: string): ResourceAgentName {
 
 /** Makes the resource. Parameters that the other host's file gives other values get a rule. */
 export function makePrimitive(reading: Reading, wanted: Wanted): Primitive {
-  const { key, id, type, parameters, intervalMs = MONITOR_MS, timeoutMs = null } = wanted;
-  const operations = [{ id: `${id}-monitor`, name: "monitor", intervalMs, timeoutMs, options: {} }];
+  const { key, id, type, parameters, intervalMs = MONITOR_MS } = wanted;
+  const operations = [
+    { id: `${id}-monitor`, name: "monitor", intervalMs, timeoutMs: null, options: {} },
+  ];
   const agent = agentOf(type);
   const plain = { kind: "primitive", id, agent, parameters, meta: {}, operations } as const;
   const there = reading.madeByOther?.get(key)?.parameters ?? parameters;
@@ -140,7 +141,7 @@ export function readNumber(
   if (statement === undefined) return undefined;
   const { keyword, values, place } = statement;
   const text = values[at] ?? "";
-  if (/^[+-]?\d{1,7}(?:\.\d+)?$/.test(text)) return Number(text);
-  problems.push(badOldConfig(`${place}: ${keyword}`, text, "must be a number"));
+  if (/^[+-]?\d{1,5}(?:\.\d+)?$/.test(text)) return Number(text);
+  problems.push(badOldConfig(`${place}: ${keyword}`, text, "must be a number below 100000"));
   return undefined;
 }

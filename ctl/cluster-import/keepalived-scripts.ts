@@ -18,10 +18,9 @@ const OF_PROCESS = ["process", "weight", "quorum", "full_command", "delay", "ter
 const SERVER_NAME = /(?<![a-z])(?:haproxy|nginx|httpd|apache)(?![a-z])/g;
 const CONTAINER = /\b(?:docker|podman|nerdctl|crictl|kubectl|lxc|incus|machinectl)\b/;
 const STOPS_KEEPALIVED = /^[^#\n]*(?:\b(?:stop|p?kill(?:all)?)\b.*keepalived|keepalived\s+stop)/m;
+const CONTROLS = /start|stop|kill/;
 const OPERATOR = /^(?:\|\|?|&&|;|\d?>.*)$/;
 const SECOND_MS = 1000;
-/** Time that a monitor has besides that of its script. */
-const MONITOR_SPARE_MS = 20_000;
 
 /** A check that a service depends on. */
 export interface Track {
@@ -47,7 +46,6 @@ export interface Tracking {
 interface Check {
   readonly parameters: Readonly<Record<string, string>>;
   readonly intervalMs: number;
-  readonly timeoutMs?: number;
 }
 
 /** A script as keepalived runs it. */
@@ -121,23 +119,26 @@ function readCheck(reading: Reading, name: string, check: Statement | undefined)
     const words = isFull ? ["-f", `^${quoted}( |$)`] : ["-x", quoted.slice(0, 15)];
     const count = `$(pgrep -c ${words.map(shellWord).join(" ")})`;
     const script = `test "${count}" -ge ${Math.trunc(number("quorum") ?? 1)}`;
-    const fall = String(1 + Math.ceil(number("terminate_delay") ?? number("delay") ?? 0));
+    const fall = String(1 + Math.ceil(Math.abs(number("terminate_delay") ?? number("delay") ?? 0)));
     return { parameters: { script, fall, timeout: "10s" }, intervalMs: SECOND_MS };
   }
   const script = readScript(reading, allOf(check, "script").at(-1), allOf(check, "user").at(-1));
   if (script === null) return null;
   const intervalMs = Math.round((number("interval") || 1) * SECOND_MS);
-  const limitMs = Math.round((number("timeout") ?? 0) * SECOND_MS);
+  const whole = (keyword: string, unit = ""): string => {
+    const value = Math.ceil(number(keyword) ?? 0);
+    return value > 0 ? `${value}${unit}` : "";
+  };
   const all = {
     script: script.line,
     user: script.user,
-    timeout: limitMs === 0 ? "" : `${limitMs}ms`,
-    rise: String(number("rise") || ""),
-    fall: String(number("fall") || ""),
+    timeout: whole("timeout", "s"),
+    rise: whole("rise"),
+    fall: whole("fall"),
     init_fail: allOf(check, "init_fail").length > 0 ? "true" : "",
   };
   const parameters = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ""));
-  return { parameters, intervalMs, timeoutMs: (limitMs || intervalMs) + MONITOR_SPARE_MS };
+  return { parameters, intervalMs };
 }
 
 /**
@@ -171,19 +172,28 @@ function serverOf(check: Statement): string | null {
   const commands = [...allOf(check, "script"), ...allOf(check, "process")];
   // The last word says most: the name comes first, and a folder before its file.
   const words = [check, ...commands].flatMap(({ values }) => values);
-  const name = words.join(" ").toLowerCase().match(SERVER_NAME)?.at(-1) ?? null;
-  return name === "httpd" ? "apache" : name;
+  return serversIn(words.join(" ")).at(-1) ?? null;
 }
 
-/** The command line of a check, and the text of its script. */
-function textOf({ host }: Reading, check: Statement): string {
-  const line = valueIn(check, "script") ?? "";
+function serversIn(text: string): string[] {
+  const names = text.toLowerCase().match(SERVER_NAME) ?? [];
+  return names.map((name) => (name === "httpd" ? "apache" : name));
+}
+
+/** A command line, and the text of its script. */
+function textOf({ host }: Reading, line = ""): string {
   return [line, ...splitScript(line).slice(0, 2).map(host.readScript)].join("\n");
 }
 
 /** Why the cluster must leave the server alone; null: it can take it over. */
 function whyNoClone(reading: Reading, check: Statement, type: string): string | null {
-  if (CONTAINER.test(textOf(reading, check))) return "the script asks a container";
+  if (CONTAINER.test(textOf(reading, valueIn(check, "script"))))
+    return "the script asks a container";
+  // A restart of its unit hands the address over, and the other host would do the same.
+  const isControlled = reading.own.children
+    .flatMap((block) => NOTIFIES.map((keyword) => textOf(reading, valueIn(block, keyword))))
+    .some((text) => CONTROLS.test(text) && serversIn(text).includes(type));
+  if (isControlled) return `a notify script starts or stops ${type}`;
   if (reading.host.servers.includes(type)) return null;
   return `this host runs no ${type} with its default files`;
 }
@@ -216,7 +226,7 @@ export function reportChecks(reading: Reading): void {
     else if (made.has(`server ${type}`)) {
       lines.change(subject, `the cluster also runs and watches ${type} on both hosts`, line);
     }
-    if (STOPS_KEEPALIVED.test(textOf(reading, check))) {
+    if (STOPS_KEEPALIVED.test(textOf(reading, valueIn(check, "script")))) {
       lines.change(subject, "stops keepalived, which moves nothing now: let it exit with 1", line);
     }
     if (splitScript(valueIn(check, "script") ?? "").some((word) => OPERATOR.test(word))) {

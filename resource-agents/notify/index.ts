@@ -26,10 +26,17 @@ import {
 } from "../server-process/read-parameters.ts";
 import { describeQuickActions, type StateFile, stateFile } from "../state-file.ts";
 import { holdsAddress, parseTrackState, plainId, trackFile } from "../track-state.ts";
-import { checkScripts, readUser, scriptWords, USER_PARAMETER } from "../user-script.ts";
+import {
+  checkScripts,
+  endBackground,
+  inBackground,
+  readUser,
+  scriptWords,
+  USER_PARAMETER,
+} from "../user-script.ts";
 
 /** Longest wait for one script. It keeps running after that. */
-const WAIT_MAX_MS = 3000;
+const WAIT_MAX_MS = 2000;
 /** An address that somebody has deleted is back within this time. */
 const REPAIR_MS = 300;
 const STATES = {
@@ -106,6 +113,7 @@ async function start(context: ResourceAgentContext, settings: NotifySettings) {
 }
 
 async function stop(context: ResourceAgentContext, settings: NotifySettings) {
+  await endBackground(context);
   const known = await fileOf(context).read();
   if (typeof known !== "string" || known === "STOP") return SUCCEEDED;
   // The address may have left since the last monitor.
@@ -118,13 +126,20 @@ async function monitor(context: ResourceAgentContext, settings: NotifySettings) 
   const known = await fileOf(context).read();
   if (typeof known !== "string") return known;
   if (known === "STOP") return failed(OCF_STATUS.notRunning, "stopped");
-  if (context.isProbe) return SUCCEEDED;
+  if (!context.isProbe) await inBackground(context, () => follow(context, settings));
+  return SUCCEEDED;
+}
+
+async function follow(context: ResourceAgentContext, settings: NotifySettings): Promise<void> {
+  const known = await fileOf(context).read();
   let state = await findState(context, settings);
   if (known === "MASTER" && state !== known) {
     await context.wait(REPAIR_MS);
     state = await findState(context, settings);
   }
-  return state === known || context.signal.aborted ? SUCCEEDED : enter(context, settings, state);
+  if (state === known || context.signal.aborted) return;
+  const { reason } = await enter(context, settings, state);
+  if (reason !== "") context.log(reason);
 }
 
 async function findState(context: ResourceAgentContext, settings: NotifySettings): Promise<State> {

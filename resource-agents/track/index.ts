@@ -1,16 +1,15 @@
 /** ocf:lb:track, see README.md of this folder. */
 
 import { uptime } from "node:os";
-import { OCF_STATUS } from "../../base/index.ts";
 import {
   blocks,
   describeParameter,
-  failed,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
   textParameter,
+  warns,
 } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import {
@@ -31,13 +30,18 @@ import {
   type TrackState,
   trackFile,
 } from "../track-state.ts";
-import { checkScripts, readUser, scriptWords, USER_PARAMETER } from "../user-script.ts";
+import {
+  checkScripts,
+  endBackground,
+  inBackground,
+  readUser,
+  scriptWords,
+  USER_PARAMETER,
+} from "../user-script.ts";
 
 const INTERVAL_DEFAULT_MS = 2000;
 /** Time between SIGTERM and SIGKILL for a script that is late. */
 const KILL_AFTER_MS = 2000;
-/** Part of a monitor's time that is kept for recording the result. */
-const RESERVE_MS = 5000;
 const COUNT_BOUNDS = { min: 1, max: 1_000_000 };
 /** Exit status of `timeout` for a command that was late. */
 const LATE = 124;
@@ -113,7 +117,10 @@ export const TRACK_AGENT: ResourceAgent = {
     const read = readSettings(context);
     if (read.kind === "refused") return read.problems.map((problem) => blocks(problem));
     const { script, user } = read.settings;
-    return script === null ? [] : checkScripts(context, [script], user);
+    const found = script === null ? [] : await checkScripts(context, [script], user);
+    const known = await trackFile(context, context.resource).read();
+    const hasFailed = typeof known === "string" && parseTrackState(known).verdict === "failed";
+    return hasFailed ? [...found, warns("the check fails on this host")] : found;
   },
 };
 
@@ -135,18 +142,15 @@ export function stepTrack(
   return { verdict: waits ? "waiting" : "ok", count: left, sinceMs };
 }
 
-/** Does not run the script: a slow one would hold up whatever the cluster starts next. */
 async function start(context: ResourceAgentContext): Promise<ResourceAgentResult> {
   const file = trackFile(context, context.resource);
   return typeof (await file.read()) === "string" ? SUCCEEDED : file.write("");
 }
 
 async function stop(context: ResourceAgentContext): Promise<ResourceAgentResult> {
-  const ended = await trackFile(context, context.resource).remove();
-  // Only an attribute stays behind: no reason to fence a node.
-  const problem = await writeAttributes(context, { [attributeOf(context)]: "" });
-  if (problem !== null) context.log(problem);
-  return ended;
+  await endBackground(context);
+  await publish(context, "");
+  return trackFile(context, context.resource).remove();
 }
 
 /** A failing check is no failure of this resource: nothing is restarted, and no node is banned. */
@@ -154,27 +158,42 @@ async function monitor(
   context: ResourceAgentContext,
   settings: TrackSettings,
 ): Promise<ResourceAgentResult> {
-  const file = trackFile(context, context.resource);
-  const known = await file.read();
+  const known = await trackFile(context, context.resource).read();
   if (typeof known !== "string") return known;
   const before = parseTrackState(known);
-  let state = before;
-  if (!context.isProbe) {
-    const failure = await runCheck(context, settings);
-    // A monitor that was cancelled has seen nothing.
-    if (context.signal.aborted) return SUCCEEDED;
-    const passes = (failure === null) !== settings.isReversed;
-    state = stepTrack(before, passes, Math.round(uptime() * 1000), settings);
-    const holds = state.verdict === "waiting" && (await holdsAddress(context, settings.ip));
-    if (holds) state = { ...state, verdict: "ok" };
-    if (state.verdict !== before.verdict)
-      context.log(`${state.verdict}: ${failure ?? "it passes"}`);
-  }
+  // An agent that has restarted has lost its attributes.
+  if (context.isProbe) await publish(context, before.verdict);
+  else await inBackground(context, (cancelled) => check(context, settings, cancelled));
+  return SUCCEEDED;
+}
+
+async function check(
+  context: ResourceAgentContext,
+  settings: TrackSettings,
+  cancelled: Promise<void>,
+) {
+  const failure = await Promise.race([runCheck(context, settings), cancelled]);
+  const file = trackFile(context, context.resource);
+  const known = await file.read();
+  // A check that was cut short has seen nothing.
+  if (failure === undefined || context.signal.aborted || typeof known !== "string") return;
+  const before = parseTrackState(known);
+  const passes = (failure === null) !== settings.isReversed;
+  let state = stepTrack(before, passes, Math.round(uptime() * 1000), settings);
+  const holds = state.verdict === "waiting" && (await holdsAddress(context, settings.ip));
+  if (holds) state = { ...state, verdict: "ok" };
+  if (state.verdict !== before.verdict) context.log(`${state.verdict}: ${failure ?? "it passes"}`);
   const text = renderTrackState(state);
-  const written = text === known ? SUCCEEDED : await file.write(text);
-  // Each time, because an agent that has restarted has lost its attributes.
-  const problem = await writeAttributes(context, { [attributeOf(context)]: state.verdict });
-  return problem === null ? written : failed(OCF_STATUS.error, problem);
+  const { reason } = text === known ? SUCCEEDED : await file.write(text);
+  if (reason !== "") context.log(reason);
+  await publish(context, state.verdict);
+}
+
+async function publish(context: ResourceAgentContext, verdict: string): Promise<void> {
+  const problem = await writeAttributes(context, {
+    [`track-${plainId(context.resource)}`]: verdict,
+  });
+  if (problem !== null) context.log(problem);
 }
 
 /** Null when it passes, else why not. The script's output may hold secrets, and is dropped. */
@@ -187,18 +206,12 @@ async function runCheck(
     if (!nics.some(({ name, isUp }) => name === nic && isUp)) return `${nic} is down`;
   }
   if (script === null) return null;
-  const wantedMs = timeoutMs || context.intervalMs || INTERVAL_DEFAULT_MS;
-  const roomMs = Math.max(context.timeoutMs - RESERVE_MS, context.timeoutMs / 2);
-  const limit = `${Math.min(wantedMs, roomMs) / 1000}s`;
+  const limit = `${(timeoutMs || context.intervalMs || INTERVAL_DEFAULT_MS) / 1000}s`;
   const words = [`--kill-after=${KILL_AFTER_MS / 1000}`, limit, ...scriptWords(script, user)];
   const result = await context.run("timeout", words);
   if (result.kind === "notSpawned") return result.reason;
   if (result.kind === "timedOut" || result.status === LATE) return `no result within ${limit}`;
   return result.status === 0 ? null : `exit status ${result.status}`;
-}
-
-function attributeOf({ resource }: ResourceAgentContext): string {
-  return `track-${plainId(resource)}`;
 }
 
 function readSettings(context: ResourceAgentContext): SettingsResult<TrackSettings> {

@@ -4,6 +4,7 @@ import { suite, teardown, test } from "mocha";
 import { monotonicMs } from "../lab/clock.ts";
 import { type Host, VIRTUAL_IP } from "../lab/index.ts";
 import {
+  formPair,
   holds,
   must,
   openPair,
@@ -175,6 +176,29 @@ vrrp_instance more {
   },
 ];
 
+const ODD = `vrrp_script hangs {
+  script "/bin/sleep 3000"
+  timeout 2000
+}
+vrrp_instance web {
+  @ip1 priority 150
+  @ip1 interface eth0
+  @ip2 interface eth1
+  virtual_ipaddress {
+    ${VIRTUAL_IP}
+  }
+  virtual_routes {
+    blackhole 10.1.0.0/24 table 9
+    10.2.0.0/24 via 192.168.33.1 or 192.168.33.2 table 9
+    fd99::/64 via fd33::1 table 9
+  }
+  track_script {
+    hangs
+  }
+  notify "/bin/sh -c 'sleep 3000'"
+}
+`;
+
 async function stopKeepalived(host: Host): Promise<void> {
   await must(host, "kill $(cat /run/keepalived.pid)");
   await untilTrue("keepalived has ended", () => pidsOf(host, "keepalived").length === 0);
@@ -221,6 +245,34 @@ suite("pair: behaves as keepalived did with the same files", function () {
   this.timeout(600_000);
   let pair: Pair;
   teardown(() => pair?.lab.close());
+
+  test("an address that serves is left alone; a script that hangs delays no move", async () => {
+    pair = await openPair({ secondLink: true });
+    const { first, second } = pair;
+    await formPair(pair);
+    await must(first, `cat >${FILE}`, ODD);
+    for (const [host, nic, ids, why] of [
+      [second, "eth0", "ip1,ip2", /serves on another host/],
+      [first, "eth1", "ip2,ip1", /would move to ip2/],
+      [first, "eth1", "ip1,ip2", /would be stopped: it serves on eth1/],
+    ] as const) {
+      await must(host, `ip address add ${VIRTUAL_IP} dev ${nic}`);
+      const refused = await run(first, `lbctl cluster import ${FILE} --config-id ${ids}`);
+      assert.match(refused.stderr, why);
+      await must(host, `ip address delete ${VIRTUAL_IP}/32 dev ${nic}`);
+    }
+    await must(first, `lbctl cluster import ${FILE} --wait`);
+    await must(first, "lbctl node standby ip2 --wait && lbctl node unstandby ip2 --wait");
+    const routes = "ip route show table 9; ip -6 route show table 9";
+    await untilTrue("ip1 has the routes", async () =>
+      /nexthop.*fd99/s.test((await run(first, routes)).stdout),
+    );
+    await must(first, "lbctl node standby ip1 --wait");
+    assert.match(await must(second, "ip address show eth1"), new RegExp(VIRTUAL_IP));
+    assert.match(await must(second, routes), /blackhole.*nexthop.*fd99/s);
+    assert.equal((await run(first, routes)).stdout, "");
+    assert.deepEqual((await statusOf(first)).failcounts, []);
+  });
 
   for (const site of SITES) {
     test(site.name, async () => {

@@ -4,7 +4,7 @@ import type { AgentClient } from "../../agent-client/connect.ts";
 import { readLiveInput } from "../asking/read-facts.ts";
 
 /** Agents whose stop no client notices. */
-const BESIDE = /^ocf:lb:(?:track|notify)$/;
+const BESIDE = /^(?:ocf:lb:(?:track|notify)$|stonith:)/;
 const ANSWER_MAX_MS = 1000;
 
 /** All that the running cluster would stop, and that it could take from keepalived too early. */
