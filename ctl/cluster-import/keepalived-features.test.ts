@@ -197,6 +197,15 @@ suite("features of keepalived.conf", () => {
     test(name, () => assert.deepEqual(summarize([texts].flat(), host).sort(), expected.toSorted()));
   }
 
+  test("the scores of a group count once, so that a large one does not reach INFINITY", () => {
+    const { cib } = plan([
+      tracked("script /bin/c", "state MASTER;virtual_ipaddress {;192.0.2.21;}"),
+    ]);
+    const targets = cib?.constraints.flatMap((one) => ("target" in one ? [one.target] : []));
+    const head = { kind: "resource", resource: "ip-192.0.2.20" };
+    assert.deepEqual(targets, [head, head]);
+  });
+
   for (const [text, cause] of [
     [tracked("script /bin/c;interval soon"), /line 3: interval: soon: must be a number/],
     [`$A=x\${A};${instance("priority $A")}`, /name itself/],

@@ -121,11 +121,11 @@ export function readKeepalived(given: Given): Cib {
 }
 
 /** The node that an imported resource goes back to; null: none. */
-export function preferredNode({ constraints }: Cib, resource: string): NodeName | null {
-  for (const one of constraints) {
+export function preferredNode(cib: Cib, resource: string): NodeName | null {
+  for (const one of cib.constraints) {
     if (one.kind === "location" && one.resource === resource) return one.node;
     if (one.kind !== "locationRules" || one.nodes.kind !== "rules") continue;
-    if (one.target.kind !== "resource" || one.target.resource !== resource) continue;
+    if (one.target.kind !== "resource" || one.target.resource !== headOf(cib, resource)) continue;
     const [first] = one.nodes.rules[0]?.rule.conditions ?? [];
     if (first?.kind === "attribute" && first.attribute === "#uname") return first.value;
   }
@@ -366,9 +366,16 @@ function prefer(
 }
 
 function addRule(
-  { constraints }: Reading,
+  reading: Reading,
   { id, resource, rule, score }: { id: string; resource: string; rule: Rule; score: number },
 ): void {
   const nodes = { kind: "rules", rules: [{ rule, score, role: null }] } as const;
-  constraints.push({ kind: "locationRules", id, target: { kind: "resource", resource }, nodes });
+  const target = { kind: "resource", resource: headOf(reading, resource) } as const;
+  reading.constraints.push({ kind: "locationRules", id, target, nodes });
+}
+
+/** The first member of a group. A score for the group would count once for each member. */
+function headOf({ resources }: Pick<Cib, "resources">, id: string): string {
+  const whole = resources.find((each) => each.id === id);
+  return (whole?.kind === "group" && whole.members[0]?.id) || id;
 }
