@@ -1,6 +1,7 @@
 /**
  * lb-deploy: all work of deployments, in a process that lives only while there is some. `serve` is
- * for the agent. `save` and `restore` are for backups, as JSON on standard output and input.
+ * for the agent, and `stage` for its own tests of files. `save` and `restore` are for backups, as
+ * JSON on standard output and input.
  * A failure is a `DeployStop` on standard error.
  */
 import { readFileSync } from "node:fs";
@@ -11,6 +12,7 @@ import {
   restoreRevisions,
   saveRevisions,
   serveDeployments,
+  stageAndTest,
   toStop,
 } from "./shell/deployment/index.ts";
 
@@ -19,13 +21,17 @@ const STANDARD_INPUT = 0;
 const [mode, stateFolder = "", configFolder = "", runFolder = "", node = "", peer = ""] =
   process.argv.slice(2);
 
-try {
+async function run(): Promise<void> {
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
-  const closed = [stateFolder, configFolder, runFolder];
-  if (mode === "serve") serveDeployments({ store, node, peer, runFolder, closed });
-  else if (mode === "save") process.stdout.write(saveRevisions(store));
-  else process.stdout.write(restoreRevisions(store, readFileSync(STANDARD_INPUT, "utf8")));
-} catch (error) {
+  const host = { node, runFolder, closed: [stateFolder, configFolder, runFolder] };
+  if (mode === "serve") return serveDeployments({ ...host, store, peer });
+  if (mode === "save") return void process.stdout.write(saveRevisions(store));
+  const input = readFileSync(STANDARD_INPUT, "utf8");
+  if (mode === "stage") process.stdout.write(await stageAndTest(store, host, JSON.parse(input)));
+  else process.stdout.write(restoreRevisions(store, input));
+}
+
+run().catch((error: unknown) => {
   process.stderr.write(`${JSON.stringify(toStop(error, node || "this host"))}\n`);
   process.exitCode = 1;
-}
+});

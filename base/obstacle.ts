@@ -25,6 +25,7 @@ export interface Obstacle {
     | "program-replaced"
     | "second-server"
     | "server-starts-itself"
+    | "serves-old-certificate"
     | "tool-missing"
     | "unknown-names";
 }

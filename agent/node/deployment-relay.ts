@@ -5,14 +5,18 @@
  * recordings, and never wait in front of its messages.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { messageOf, oneLine, type Step } from "../../base/index.ts";
+import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
   DEPLOY_SOCKET,
+  DRAFTS_FOLDER,
+  type Drafts,
   type FromDeployer,
+  noteDrafts,
   OPEN_DEPLOYMENT,
   REVISIONS_FOLDER,
   type ToDeployer,
@@ -27,7 +31,7 @@ import {
   sendText,
   stepTime,
 } from "../core/messaging/index.ts";
-import type { MessagePacket } from "../core/model/index.ts";
+import type { MessagePacket, ResourceNote } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
@@ -103,6 +107,15 @@ export class DeploymentRelay {
     if (packet.ring.representative !== MARK) return false;
     if (this.#channel !== null) this.#step(receivePacket(this.#channel, packet, now()));
     return true;
+  }
+
+  /** The edits that deployments have stopped on this host, for the status. */
+  listNotes(resource: string): readonly ResourceNote[] {
+    const path = join(this.#folder, DRAFTS_FOLDER, resource);
+    if (!existsSync(path)) return [];
+    const drafts: Drafts = JSON.parse(readFileSync(path, "utf8"));
+    const stamps = new Map(Object.entries(drafts.refused?.stamps ?? {}));
+    return noteDrafts(resource, drafts, areUnchanged(stamps));
   }
 
   close(): void {

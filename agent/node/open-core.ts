@@ -154,7 +154,7 @@ export function openCore(
   parts.questions = openQuestions(parts, { driver, given, link });
   parts.inspector = openInspection({
     settings,
-    ports: given,
+    ports: { ...given, listNotes: (resource) => parts.deployments?.listNotes(resource) ?? [] },
     driver,
     operationsEnded: () => parts.operationsEnded,
     onInspected: (event) => {

@@ -1,15 +1,18 @@
 /** Plans, steps, refusals and revisions of deployments, in words. */
 import {
+  type DeployNews,
   type DeployStop,
+  type Draft,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   type Revision,
   type ShownPlan,
   type StepNote,
   type StopCode,
+  tellDraft,
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
-import { visibleLine } from "../../base/index.ts";
+import { shellWord, visibleLine } from "../../base/index.ts";
 import { renderWallTime } from "./wall-time.ts";
 
 /** Changed files that the list of revisions names for each. */
@@ -20,6 +23,7 @@ const UNSEEN_SHOWN = 10;
 const INPUT_STOPS: readonly StopCode[] = [
   "notServer",
   "noRevision",
+  "noDraft",
   "badFolder",
   "badCheck",
   "tooLarge",
@@ -43,7 +47,7 @@ const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
 /** Stops that `--force` overrules. */
 const DOUBTFUL: readonly StopCode[] = [
   "cannotLeave",
-  "noName",
+  "undefinedName",
   "memberDown",
   "pageBroken",
   "pageGone",
@@ -78,6 +82,34 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   namesHost: ({ subject }) => [
     `"${subject}" names one host, by localpeer.`,
     "Move that line to a file of its own, and list it in deploy_exclude.",
+  ],
+  noDraft: ({ node, subject }, id) => [
+    `${node} has no draft of ${id}${subject && ` from revision ${subject}`}.`,
+  ],
+  ownLine: ({ node, subject, detail }) => [
+    `"${subject}" has a line of one host (${detail}), and would be replaced on ${node}.`,
+    "Keep such lines in a file that deploy_exclude names, or in a variable that it sets.",
+  ],
+  undefinedName: ({ subject }) => [`The files use ${subject}, and do not define it.`],
+  noFile: ({ node, subject }) => [
+    `${node} has no "${subject}", which the new files need.`,
+    "Create it there, or correct its name.",
+  ],
+  lacksFile: ({ node, subject, detail = "" }, id) => [
+    `${node} lacks "${subject}", which the new files need.`,
+    `To deploy it too: ${renderInclude(id, detail)}`,
+  ],
+  lacksModule: ({ node, subject, detail }) => [
+    `${node} lacks "${subject}".`,
+    `Install ${detail ?? "that module"} on ${node} too.`,
+  ],
+  ownedFile: ({ node, subject, detail }) => [
+    `${node} would go on reading "${subject}", because the package ${detail} owns it.`,
+    "Install the package on both hosts, or remove the file from both.",
+  ],
+  leftOut: ({ node, subject, detail = "" }, id) => [
+    `"${subject}" has changed only on ${node}, and is not deployed.`,
+    `Run ${renderInclude(id, detail)}, then deploy on ${node}.`,
   ],
   behind: ({ node, subject }, id) => [
     `${node} has never had revision ${subject}, which is in force.`,
@@ -142,24 +174,47 @@ export function isInputStop({ code }: DeployStop): boolean {
   return INPUT_STOPS.includes(code);
 }
 
-/** One line: the cause, the state of the hosts, and what to do. `undone`: the revision, or 0. */
-export function renderStop(stop: DeployStop, id: string, undone?: number): string {
+/** The cause of a stop in one sentence. */
+export function renderCause(stop: DeployStop, id: string): string {
+  return visibleLine(wordsOf(stop, id)[0] ?? "");
+}
+
+/** One line: the cause, the state of the hosts, and what to do. */
+export function renderStop({ stop, revision, edit }: DeployNews & { kind: "stopped" }, id: string) {
+  const [cause = "", ...advice] = wordsOf(stop, id);
+  const mayForce = DOUBTFUL.includes(stop.code) && advice.length === 0;
+  const next = mayForce ? ["To overrule, add --force."] : advice;
+  const end = {
+    none: [
+      revision === 0 ? "Nothing was changed." : `Revision ${revision} was taken back.`,
+      ...next,
+    ],
+    inPlace: ["Nothing was deployed, and your edit is still in place.", ...next],
+    takenBack: [`Revision ${revision} was taken back, with your edit.`, renderRestore(id)],
+  }[edit];
+  return visibleLine([cause, ...end].join(" "));
+}
+
+/** The drafts of a host, each with the command that brings it back. */
+export function renderDrafts(drafts: readonly Draft[], id: string): readonly string[] {
+  return drafts.map((draft) => {
+    const which = draft === drafts.at(-1) ? id : `${id} ${draft.revision}`;
+    return visibleLine(`${tellDraft(draft)}. ${renderRestore(which)} (or --drop)`);
+  });
+}
+
+function renderRestore(which: string): string {
+  return `To edit it again: lbctl resource draft ${which} --restore`;
+}
+
+function renderInclude(id: string, value: string): string {
+  return `lbctl resource update ${id} deploy_include=${shellWord(value)}`;
+}
+
+function wordsOf(stop: DeployStop, id: string): readonly string[] {
   // A server's own words may end with a full stop.
   const subject = stop.code === "testFailed" ? stop.subject.replace(/\.+$/, "") : stop.subject;
-  const [cause = "", ...advice] = STOPS[stop.code]({ ...stop, subject }, id);
-  if (undone === undefined) return visibleLine(cause);
-  const mayForce = DOUBTFUL.includes(stop.code);
-  // The edits are no longer on this host's disk, so the same command would deploy the old files.
-  const again = `lbctl resource rollback ${id} ${undone}`;
-  const next = mayForce ? `To overrule: ${again} --force` : `To try it again: ${again}`;
-  const end =
-    undone === 0
-      ? [
-          "Nothing was changed.",
-          ...(mayForce && advice.length === 0 ? ["To overrule, add --force."] : advice),
-        ]
-      : [`Revision ${undone} was taken back.`, next];
-  return visibleLine([cause, ...end].join(" "));
+  return STOPS[stop.code]({ ...stop, subject }, id);
 }
 
 /** A page or a member that answers worse than before. */
@@ -194,6 +249,13 @@ export function renderDeployPlan(plan: ShownPlan): string {
     ...plan.replaced.map(
       ({ node, path }) => `Changed by hand on ${node}, and replaced now: ${path}`,
     ),
+    ...plan.owned.map(({ node, path, by }) => `Stays on ${node}, as a part of ${by}: ${path}`),
+    ...plan.unread.map(({ node, path }) => `The server on ${node} has not read ${path}`),
+    ...(plan.withdrawnBy === 0
+      ? []
+      : [
+          `Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This brings it back.`,
+        ]),
     ...plan.outside.map(renderOutside),
     ...renderUnseen("Cannot be compared", plan.unseen),
     ...(plan.needsRestart

@@ -75,6 +75,9 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
     "the cluster will revert a change unless `lbctl config confirm` is run in time",
   "lost-change":
     "a change that was accepted during a split is not in force, and has not been reapplied",
+  "edit-refused": "a deployment found an edit bad, and it is still where the server would load it",
+  "edit-taken-back": "a deployment took an edit back, and it is kept as a draft",
+  "backend-maintenance": "backends were put into maintenance or drained through HAProxy's socket",
   "set-aside": "a configuration from an earlier split is waiting for somebody to look at it",
   "left-by-command": "a constraint that `resource move` or `ban` created is still in force",
   "no-realtime": "heartbeats run without realtime priority",

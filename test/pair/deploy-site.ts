@@ -1,12 +1,14 @@
 /** A site with tenants and TLS for each of the three servers, its members, and a steady client. */
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
+import type { RevisionList } from "../../agent/core/deployment/index.ts";
 import { httpdConf, httpdFlavour } from "../lab/httpd-files.ts";
 import { type Host, type ServerName, VIRTUAL_IP, warmCommands } from "../lab/index.ts";
-import { formPair, must, openPair, type Pair, untilStatus, untilTrue } from "./pair.ts";
+import { formPair, holds, must, openPair, type Pair, untilStatus, untilTrue } from "./pair.ts";
 
 /** The members run beside the client, on the ports 8081 to 8083. */
 export const MEMBER = "192.168.33.1";
+export const DEPLOY = "lbctl resource deploy webserver --yes";
 export const PEM = "/etc/ssl/site/site.pem";
 
 /** Members that answer with their port, and a request on a new connection every 20 ms. */
@@ -16,6 +18,14 @@ const OUTSIDE = `
     const server = http.createServer((_, answer) => answer.end(String(port))).listen(port);
     server.on("clientError", (_, socket) => socket.destroy());
   }
+  // A database counts its connections, and one path fails for every fifth request.
+  let [logins, sides] = [0, 0];
+  require("node:net").createServer((socket) => socket.destroy(void logins++)).listen(3306);
+  http.createServer((request, answer) => {
+    if (request.url === "/uneven/" && ++sides % 5 === 0) answer.statusCode = 500;
+    if (request.url === "/logout") logins++;
+    answer.end(String(logins));
+  }).listen(8084);
   const secureContext = require("node:tls").createSecureContext({ ca: [] });
   let [count, timer] = [0, null];
   const ask = () => {
@@ -205,4 +215,43 @@ export async function openSite(server: ServerName, commands = warmCommands(serve
     await pair.lab.close();
   };
   return { ...pair, ...files, close, tenantFile, addTenant, failedDuring };
+}
+
+/** The host that has the address, then the other one. */
+export async function byRole({ first, second }: Site): Promise<readonly [Host, Host]> {
+  return (await holds(first)) ? [first, second] : [second, first];
+}
+
+/** Names, modes, owners and contents of the site's files on each host. */
+export function filesOf({ lab, folder }: Site): Promise<string[]> {
+  const list = `find ${folder} ${PEM} -printf '%p %m %u %l\\n' -type f -exec md5sum {} + | sort`;
+  return Promise.all(lab.hosts.map((host) => must(host, list)));
+}
+
+export async function revisionsOf(host: Host): Promise<RevisionList> {
+  return JSON.parse(await must(host, "lbctl resource revisions webserver --output-format json"));
+}
+
+export async function statusAt({ lab }: Site, host: string, path: string): Promise<string> {
+  const words = ["-s", "-o", "/dev/null", "-w", "%{http_code}", `http://${host}${path}`];
+  return (await lab.client.run("curl", words)).stdout;
+}
+
+/** Waits until nothing is open, and both servers run and answer as the common files say. */
+export async function untilWhole(site: Site): Promise<void> {
+  const { hosts } = site.lab;
+  await untilStatus(site.first, "all is started", ({ resources, pending, nodes }) => {
+    const isCalm = pending.length === 0 && nodes.every(({ isOnline }) => isOnline);
+    return isCalm && resources.every(({ role }) => role === "Started");
+  });
+  const open = "/var/lib/lb-cluster/revisions/open.json";
+  await untilTrue("nothing is open", () =>
+    hosts.every((host) => host.readFile(open) === undefined),
+  );
+  const [one, other] = await filesOf(site);
+  assert.equal(one, other);
+  const isServed = site.first.readFile(site.tenantFile("t2")) !== undefined;
+  for (const ip of ["192.168.33.18", "192.168.33.19"]) {
+    assert.equal(await statusAt(site, ip, "/t2/"), isServed ? "200" : "404");
+  }
 }

@@ -1,64 +1,36 @@
-// CI has httpd and the quick cases. LB_DEPLOY=apache,nginx,haproxy runs all cases for each.
+// CI has each case with one server at least. LB_DEPLOY=apache,nginx,haproxy runs all for each.
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import type { RevisionList } from "../../agent/core/deployment/index.ts";
-import { type Host, orderedCommands, VIRTUAL_IP } from "../lab/index.ts";
-import { endChild } from "../lab/run-command.ts";
-import { MEMBER, newPem, openSite, PEM, type Site } from "./deploy-site.ts";
-import { agentPid, holds, must, refused, run, until, untilStatus, untilTrue } from "./pair.ts";
+import { orderedCommands, VIRTUAL_IP } from "../lab/index.ts";
+import { testHaproxy, testNginx } from "./deploy-servers.ts";
+import {
+  byRole,
+  DEPLOY,
+  filesOf,
+  MEMBER,
+  newPem,
+  openSite,
+  PEM,
+  revisionsOf,
+  type Site,
+  statusAt,
+  untilWhole,
+} from "./deploy-site.ts";
+import { agentPid, holds, must, refused, run, until, untilStatus } from "./pair.ts";
 
-const DEPLOY = "lbctl resource deploy webserver --yes";
 const WANTED = process.env["LB_DEPLOY"]?.split(",");
 const IS_LONG = WANTED !== undefined;
-const SERVERS = (["apache", "nginx", "haproxy"] as const).filter((name) =>
-  (WANTED ?? ["apache"]).includes(name),
+const SERVERS = (["apache", "nginx", "haproxy"] as const).filter(
+  (name) => WANTED?.includes(name) ?? true,
 );
-
-/** The host that has the address, then the other one. */
-async function byRole({ first, second }: Site): Promise<readonly [Host, Host]> {
-  return (await holds(first)) ? [first, second] : [second, first];
-}
-
-/** Names, modes, owners and contents of the site's files on each host. */
-function filesOf({ lab, folder }: Site): Promise<string[]> {
-  const list = `find ${folder} ${PEM} -printf '%p %m %u %l\\n' -type f -exec md5sum {} + | sort`;
-  return Promise.all(lab.hosts.map((host) => must(host, list)));
-}
-
-async function revisionsOf(host: Host): Promise<RevisionList> {
-  return JSON.parse(await must(host, "lbctl resource revisions webserver --output-format json"));
-}
-
-async function statusAt({ lab }: Site, host: string, path: string): Promise<string> {
-  const words = ["-s", "-o", "/dev/null", "-w", "%{http_code}", `http://${host}${path}`];
-  return (await lab.client.run("curl", words)).stdout;
-}
-
-/** Waits until nothing is open, and both servers run and answer as the common files say. */
-async function untilWhole(site: Site): Promise<void> {
-  const { hosts } = site.lab;
-  await untilStatus(site.first, "all is started", ({ resources, pending, nodes }) => {
-    const isCalm = pending.length === 0 && nodes.every(({ isOnline }) => isOnline);
-    return isCalm && resources.every(({ role }) => role === "Started");
-  });
-  const open = "/var/lib/lb-cluster/revisions/open.json";
-  await untilTrue("nothing is open", () =>
-    hosts.every((host) => host.readFile(open) === undefined),
-  );
-  const [one, other] = await filesOf(site);
-  assert.equal(one, other);
-  const isServed = site.first.readFile(site.tenantFile("t2")) !== undefined;
-  for (const ip of ["192.168.33.18", "192.168.33.19"]) {
-    assert.equal(await statusAt(site, ip, "/t2/"), isServed ? "200" : "404");
-  }
-}
 
 for (const server of SERVERS) {
   suite(`pair: deployments of ${server}`, function () {
     this.timeout(600_000);
     let site: Site;
     let t1 = "";
+    const hasAll = IS_LONG || server === "apache";
 
     /** Types a line on the host that serves, or on the other one; no request may fail. */
     const change = async (role: 0 | 1, line: string, input?: string): Promise<string> => {
@@ -135,14 +107,14 @@ for (const server of SERVERS) {
       const [file, script] = site.slips[name];
       return `sed -i '${script}' ${file === "main" ? site.main : t1}`;
     };
-    // The slip, its command, what the refusal names, and whether CI has it.
+    // The slip, its command, what the refusal names, and whether CI has it for each server.
     const slips: readonly (readonly [string, () => string, RegExp, boolean])[] = [
       ["syntax", () => `echo 'Nonsense here;' >>${t1}`, /t1\.c/, true],
-      ["a balancer's name", sed("balancer"), /\/t1\/ gave 200|poo1/, true],
+      ["a balancer's name", sed("balancer"), /\/t1\/ gave 200|poo1|balancer:..tl/, true],
       ["a member's name", () => `sed -i s/${MEMBER}:8082/nosuch:8082/ ${t1}`, /nosuch/, false],
       ["a member's port", () => `sed -i s/:8082/:8089/ ${t1}`, /:8089/, true],
       ["a member's address", () => `sed -i s/.1:8082/.77:8082/ ${t1}`, /\.77:8082/, false],
-      ["a member's scheme", sed("scheme"), /\/t1\/ gave 200/, false],
+      ["a member's scheme", sed("scheme"), /\/t1\/ gave 200/, true],
       [
         "a key that does not fit",
         () => `${newPem("/tmp/new")}; (openssl pkey </tmp/new; openssl x509 <${PEM}) >/tmp/pem;
@@ -154,7 +126,7 @@ for (const server of SERVERS) {
       ["a missing include", sed("include"), /missing\./, false],
       ["a lost listener", sed("listen"), /:443\/.* refused/, true],
     ];
-    for (const [at, [name, slip, says]] of slips.filter((row) => IS_LONG || row[3]).entries()) {
+    for (const [at, [name, slip, says]] of slips.filter((row) => hasAll || row[3]).entries()) {
       test(`a bad change reaches no client: ${name}`, async () => {
         const before = await filesOf(site);
         const host = (await byRole(site))[at % 2] ?? site.first;
@@ -164,8 +136,12 @@ for (const server of SERVERS) {
           line = await refused(host, DEPLOY, { status: 1, says: [says] });
         });
         if (IS_LONG) console.log(`      ${line}`);
-        // What the test on this host refuses stays there, for the operator to correct.
-        if (line.includes("Nothing was changed")) await must(host, "tar -xf /tmp/good.tar -P");
+        // What this host's server has not loaded stays there, for the operator to correct.
+        const isTakenBack = line.includes("was taken back");
+        await must(
+          host,
+          isTakenBack ? "lbctl resource draft webserver --drop" : "tar -xf /tmp/good.tar -P",
+        );
         assert.deepEqual([failed, await filesOf(site)], [[], before]);
         for (const ip of ["192.168.33.18", "192.168.33.19"]) {
           assert.equal(await statusAt(site, ip, "/t1/"), "200");
@@ -183,11 +159,12 @@ for (const server of SERVERS) {
       [/has taken the address/, 1, "host"],
       [/pages compared/, 1, "agent"],
     ] as const;
-    for (const [moment, role, what] of IS_LONG ? kills : kills.slice(0, 1)) {
+    const own = kills.filter((_, at) => IS_LONG || at === SERVERS.indexOf(server));
+    for (const [moment, role, what] of own) {
       test(`one revision is left when the ${what} is killed after "${moment.source}"`, async () => {
         const hosts = await byRole(site);
         const [leader, victim] = [hosts[0], hosts[role]];
-        const edit = `rm ${site.tenantFile("t2")}; echo '# ${moment.source}' >>${t1}`;
+        const edit = `rm -f ${site.tenantFile("t2")}; echo '# ${moment.source}' >>${t1}`;
         const child = leader.spawn("sh", ["-c", `${edit}; ${DEPLOY} --force`]);
         assert.ok(child.stdout);
         let isStruck = false;
@@ -203,11 +180,24 @@ for (const server of SERVERS) {
           const { status, stderr } = await run(victim, "lbctl cluster start");
           return status === 0 ? { value: true, why: "" } : { why: stderr };
         });
+        await until("the deployment is over", async () => {
+          const { status, stderr } = await run(leader, `${DEPLOY} --plan`);
+          return status === 0 ? { value: true, why: "" } : { why: stderr };
+        });
+        // An edit that the leader's server has not loaded is still there, and can be given up.
+        const { inForce } = await revisionsOf(leader);
+        if (leader.readFile(t1) !== hosts[1].readFile(t1)) {
+          assert.match(leader.readFile(t1) ?? "", moment);
+          assert.equal(await statusAt(site, VIRTUAL_IP, "/t1/"), "200");
+          await change(0, `lbctl resource rollback webserver ${inForce} --yes --force`);
+        }
         await untilWhole(site);
       });
     }
 
-    if (!IS_LONG) return;
+    if (server === "nginx") testNginx(() => site, change);
+    if (server === "haproxy") testHaproxy(() => site, change);
+    if (!hasAll) return;
 
     test("a second deployment, a full disk and a peer that is away change nothing", async () => {
       const [active, standby] = await byRole(site);
@@ -234,19 +224,6 @@ for (const server of SERVERS) {
       const twice = await Promise.all([run(active, DEPLOY), run(active, DEPLOY)]);
       assert.deepEqual(twice.map(({ status }) => status).sort(), [0, 1]);
       await untilWhole(site);
-    });
-
-    test("a command that is ended takes its deployment back", async () => {
-      const [active] = await byRole(site);
-      const before = await filesOf(site);
-      const line = `echo '# ended' >>${t1}; exec ${DEPLOY} --drain 5s`;
-      const child = active.spawn("sh", ["-c", line]);
-      assert.ok(child.stdout);
-      for await (const said of createInterface({ input: child.stdout })) {
-        if (said.includes("pass the test")) await endChild(child);
-      }
-      await untilWhole(site);
-      assert.deepEqual(await filesOf(site), before);
     });
 
     test("a host without files or revisions gets them with one command", async () => {
@@ -283,6 +260,7 @@ for (const server of SERVERS) {
 
     test("files that are left out are not removed, and are named if they differ", async () => {
       const [active] = await byRole(site);
+      await must(site.lab.peerOf(active), "echo '# other' >/var/www/more");
       await change(
         0,
         `touch /var/www/more; echo 'IncludeOptional /var/www/more*' >>${t1}
@@ -295,7 +273,8 @@ for (const server of SERVERS) {
       const plan = await must(active, `${DEPLOY} --plan --output-format json`);
       const { changes, outside } = JSON.parse(plan);
       assert.deepEqual([changes, outside], [[], ["/var/www/more"]]);
-      await must(active, "rm /var/www/more; lbctl resource reload webserver");
+      for (const host of site.lab.hosts) await must(host, "rm /var/www/more");
+      await must(active, "lbctl resource reload webserver");
     });
 
     test("a server is not restarted under clients that could not be handed over", async () => {
@@ -319,7 +298,7 @@ for (const server of SERVERS) {
   });
 }
 
-for (const server of IS_LONG ? SERVERS.slice(0, 1) : []) {
+for (const server of SERVERS.slice(0, 1)) {
   suite(`pair: deployments of ${server} where it follows the address`, function () {
     this.timeout(600_000);
     let site: Site;

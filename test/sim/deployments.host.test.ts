@@ -8,15 +8,17 @@ import {
   type Deployer,
   type Deployment,
   type DeployStep,
-  hasReached,
+  decideUndo,
   listSteps,
-  mustRestore,
   stepDeployment,
 } from "../../agent/core/deployment/index.ts";
 
 const NODES = ["leader", "follower"] as const;
-/** `agent`: its memory is lost. `host`: its server also starts again, once the files are whole. */
-const FAULTS = ["agent", "host", "link", "away"] as const;
+/**
+ * `agent`: its memory is lost. `host`: its server also starts again, once the files are whole.
+ * `cancel`: the command is ended.
+ */
+const FAULTS = ["agent", "host", "link", "away", "cancel"] as const;
 /** Turns for which the nodes do not hear each other after `away`. */
 const AWAY_TURNS = 40;
 
@@ -40,11 +42,13 @@ interface SimHost {
   isCommitted: boolean;
   /** True: the server was started since the plan, or will be when the files are whole. */
   isRestarted: boolean;
+  hasDraft: boolean;
 }
 
 class World {
   readonly hosts: Record<Name, SimHost>;
   turns = 0;
+  hasBegunToLoad = false;
   #meetsAt: number | null = null;
   #failing: DeployStep | null;
 
@@ -53,6 +57,7 @@ class World {
     const host = (node: Name, files: Files): SimHost => ({
       ...{ state: idle(node, true), parts: [], inbox: [], record: null },
       ...{ files, loaded: "old", isCommitted: false, isRestarted: false },
+      hasDraft: false,
     });
     this.hosts = { leader: host("leader", "new"), follower: host("follower", "old") };
     this.#failing = failing;
@@ -84,6 +89,7 @@ class World {
 
   #strike({ kind, node }: Fault): void {
     const host = this.hosts[node];
+    if (kind === "cancel") return void this.#post("leader", { kind: "cancelled" });
     const isKilled = kind !== "link";
     this.#meetsAt = this.turns + (kind === "away" ? AWAY_TURNS : 1);
     for (const each of NODES) this.hosts[each].inbox = [];
@@ -93,7 +99,9 @@ class World {
     if (isKilled && deployment) this.#post(node, { kind: "found", deployment, isCommitted });
     if (kind !== "host") return;
     host.isRestarted = true;
-    if (host.state.deployment?.stop == null) host.loaded = host.files;
+    // An edit that has been left in place is the operator's again, and any start loads it.
+    const isOver = deployment === null && !isCommitted;
+    if (host.state.deployment?.stop == null && !isOver) host.loaded = host.files;
   }
 
   #post(node: Name, event: DeployEvent): void {
@@ -113,6 +121,7 @@ class World {
     if (kind === "order") send(() => ({ kind: "ordered", deployment, ...pick(peer) }));
     const [step] = deployment.ahead;
     if (kind === "close" || kind === "order" || step === undefined) return;
+    this.hasBegunToLoad ||= step.work === "load" && node === "leader";
     const fails = step.work === this.#failing?.work && step.node === this.#failing.node;
     if (fails) this.#failing = null;
     const stop = fails ? ({ code: "failed", node, subject: "" } as const) : null;
@@ -131,10 +140,14 @@ function partsOf(host: SimHost, { work, node }: DeployStep, deployment: Deployme
   if (work === "put") return write("new");
   if (work === "load") return [load, () => {}];
   if (work === "commit") return [() => Object.assign(host, { isCommitted: true })];
-  if (work !== "undo" || !mustRestore(deployment, node)) return [() => {}];
+  const hasEdit = node === "leader";
+  const pids = { pidBefore: 1, pid: host.isRestarted ? 0 : 1 };
+  const undo = decideUndo(deployment, { node, hasEdit, isCloned: true, ...pids });
+  if (work !== "undo" || undo === "nothing") return [() => {}];
   return [
+    () => Object.assign(host, { hasDraft: hasEdit }),
     ...write("old"),
-    () => (hasReached(deployment, "load", node) || host.isRestarted) && load(),
+    () => undo === "server" && load(),
   ];
 }
 
@@ -157,7 +170,12 @@ function endOf(first: Name, failing: DeployStep | null, faults: readonly Fault[]
     return [record, state.deployment, world.hosts[node].files, loaded, isCommitted];
   });
   const end = [null, null, files, files, files === "new"];
-  assert.deepEqual(ends, [end, end], JSON.stringify({ first, failing, faults }));
+  const { hasDraft, isRestarted } = world.hosts.leader;
+  // The edit is in place, or it is a draft. Only a server that may have loaded it loses it.
+  const own = files === "old" && !hasDraft ? [null, null, "new", "old", false] : end;
+  const story = JSON.stringify({ first, failing, faults });
+  assert.deepEqual(ends, [own, end], story);
+  assert.ok(!hasDraft || isRestarted || world.hasBegunToLoad, story);
   return files;
 }
 

@@ -1,4 +1,5 @@
 /** Situations of a pair. Together they show every finding: a new code needs a row here. */
+import { noteDrafts } from "../../agent/core/deployment/index.ts";
 import { openChannel } from "../../agent/core/messaging/index.ts";
 import type { Constraint, RefusedPackets } from "../../agent/core/model/index.ts";
 import { EXAMPLE_RECORD } from "../agent/example-record.ts";
@@ -26,6 +27,10 @@ import {
   witness,
 } from "./pair-states.ts";
 
+const DRAFTS = {
+  takenBack: [{ revision: 6, files: "", base: "", path: "/etc/httpd/conf.d/a.conf", pathCount: 2 }],
+  refused: { stamps: { "/etc/httpd/conf.d/b.conf": "" } },
+};
 const LOST = alone("tokenLost", "lost");
 const GONE = alone("tokenLost", "gone");
 const UNSEEN = [alone("started", "lost"), set({ wereBothSeen: false }), STOPPED];
@@ -337,6 +342,12 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
       { addresses: [], names: [{ node: "ip1", ip: "192.0.2.9" }] },
       { isStray: true },
     ),
+  ],
+  "edits that deployments have stopped": [
+    inspected("there", {}, { notes: noteDrafts("webserver", DRAFTS, true) }),
+  ],
+  "a backend in maintenance": [
+    inspected("here", {}, { notes: [{ code: "backend-maintenance", text: "x", fix: "" }] }),
   ],
   "the hosts differ": [
     inspected("here", {}, { facts: [{ kind: "version", name: "httpd", value: "2.4.62" }] }),

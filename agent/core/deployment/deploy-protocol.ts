@@ -8,6 +8,7 @@ import type {
 } from "../model/index.ts";
 import type { PageWish, Unseen } from "./compare-answers.ts";
 import type { DeployStop } from "./deploy-stop.ts";
+import type { Draft } from "./drafts.ts";
 import type { FileChange, RevisionList } from "./revision.ts";
 import type { DeployStep } from "./step-deployment.ts";
 
@@ -40,7 +41,7 @@ export interface DeployedServer {
 
 /** The first line of a client. `revision`: null for the files as they are, 0 for the one before. */
 export interface DeployWish {
-  readonly kind: "deploy" | "list";
+  readonly kind: "deploy" | "list" | "drafts" | "restore" | "drop";
   readonly resource: ResourceId;
   readonly revision: number | null;
   readonly checks: readonly PageWish[];
@@ -63,6 +64,16 @@ export interface ShownPlan {
   readonly replaced: readonly { readonly node: NodeName; readonly path: string }[];
   /** Files that the server reads, that differ, and that lie outside of the allowed folders. */
   readonly outside: readonly string[];
+  /** Files that the revision lacks, and that stay because a package owns them. */
+  readonly owned: readonly {
+    readonly node: NodeName;
+    readonly path: string;
+    readonly by: string;
+  }[];
+  /** Files that a running server has not read yet, where no file differs. */
+  readonly unread: readonly { readonly node: NodeName; readonly path: string }[];
+  /** The rollback that has withdrawn the files which this one brings; 0: none. */
+  readonly withdrawnBy: number;
   readonly needsRestart: boolean;
   /** False: the first host runs no server on which the revision could be tried. */
   readonly isTried: boolean;
@@ -90,16 +101,26 @@ export interface StepNote {
   readonly value: string;
 }
 
-/** Lines to a client. It answers `plan` and `doubt` with a line `true` or `false`. */
+/** What a stop has done to the files of the host where the command was typed. */
+export type EditFate = "inPlace" | "takenBack" | "none";
+
+/** Lines to a client. It answers `plan` and `doubt` with `true` or `false`; it may `cancel`. */
 export type DeployNews =
   | { readonly kind: "list"; readonly resource: ResourceId; readonly list: RevisionList }
+  | { readonly kind: "drafts" | "reminder"; readonly drafts: readonly Draft[] }
+  | { readonly kind: "restored" | "dropped"; readonly draft: Draft; readonly kept: string }
   | { readonly kind: "same"; readonly revision: number; readonly outside: ShownPlan["outside"] }
   | { readonly kind: "plan"; readonly plan: ShownPlan }
   | { readonly kind: "note"; readonly note: StepNote }
   | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }
   | { readonly kind: "overruled" | "retrying"; readonly stop: DeployStop }
   | { readonly kind: "done"; readonly revision: number; readonly unseen: readonly Unseen[] }
-  | { readonly kind: "stopped"; readonly stop: DeployStop; readonly revision: number };
+  | {
+      readonly kind: "stopped";
+      readonly stop: DeployStop;
+      readonly revision: number;
+      readonly edit: EditFate;
+    };
 
 /** From the agent to `lb-deploy`. `client` comes with a socket. */
 export type ToDeployer =

@@ -10,6 +10,14 @@ export type StopCode =
   | "notAllowed"
   | "noOwner"
   | "namesHost"
+  | "noDraft"
+  | "ownLine"
+  | "undefinedName"
+  | "noFile"
+  | "lacksFile"
+  | "lacksModule"
+  | "ownedFile"
+  | "leftOut"
   | "behind"
   | "busy"
   | "peerAway"
@@ -34,6 +42,8 @@ export interface DeployStop {
   readonly node: NodeName;
   /** A path, an address, or the words of a server or of the system; "": the code says it all. */
   readonly subject: string;
+  /** A package, the start of a line, or a value for `deploy_include`. */
+  readonly detail?: string;
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
 }

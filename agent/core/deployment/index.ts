@@ -19,6 +19,7 @@ export {
   type DeployedServer,
   type DeployNews,
   type DeployWish,
+  type EditFate,
   type FromDeployer,
   OPEN_DEPLOYMENT,
   REVISIONS_FOLDER,
@@ -27,13 +28,27 @@ export {
   type ToDeployer,
 } from "./deploy-protocol.ts";
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
+export {
+  addDraft,
+  applyDraft,
+  blamesEdit,
+  DRAFTS_FOLDER,
+  type Draft,
+  type Drafts,
+  decideUndo,
+  noteDrafts,
+  tellDraft,
+} from "./drafts.ts";
 export { decideAfterRefusal, decideLeave, type Leaving } from "./leave-host.ts";
+export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
 export {
   byPath,
   type FileEntry,
   type FileScope,
   findForbidden,
+  findStepBack,
   findTop,
+  findWithdrawal,
   isExcluded,
   isInTree,
   isWithin,
@@ -55,7 +70,6 @@ export {
   type DeployStep,
   hasReached,
   listSteps,
-  mustRestore,
   type StepAnswer,
   stepDeployment,
 } from "./step-deployment.ts";

@@ -58,6 +58,8 @@ export interface Revision {
   /** The first changes, and the number of all. */
   readonly changes: readonly FileChange[];
   readonly changeCount: number;
+  /** The balancers and backends that its files use and do not define. */
+  readonly undefinedNames?: readonly string[];
 }
 
 /** The revisions of one resource on one host, oldest first. */
@@ -151,13 +153,38 @@ export function withoutEdits(
   const edited = new Set(listChanges(sides.revision, own).map(({ path }) => path));
   const kept = byPath(own.filter(({ path }) => !edited.has(path)));
   const back = sides.other.filter((one) => edited.has(one.path) || one.isSingle);
-  const folders = new Set<string>();
-  const known = byPath([...own, ...sides.other]);
-  return sortEntries(byPath([...back, ...kept.values()]).values()).filter(({ path, kind }) => {
-    const isPlaced = folders.has(parentOf(path)) || !known.has(parentOf(path));
+  const all = sortEntries(byPath([...back, ...kept.values()]).values());
+  return withoutOrphans(all, [...own, ...sides.other]);
+}
+
+/** Sorted entries without those whose folder is gone. `known` has all folders that there were. */
+export function withoutOrphans(files: readonly FileEntry[], known: readonly FileEntry[]) {
+  const [folders, former] = [new Set<string>(), byPath(known)];
+  return files.filter(({ path, kind }) => {
+    const isPlaced = folders.has(parentOf(path)) || !former.has(parentOf(path));
     if (isPlaced && kind === "folder") folders.add(path);
     return isPlaced;
   });
+}
+
+/**
+ * The revision that a rollback without a number brings; 0: none. After a step back that is the one
+ * before, and not the one that the step has withdrawn.
+ */
+export function findStepBack(all: readonly Revision[], from: number): number {
+  const steps = new Map<number, number>();
+  for (const { number, replaces, restores } of all) {
+    const wasStepBack = restores !== 0 && restores === steps.get(replaces);
+    steps.set(number, wasStepBack ? (steps.get(restores) ?? 0) : replaces);
+  }
+  return steps.get(from) ?? 0;
+}
+
+/** The rollback that has replaced a revision with older files; 0: there is none. */
+export function findWithdrawal(all: readonly Revision[], withdrawn: number): number {
+  const isBack = ({ state, replaces, restores }: Revision): boolean =>
+    state === "deployed" && replaces === withdrawn && restores !== 0 && restores < withdrawn;
+  return all.findLast(isBack)?.number ?? 0;
 }
 
 /** The revisions of both hosts and new ones as one list, without the oldest. */

@@ -101,12 +101,6 @@ export function hasReached({ reached }: Deployment, work: DeployStep["work"], no
   return reached.some((step) => step.work === work && step.node === node);
 }
 
-/** True when an undo has files to restore on a node. A refusal leaves the operator's edits. */
-export function mustRestore(deployment: Deployment, node: NodeName): boolean {
-  if (node !== deployment.leader) return hasReached(deployment, "put", node);
-  return isCrash(deployment.stop) || deployment.reached.some(({ work }) => work === "put");
-}
-
 /** Advances one host by one event. */
 export function stepDeployment(state: Deployer, event: DeployEvent): DeployerStep {
   const { deployment, node, peer } = state;
@@ -238,6 +232,7 @@ function isDeciding({ node }: Deployer, { leader, ahead }: Deployment): boolean 
   return leader === node && ahead[0]?.work === "commit";
 }
 
-function isCrash(stop: DeployStop | null): boolean {
+/** True when a host or the contact has failed, and not a step. */
+export function isCrash(stop: DeployStop | null): boolean {
   return stop?.code === "interrupted" || stop?.code === "peerLost";
 }

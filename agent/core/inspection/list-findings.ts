@@ -17,7 +17,7 @@ import {
   sortFindings,
   withoutNumber,
 } from "../model/index.ts";
-import { findGoodCopy } from "./copy-command.ts";
+import { findGoodCopy, findNewCopy } from "./copy-command.ts";
 
 /** With more differences only their number is given: "lbctl drift" lists all. */
 const DIFFERENCES_NAMED = 3;
@@ -278,7 +278,15 @@ function tellProblem(
 ): readonly Finding[] {
   const { resource, severity, text: problem } = finding;
   const found = `${resource}: ${problem}`;
-  const copy = findGoodCopy(status, { node, resource, problem });
+  // What a server has not read yet is the newer file, and must never be replaced.
+  const isNewer = finding.code === "files-unread" || finding.code === "serves-old-certificate";
+  const isUnit = status.resources.some(
+    (one) => withoutNumber(one.id) === resource && !one.agent.startsWith("ocf:"),
+  );
+  const copy =
+    isNewer && isUnit
+      ? ""
+      : (isNewer ? findNewCopy : findGoodCopy)(status, { node, resource, problem });
   // A failure keeps the resource off the node, also once its cause has gone.
   const cleanup =
     finding.code === "forbidden" ? `; then lbctl resource cleanup ${resource} node=${node}` : "";

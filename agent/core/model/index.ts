@@ -305,6 +305,7 @@ export type {
   Inspection,
   NicFacts,
   ResourceInspection,
+  ResourceNote,
   ShownFile,
 } from "./status/inspection.ts";
 export { isReleasedWord, splitWarning } from "./status/released-words.ts";

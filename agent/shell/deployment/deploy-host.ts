@@ -5,12 +5,17 @@ import type { ServerNeeds } from "../../../resource-agents/server-process/server
 import {
   type AskedPage,
   type Deployment,
+  type DeployWish,
   type FileScope,
+  isExcluded,
   isWithin,
   type PageAnswer,
+  type PageWish,
+  type Revision,
   type RevisionList,
   type StepAnswer,
   type StepNote,
+  type Wanted,
 } from "../../core/deployment/index.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { withOpen } from "./held-folders.ts";
@@ -18,12 +23,15 @@ import {
   askMembers,
   askPages,
   type HostPlaces,
+  listIdentity,
   type Member,
   openServer,
   resolveNames,
 } from "./local-server.ts";
+import { findPackages } from "./packages.ts";
 import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
 import { findFiles, scanFiles } from "./scan-files.ts";
+import { type Staged, testStaged } from "./staged-test.ts";
 
 /** Bytes and objects in one answer. */
 const READ_BYTES_MAX = 256 * 1024;
@@ -49,13 +57,52 @@ export interface Survey {
   readonly problem: string;
   readonly served: ServedParts;
   readonly pid: number;
-  /** Null: the server refuses its files. Absent: the host runs release 0.2.0. */
+  /** Null: the server refuses its files. Release 0.2.0 has none of the members from here on. */
   readonly needs?: ServerNeeds | null;
+  readonly wanted?: readonly Wanted[];
+  /** Those of the asked paths that are not there. */
+  readonly absent?: readonly string[];
+  /** Its own names and addresses. */
+  readonly identity?: readonly string[];
+  /** The words of `deploy_include`. */
+  readonly included?: readonly string[];
+  /** Files that were touched since the running server read them. */
+  readonly unread?: { readonly paths: readonly string[]; readonly needsRestart: boolean };
+}
+
+/** A host before the deployment. `fallback`: the files that an undo leaves there. */
+export type PlannedHost = Survey & { readonly node: string; readonly fallback: string };
+
+/** All that both hosts need for the steps, also after a restart. */
+export interface Plan {
+  readonly resource: string;
+  readonly wish: DeployWish;
+  /** The pages of `--check` and of the service watch. */
+  readonly wishes: readonly PageWish[];
+  readonly revision: Revision;
+  /** The list that both hosts get; it has `revision` as stopped. */
+  readonly revisions: readonly Revision[];
+  /** The files of the revision in force; "": there is none. */
+  readonly inForce: string;
+  readonly gone: readonly string[];
+  /** The leader and the follower. */
+  readonly hosts: readonly [PlannedHost, PlannedHost];
+  readonly first: string;
+  readonly needsRestart: boolean;
 }
 
 interface Questions {
   readonly list: [{ readonly resource: string }, RevisionList];
-  readonly survey: [{ readonly resource: string; readonly names: readonly string[] }, Survey];
+  readonly survey: [
+    {
+      readonly resource: string;
+      readonly names: readonly string[];
+      readonly paths?: readonly string[];
+    },
+    Survey,
+  ];
+  readonly stage: [Staged & { readonly resource: string }, string | null];
+  readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
   readonly served: [{ readonly resource: string }, ServedParts];
   readonly needs: [{ readonly resource: string }, ServerNeeds | null];
   /** `times` is for release 0.2.0, which repeats each page so often. */
@@ -90,6 +137,11 @@ const ANSWERS: {
   list: async ({ store, link }, { resource }) =>
     store.readList((await link.describe(resource)).order.resource),
   survey,
+  stage: async (host, { resource, from, to, gone }) => {
+    await fetchRevision(host, to);
+    return testStaged(await host.link.describe(resource), { from, to, gone });
+  },
+  packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
   pages: (_host, { pages, gapMs = 0 }) => askPages(pages, gapMs),
@@ -168,14 +220,37 @@ async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey
   // What is too large is refused before the server has to read it.
   const { found } = findFiles(scope, [], true);
   const problem = await server.test();
-  const read = [...asked.names, ...(await server.listNames())];
+  const needs = await server.readNeeds();
+  const needed = needs?.files ?? [];
+  const own = await server.listNames();
+  const read = [
+    ...asked.names,
+    ...own,
+    ...needed.flatMap((one) => (one.kind === "data" ? one.path : [])),
+  ];
   const names = [...new Set(read)].filter((name) => !found.get(name)?.isFile()).sort();
   const { files, outside } = storeFiles(host, scope, names);
-  const others = outside.filter((name) => fs.statSync(name).isFile());
-  const digests = others
-    .filter((name) => !host.closed.some((folder) => isWithin(name, folder)))
-    .map((name) => [name, digestFile(fs.realpathSync(name))]);
-  const [served, pid] = [await server.readServed(), await server.findPid()];
-  const needs = await server.readNeeds();
-  return { scope, names, files, outside: Object.fromEntries(digests), problem, served, pid, needs };
+  const digests = [...outside.values()]
+    .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
+    .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))
+    .map((path) => [path, digestFile(fs.realpathSync(path))]);
+  const exits = findFiles(
+    scope,
+    needed.map(({ path }) => path),
+    false,
+  ).outside;
+  const wanted = needed.flatMap(({ path: name, kind }): readonly Wanted[] => {
+    const [path, isHere] = [exits.get(name) ?? name, fs.existsSync(name)];
+    const isLeft = isExcluded(scope, path) || isExcluded(scope, name);
+    return isHere && !exits.has(name) ? [] : [{ path, name, kind, isExcluded: isLeft, isHere }];
+  });
+  return {
+    ...{ scope, names, files, outside: Object.fromEntries(digests), problem, needs, wanted },
+    served: await server.readServed(),
+    pid: await server.findPid(),
+    absent: (asked.paths ?? []).filter((path) => !fs.existsSync(path)),
+    identity: listIdentity(host.node, (await host.link.describe(asked.resource)).addresses),
+    included: server.included,
+    unread: await server.findUnread(own),
+  };
 }

@@ -4,14 +4,13 @@ import { isDeepStrictEqual } from "node:util";
 import {
   type DeployedServer,
   type Deployment,
-  hasReached,
+  decideUndo,
   listChanges,
-  mustRestore,
   type StepNote,
 } from "../../core/deployment/index.ts";
 import { type Command, renderProblem } from "../../core/model/index.ts";
-import { fetchRevision, type Host, serverOf, storeFiles } from "./deploy-host.ts";
-import type { Plan } from "./make-plan.ts";
+import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
+import { closeDrafts, keepDraft } from "./keep-drafts.ts";
 import { checkFiles, checkSpace, putFiles } from "./put-files.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -79,6 +78,7 @@ export function commit(doing: Doing): void {
     one.number === revision.number ? ({ ...one, state: "deployed" } as const) : one,
   );
   const list = { inForce: revision.number, revisions: marked, scope: ownPart(doing).scope };
+  closeDrafts(doing.host, resource, revision);
   doing.host.store.writeList(resource, list);
 }
 
@@ -86,13 +86,24 @@ export function commit(doing: Doing): void {
 export async function undo(doing: Doing): Promise<void> {
   const { host, plan, deployment, note } = doing;
   const own = ownPart(doing);
-  if (!mustRestore(deployment, host.node)) return;
+  const { resource, revision } = plan;
+  // A resource that was deleted meanwhile has no server, and its files go back all the same.
+  const cluster = await host.link.describe(resource).catch(() => null);
+  const server = await serverOf(host, resource).catch(() => null);
+  const hasEdit = own.fallback !== own.files;
+  const work = decideUndo(deployment, {
+    ...{ node: host.node, hasEdit, isCloned: cluster?.isCloned === true },
+    ...{ pidBefore: own.pid, pid: (await server?.findPid()) ?? 0 },
+  });
+  if (work === "nothing") return void host.link.tell({ kind: "filesWhole" });
+  const draft = { revision: revision.number, files: own.files, base: own.fallback };
+  if (hasEdit) keepDraft(host, resource, draft);
   replaceFiles(doing, own.fallback, []);
   host.link.tell({ kind: "filesWhole" });
   try {
     await until(doing, ({ isSettled }) => isSettled);
     const { findPid } = await serverOf(host, plan.resource);
-    const isLoaded = hasReached(deployment, "load", host.node) || (await findPid()) !== own.pid;
+    const isLoaded = work === "server" || (await findPid()) !== own.pid;
     for (let tries = 1; isLoaded; tries++) {
       const pid = await findPid();
       const error = pid === 0 ? "" : await renew(doing, pid).catch((each: unknown) => each);

@@ -1,4 +1,5 @@
 export { restoreRevisions, saveRevisions } from "./revision-backup.ts";
 export { RevisionStore } from "./revision-store.ts";
 export { serveDeployments } from "./serve-deployments.ts";
+export { stageAndTest } from "./staged-test.ts";
 export { toStop } from "./stopped.ts";

@@ -1,7 +1,9 @@
 /** The server of this host, as its resource agent sees it, and the questions to it. */
 import { X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
-import { readFileSync, statSync } from "node:fs";
+import { lstatSync, readFileSync, statSync } from "node:fs";
+import { isIP } from "node:net";
+import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSameAddress, secretValues, withoutSecrets } from "../../../base/index.ts";
@@ -92,6 +94,18 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
   return {
     ...described,
     scope,
+    included: words("deploy_include"),
+    /** Those of the files that have changed since it read them, and whether a reload reads all. */
+    findUnread: async (names: readonly string[]) => {
+      const loaded = await agent.describeLoaded?.(contextOf());
+      const paths = names.filter((name) => {
+        if (!loaded || loaded.readAtOnce.includes(name)) return false;
+        const atMs = loaded.readAtStart.includes(name) ? loaded.startedAtWallMs : loaded.atWallMs;
+        const stats = [statSync, lstatSync].map((look) => look(name, { throwIfNoEntry: false }));
+        return stats.some((stat) => (stat?.ctimeMs ?? 0) > atMs);
+      });
+      return { paths, needsRestart: paths.some((name) => loaded?.readAtStart.includes(name)) };
+    },
     /** The files that it reads, by the readers for drift. */
     listNames: async (): Promise<readonly string[]> => {
       const items = (await agent.listCompared?.(contextOf())) ?? [];
@@ -159,6 +173,15 @@ export function askMembers(members: readonly Member[]): Promise<string[]> {
   return inTurns(members, async (member) => {
     return (await new MemberSample({ name: "", members: [member] }).ask())?.outcome ?? "ok";
   });
+}
+
+/** The names and addresses of this host, without loopback and the addresses of the service. */
+export function listIdentity(node: string, service: readonly string[]): readonly string[] {
+  const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const ips = own.map(({ address }) => address).filter((ip) => !/^(?:127\.|::1$)/.test(ip));
+  const names = [node, hostname()].flatMap((name) => (isIP(name) ? name : name.split(".", 1)));
+  const fixed = ips.filter((ip) => !service.some((one) => isSameAddress(one, ip)));
+  return [...new Set([...names.filter((name) => name !== "localhost"), ...fixed])];
 }
 
 /** For each name, whether this host finds an address for it. */

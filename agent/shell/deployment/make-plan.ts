@@ -1,93 +1,63 @@
 /** Looks at both hosts, and works out a deployment. It changes nothing but the store. */
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import {
   byPath,
   type DeployedServer,
   type DeployStop,
   type DeployWish,
   type FileEntry,
+  findStepBack,
+  findWithdrawal,
   isExcluded,
   joinRevisions,
-  judgeTrials,
   listChanges,
   listEdits,
-  listUnseen,
   type PageWish,
   type Revision,
   type ShownPlan,
   withoutEdits,
 } from "../../core/deployment/index.ts";
-import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
 import {
-  chooseBackends,
-  findDown,
-  listUntried,
-  planProbes,
-  probe,
-  probeFormer,
-  runTrials,
-} from "./probe-hosts.ts";
+  ask,
+  fetchRevision,
+  type Host,
+  type Plan,
+  type PlannedHost,
+  type Survey,
+  serverOf,
+} from "./deploy-host.ts";
+import { noteRefused } from "./keep-drafts.ts";
+import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
+import { planProbes, probeFormer, runTrials } from "./probe-hosts.ts";
 import { checkFiles } from "./put-files.ts";
-import { isRestartDue, readText, showChange } from "./read-changes.ts";
+import { type Files, isRestartDue, readText, showChange } from "./read-changes.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Changes that are named, and those of them whose lines are shown. */
 const NAMED_MAX = 200;
 const SHOWN_MAX = 40;
 
-/** A host before the deployment. `fallback`: the files that an undo leaves there. */
-export type PlannedHost = Survey & { readonly node: string; readonly fallback: string };
-
-/** All that both hosts need for the steps, also after a restart. */
-export interface Plan {
-  readonly resource: string;
-  readonly wish: DeployWish;
-  /** The pages of `--check` and of the service watch. */
-  readonly wishes: readonly PageWish[];
-  readonly revision: Revision;
-  /** The list that both hosts get; it has `revision` as stopped. */
-  readonly revisions: readonly Revision[];
-  /** The files of the revision in force; "": there is none. */
-  readonly inForce: string;
-  readonly gone: readonly string[];
-  /** The leader and the follower. */
-  readonly hosts: readonly [PlannedHost, PlannedHost];
-  readonly first: string;
-  readonly needsRestart: boolean;
-}
-
 /** The plan, and its form for people; or the news that both hosts have these files already. */
 export async function makePlan(host: Host, wish: DeployWish) {
-  const { store, node, peer } = host;
+  const { store, node } = host;
   const cluster = await host.link.describe(wish.resource);
-  const server = await serverOf(host, wish.resource);
   const { resource } = cluster.order;
   const known = await readRevisions(host, cluster, wish);
   const { current, restored } = known;
-  // A revision may have files that were excluded later. They are neither removed nor written.
-  const read = (digest = "") =>
-    store.readFiles(digest).filter(({ path }) => !isExcluded(server.scope, path));
-  const inForce = read(current?.files);
-  const singles = [...inForce, ...read(restored?.files)].filter(isSingleFile);
-  const wanted = restored === undefined ? [] : singles.map(({ path }) => path);
-  const here = await ask(host, node, { kind: "survey", resource, names: wanted });
-  if (restored === undefined && here.problem !== "") throw new Stopped("testFailed", here.problem);
-  if (restored === undefined) checkWishes(wish, here);
-  const names = [...here.names, ...singles.map(({ path }) => path)];
-  const there = await ask(host, peer, { kind: "survey", resource, names });
-  await fetchRevision(host, there.files);
-  const files = restored?.files ?? here.files;
-  const [own, other, next] = [read(here.files), read(there.files), read(files)];
-  checkFiles(here.scope, next);
-  const gone = restored ? [] : singles.map(({ path }) => path).filter((one) => !existsSync(one));
-  const bases = [other, own, ...(current ? [inForce] : [])];
+  const found = await surveyHosts(host, { ...wish, resource }, known);
+  const { server, here, there, files, gone, read, owned } = found;
+  const [inForce, next] = [read(current?.files), read(files)];
+  const bases = [read(there.files), read(here.files), ...(current ? [inForce] : [])];
   const base = bases.find((one) => listChanges(one, next, gone).length > 0);
   const isKnown = known.lists.every((list) => list.inForce === current?.number);
   const outside = Object.keys(here.outside).filter(
     (one) => here.outside[one] !== there.outside[one],
   );
-  if (base === undefined && isKnown && !wish.isForced) {
+  const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
+  const stale =
+    base === undefined || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
+  if (base === undefined && isKnown && !wish.isForced && stale.length === 0) {
     return { kind: "same", revision: known.lists[0].inForce, outside } as const;
   }
   const changes = listChanges(base ?? next, next, gone);
@@ -101,39 +71,137 @@ export async function makePlan(host: Host, wish: DeployWish) {
   const both = base === inForce ? current?.files : undefined;
   const fallback = both ?? (await chooseFallback(host, { ...known, here, there, first }));
   const hosts = [
-    { ...here, node, fallback },
-    { ...there, node: peer, fallback: both ?? there.files },
+    { ...here, fallback },
+    { ...there, fallback: both ?? there.files },
   ] as const;
   const edited = hosts
     .filter((one) => one.files !== files && base !== inForce)
     .map((one) => ({ ...one, edits: listEdits(inForce, read(one.files)) }));
-  const listed = listRevisions(node, { ...known, wish, files, changes, edited });
-  const needsRestart = hosts.some((one) =>
-    isRestartDue(store, server.startOnly, one.fallback, files),
+  const { undefinedNames = [] } = restored ?? here.needs ?? {};
+  const listed = listRevisions(node, { ...known, wish, files, changes, edited, undefinedNames });
+  const needsRestart =
+    stale.some(({ unread }) => unread?.needsRestart) ||
+    hosts.some((one) => isRestartDue(store, server.startOnly, one.fallback, files));
+  const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
+  const plan: Plan = { ...facts, ...listed, wishes: listWishes(wish, cluster) };
+  const unread = stale.flatMap((one) =>
+    (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
-  const order = first === node ? hosts : hosts.toReversed();
+  const { objections, unseen } = await check(host, plan, { ...found, ...known, unread, outside });
   const replaced = (current ? edited : []).flatMap((one) => {
     const differing = new Set(listChanges(read(one.files), next).map(({ path }) => path));
     return one.edits.flatMap(({ path }) => (differing.has(path) ? [{ node: one.node, path }] : []));
   });
-  const wishes = listWishes(wish, cluster);
-  const isNew = restored === undefined && files !== current?.files;
-  const { objections, unseen } = await lookAhead(host, { hosts, wishes, first, isNew });
-  if (objections[0] && !wish.isForced) throw new Stopped(objections[0].code, "", objections[0]);
   const shown: ShownPlan = {
-    resource,
-    revision: listed.revision.number,
-    restores: listed.revision.restores,
-    nodes: order.map((one) => one.node),
-    ...showChanges(host, changes, [old, target]),
+    ...showPlan(host, plan, [changes, old, target]),
     replaced: replaced.slice(0, NAMED_MAX),
-    outside,
-    needsRestart,
-    isTried: order[0]?.pid !== 0,
-    unseen,
+    owned: owned.slice(0, NAMED_MAX),
+    unread: base === undefined ? unread.slice(0, NAMED_MAX) : [],
+    ...{ outside, unseen },
   };
-  const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
-  return { kind: "plan", plan: { ...facts, ...listed, wishes }, shown, objections } as const;
+  return { kind: "plan", plan, shown, objections } as const;
+}
+
+/** The files of both hosts and of the new revision. `read` gives those that it may touch. */
+async function surveyHosts(host: Host, wish: DeployWish, { current, restored }: Known) {
+  const { store, node, peer } = host;
+  const { resource } = wish;
+  const server = await serverOf(host, resource);
+  // A revision may have files that were excluded later. They are neither removed nor written.
+  const readAll = (digest = "") =>
+    store.readFiles(digest).filter(({ path }) => !isExcluded(server.scope, path));
+  const both = [...readAll(current?.files), ...readAll(restored?.files)];
+  const singles = both.filter(isSingleFile).map(({ path }) => path);
+  const own = await ask(host, node, { kind: "survey", resource, names: restored ? singles : [] });
+  if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
+  if (restored === undefined) checkWishes(wish, own);
+  const names = [...own.names, ...singles, ...Object.keys(own.outside)];
+  const paths = (own.wanted ?? []).map(({ path }) => path);
+  const other = await ask(host, peer, { kind: "survey", resource, names, paths });
+  await fetchRevision(host, other.files);
+  const [here, there] = [
+    { ...own, node },
+    { ...other, node: peer },
+  ];
+  const files = restored?.files ?? here.files;
+  checkFiles(here.scope, readAll(files));
+  const gone = restored ? [] : singles.filter((one) => !existsSync(one));
+  const findOwned = async (one: typeof here) => {
+    const changes = listChanges(readAll(one.files), readAll(files), gone);
+    const paths = changes.flatMap(({ path, how }) => (how === "removed" ? path : []));
+    const isAsked = paths.length > 0 && one.needs !== undefined;
+    const packages = isAsked ? await ask(host, one.node, { kind: "packages", paths }) : {};
+    return Object.entries(packages).map(([path, by]) => ({ node: one.node, path, by }));
+  };
+  const owned = (await Promise.all([here, there].map(findOwned))).flat();
+  const staying = new Set(owned.map(({ path }) => path));
+  const read = (digest = "") => readAll(digest).filter(({ path }) => !staying.has(path));
+  return { server, here, there, files, gone, read, owned };
+}
+
+/** The hosts whose servers are older than their files. Their agents know what was only touched. */
+async function listStale(
+  { link }: Host,
+  resource: string,
+  hosts: readonly Omit<PlannedHost, "fallback">[],
+) {
+  const touched = hosts.filter(({ unread }) => (unread?.paths.length ?? 0) > 0);
+  if (touched.length === 0) return [];
+  await Promise.all(touched.map(({ node }) => link.request({ kind: "inspectNow", node })));
+  const reply = await link.request({ kind: "getStatus" });
+  const found =
+    reply.kind === "status" ? reply.status.readiness.flatMap((one) => one.findings) : [];
+  const unread = found.filter((one) => one.code === "files-unread" && one.resource === resource);
+  return touched.filter(({ node }) => unread.some((one) => one.node === node));
+}
+
+/** Throws for the first objection, unless `--force` overrules it. A failed test always stops. */
+async function check(
+  host: Host,
+  plan: Plan,
+  given: Known & Awaited<ReturnType<typeof surveyHosts>> & Pick<ShownPlan, "unread" | "outside">,
+) {
+  const { hosts, revision, resource, wish } = plan;
+  const refuse = (stops: readonly DeployStop[]): void => {
+    const [stop] = stops;
+    if (stop === undefined || wish.isForced) return;
+    if (revision.restores === 0) noteRefused(host, resource, stop, listOwnChanges(host, plan));
+    throw new Stopped(stop.code, "", stop);
+  };
+  // A server that goes on reading a file which the other host lacks would answer differently.
+  const lone = given.owned.flatMap(({ node, path, by }): readonly DeployStop[] => {
+    const isRead = hosts
+      .find((one) => one.node === node)
+      ?.needs?.files.some((one) => one.path === path);
+    const isOnBoth = given.owned.some((one) => one.path === path && one.node !== node);
+    return isRead && !isOnBoth ? [{ code: "ownedFile", node, subject: path, detail: by }] : [];
+  });
+  // A roll would hand the clients to a host that has the older file.
+  const leftOut = given.unread.flatMap(({ node, path: name }): readonly DeployStop[] => {
+    const path = given.outside.find((one) => one === name || one === realOf(name));
+    const isOnBoth = given.unread.some((one) => one.path === name && one.node !== node);
+    return path === undefined || isOnBoth ? [] : [{ code: "leftOut", node, subject: path }];
+  });
+  const former = given.current?.undefinedNames ?? [];
+  const read = [
+    ...(await listObjections(host, plan, { former, read: given.read })),
+    ...lone,
+    ...(await nameWays(host, hosts[0], leftOut)),
+  ];
+  refuse(read);
+  const { unseen, down, failed } = await tryAhead(host, plan);
+  refuse(down);
+  if (failed !== undefined) throw failed;
+  return { objections: [...read, ...down], unseen };
+}
+
+/** What was edited on the leader since its files served. */
+export function listOwnChanges({ store }: Host, { hosts: [own] }: Plan): Revision["changes"] {
+  return listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
+}
+
+function realOf(path: string): string {
+  return existsSync(path) ? realpathSync(path) : path;
 }
 
 function checkWishes({ checks }: DeployWish, { served }: Survey): void {
@@ -146,51 +214,25 @@ function listWishes({ checks }: DeployWish, { paths }: DeployedServer): readonly
   return [...checks, ...paths.map((path) => ({ port: null, site: null, path }))];
 }
 
-function showChanges(
+function showPlan(
   { store }: Host,
-  all: Revision["changes"],
-  sides: readonly [ReturnType<typeof byPath>, ReturnType<typeof byPath>],
+  { resource, revision, revisions, hosts, first, needsRestart }: Plan,
+  [all, ...sides]: readonly [Revision["changes"], Files, Files],
 ) {
+  const order = hosts[0].node === first ? hosts : hosts.toReversed();
   const changes = all.slice(0, NAMED_MAX).map(({ path, how }, at) => {
     return { path, how, lines: at < SHOWN_MAX ? showChange(store, path, ...sides) : [] };
   });
-  return { changes, changeCount: all.length };
-}
-
-/** Tries the new backends from both hosts, and finds the pages that no comparison will see. */
-async function lookAhead(
-  host: Host,
-  given: Pick<Plan, "hosts" | "wishes" | "first"> & { readonly isNew: boolean },
-) {
-  const { hosts, wishes, first, isNew } = given;
-  const [here, there] = hosts;
-  const added = isNew ? chooseBackends([there], here, "new") : [];
-  const { pages, spared, named, gapMs } = planProbes([there], here, wishes);
-  const serving = hosts.find(({ node, pid }) => node !== first && pid !== 0)?.node ?? null;
-  const [answers, ...down] = await Promise.all([
-    probe(host, serving, { pages, times: 1, gapMs }),
-    ...hosts.map((one) => findDown(host, one, added)),
-  ]);
-  const trials = pages.map((page, at) => ({
-    page,
-    before: answers[at] ?? [],
-    after: answers[at] ?? [],
-  }));
-  const { unseen } = judgeTrials(trials, {
-    node: first,
-    named,
-    hasDownBackend: false,
-    isLast: true,
-  });
-  const logins = (here.needs?.closedPaths ?? []).filter(({ why }) => why === "login");
-  const guarded = named.flatMap((page) =>
-    logins.filter(({ path }) => page.path.startsWith(path)).map(({ why }) => ({ page, why })),
-  );
-  const refused = unseen.filter(({ why }) => why === "login");
-  const objections: readonly DeployStop[] = down.flat();
   return {
-    objections,
-    unseen: [...listUnseen([...refused, ...guarded, ...spared]), ...listUntried(added)],
+    resource,
+    revision: revision.number,
+    restores: revision.restores,
+    withdrawnBy: revision.restores === 0 ? 0 : findWithdrawal(revisions, revision.restores),
+    nodes: order.map((one) => one.node),
+    changes,
+    changeCount: all.length,
+    needsRestart,
+    isTried: order[0]?.pid !== 0,
   };
 }
 
@@ -208,7 +250,8 @@ async function readRevisions(host: Host, { order, peerIs }: DeployedServer, wish
   if (wish.revision === null && own.inForce < other.inForce && !wish.isForced) {
     throw new Stopped("behind", String(other.inForce));
   }
-  const restored = all.find(({ number }) => number === (wish.revision || current?.replaces));
+  const wanted = wish.revision || findStepBack(all, current?.number ?? 0);
+  const restored = all.find(({ number }) => number === wanted);
   if (wish.revision !== null && restored === undefined) {
     throw new Stopped("noRevision", String(wish.revision || ""));
   }
@@ -254,7 +297,7 @@ async function chooseFallback(
 function listRevisions(
   node: string,
   given: Known &
-    Pick<Revision, "files" | "changes"> &
+    Required<Pick<Revision, "files" | "changes" | "undefinedNames">> &
     Pick<Plan, "wish"> & { edited: (PlannedHost & { edits: Revision["changes"] })[] },
 ): Pick<Plan, "revision" | "revisions"> {
   const { current, restored, lists, wish, files, changes, edited } = given;
@@ -273,6 +316,7 @@ function listRevisions(
     ...{ number: number + 1, state: "stopped", files, node, by: wish.by },
     ...{ replaces: before?.number ?? 0, restores: restored?.number ?? 0 },
     ...{ changes: changes.slice(0, NAMED_MAX), changeCount: changes.length },
+    ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),
   };
   return { revision, revisions: joinRevisions(lists, [...found, revision]) };
 }

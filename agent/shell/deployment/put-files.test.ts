@@ -68,7 +68,8 @@ suite("the files of a revision", () => {
     write("ssl/archive/other.pem", "of another program");
     fs.symlinkSync("archive/cert1.pem", at("ssl/live.pem"));
     fs.symlinkSync(at("outside/victim"), at("own/out.conf"));
-    assert.deepEqual(scanFiles(scope, [at("own/out.conf")]).outside, [at("own/out.conf")]);
+    const { outside } = scanFiles(scope, [at("own/out.conf")]);
+    assert.deepEqual([...outside.values()], [at("outside/victim")]);
     const singles = take("ssl/live.pem").filter(({ isSingle }) => isSingle);
     const names = ["ssl", "ssl/archive", "ssl/archive/cert1.pem", "ssl/live.pem"];
     assert.deepEqual(

@@ -12,6 +12,7 @@ import {
   listChanges,
 } from "../../core/deployment/index.ts";
 import { ITSELF, inFolder, locateIn, withOpen } from "./held-folders.ts";
+import { findPackages } from "./packages.ts";
 import { digestFile, flush, listContents, type RevisionStore } from "./revision-store.ts";
 import { hasLabels, readAccounts, runForAll, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
@@ -61,7 +62,8 @@ export function checkSpace(store: RevisionStore, files: readonly FileEntry[]): v
 
 /**
  * Writes all new files beside the old ones first, so that a full disk changes none, and then
- * renames them. It may be repeated after a crash at any point. True when copies were kept.
+ * renames them. It may be repeated after a crash at any point. It removes nothing that a package
+ * owns. True when copies were kept.
  */
 export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const { scope, gone } = putting;
@@ -70,7 +72,9 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const singles = files.flatMap(({ path, isSingle }) => (isSingle ? [path] : []));
   const found = scanFiles(scope, [...singles, ...gone]).files;
   const [old, next] = [byPath(found), byPath(files)];
-  const changes = listChanges(found, files, gone);
+  const all = listChanges(found, files, gone);
+  const owned = findPackages(all.flatMap(({ path, how }) => (how === "removed" ? path : [])));
+  const changes = all.filter(({ path }) => owned[path] === undefined);
   const lost = changes.flatMap(({ path, how }) => (how === "access" ? [] : (old.get(path) ?? [])));
   const isKept = keepCopies(store, lost, putting);
   const written = changes.flatMap(({ path }) => next.get(path) ?? []);

@@ -15,7 +15,7 @@ const LISTEN = /^[ \t]*listen\s+(?:\S+:)?\d+\b/gim;
 /** A key in PEM, bytes that are no text, or lines of base64 alone, as in keys of TLS tickets. */
 const SECRET_TEXT = /PRIVATE KEY|[^\P{Cc}\s]|^[A-Za-z0-9+/]{40,}={0,2}\r?$/mu;
 
-type Files = ReadonlyMap<string, FileEntry>;
+export type Files = ReadonlyMap<string, FileEntry>;
 
 /** True when a setting differs that only a start reads, or a port moves to another address. */
 export function isRestartDue(

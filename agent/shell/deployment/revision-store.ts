@@ -3,6 +3,7 @@
  *
  *   objects/SHA256   contents of files, lists of files and plans, each once
  *   lists/RESOURCE   its revisions
+ *   drafts/RESOURCE  the edits that deployments have stopped here
  *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never swept
  *   open.json        the deployment under way
  */
@@ -13,6 +14,8 @@ import { dirname, join } from "node:path";
 import { assert } from "../../../base/index.ts";
 import {
   type Deployment,
+  DRAFTS_FOLDER,
+  type Drafts,
   type FileEntry,
   OPEN_DEPLOYMENT,
   type RevisionList,
@@ -114,6 +117,17 @@ export class RevisionStore {
     writeRecord(this.#made("lists", resource), list);
   }
 
+  readDrafts(resource: string): Drafts {
+    const none = { takenBack: [], refused: null };
+    return readRecord(join(this.#folder, DRAFTS_FOLDER, resource)) ?? none;
+  }
+
+  writeDrafts(resource: string, drafts: Drafts): void {
+    const isEmpty = drafts.takenBack.length === 0 && drafts.refused === null;
+    if (isEmpty) fs.rmSync(join(this.#folder, DRAFTS_FOLDER, resource), { force: true });
+    else writeRecord(this.#made(DRAFTS_FOLDER, resource), drafts);
+  }
+
   readOpen(): Deployment | null {
     return readRecord(join(this.#folder, OPEN_DEPLOYMENT));
   }
@@ -129,7 +143,9 @@ export class RevisionStore {
   /** Removes the objects that no revision needs. Call it while no deployment is under way. */
   sweep(): void {
     const lists = this.listResources().flatMap((resource) => this.readList(resource).revisions);
-    const needed = new Set(lists.map(({ files }) => files));
+    const drafts = this.listResources().flatMap((resource) => this.readDrafts(resource).takenBack);
+    const needed = new Set([...lists, ...drafts].map(({ files }) => files));
+    for (const { base } of drafts) needed.add(base);
     for (const digest of [...needed].filter((one) => this.has(one))) {
       for (const content of listContents(this.readFiles(digest))) needed.add(content);
     }

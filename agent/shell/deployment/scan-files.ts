@@ -22,7 +22,7 @@ const ARGUMENTS_MAX = 500;
 
 /**
  * Lists the trees of the scope and the named files, with the links and folders on the way to them.
- * With `isLimited`, too much is refused. `outside`: named files that lie or lead elsewhere.
+ * With `isLimited`, too much is refused. `outside`: the places of named files that are left out.
  */
 export function findFiles(scope: FileScope, names: readonly string[], isLimited: boolean) {
   const found = new Map<string, fs.Stats>();
@@ -43,28 +43,29 @@ export function findFiles(scope: FileScope, names: readonly string[], isLimited:
     for (const name of fs.readdirSync(path)) visit(join(path, name));
     return stat;
   };
-  /** False when the way leaves the scope. */
-  const follow = (name: string, links: number): boolean => {
+  /** The path at which the way leaves the scope, or meets an excluded file; null: it does not. */
+  const follow = (name: string, links: number): string | null => {
     const top = findTop(scope, name);
-    if (top === undefined || links > LINKS_MAX) return isExcluded(scope, name);
+    if (top === undefined || links > LINKS_MAX) return name;
     const parts = name.slice(top.length).split("/");
     for (let count = 1; count <= parts.length; count++) {
       const path = `${top}${parts.slice(0, count).join("/")}`;
       const stat = visit(path);
       if (stat?.isDirectory() === true) continue;
-      if (stat?.isSymbolicLink() !== true) break;
+      if (stat?.isSymbolicLink() !== true) return isExcluded(scope, path) ? name : null;
       return follow(
         resolve(dirname(path), fs.readlinkSync(path), ...parts.slice(count)),
         links + 1,
       );
     }
-    return true;
+    return null;
   };
   for (const tree of scope.trees) follow(tree, 0);
-  const outside = [...new Set(names)].filter(
-    (name) => fs.existsSync(name) && !follow(resolve(name), 0),
-  );
-  return { found, outside };
+  const exits = [...new Set(names)].flatMap((name) => {
+    const exit = fs.existsSync(name) ? follow(resolve(name), 0) : null;
+    return exit === null ? [] : [[name, exit] as const];
+  });
+  return { found, outside: new Map(exits) };
 }
 
 /** Reads what `findFiles` finds. */

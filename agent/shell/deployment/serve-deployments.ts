@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  blamesEdit,
   type DeployEffect,
   type DeployEvent,
   type Deployer,
@@ -10,17 +11,18 @@ import {
   type DeployNews,
   type DeployStop,
   type DeployWish,
+  type EditFate,
   hasReached,
   listSteps,
-  mustRestore,
   stepDeployment,
 } from "../../core/deployment/index.ts";
 import { withinMs } from "../clock/index.ts";
 import { AgentLink } from "./agent-link.ts";
-import { ask, fetchObjects, type Host, type PeerCall, serverOf } from "./deploy-host.ts";
+import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
 import { commit, type Doing, load, prepare, put, undo, until } from "./host-steps.ts";
+import { noteRefused, serveDraft } from "./keep-drafts.ts";
 import { Leader } from "./leader-steps.ts";
-import { makePlan, type Plan } from "./make-plan.ts";
+import { listOwnChanges, makePlan } from "./make-plan.ts";
 import { Stopped, toStop } from "./stopped.ts";
 
 /** The process ends when it has had nothing to do for this long. */
@@ -110,12 +112,18 @@ class DeploymentDriver {
     };
     try {
       const wish: DeployWish = JSON.parse(await read());
-      if (wish.kind === "list") {
-        await serverOf(host, wish.resource);
-        const { resource } = (await host.link.describe(wish.resource)).order;
+      await serverOf(host, wish.resource);
+      const { resource } = (await host.link.describe(wish.resource)).order;
+      if (wish.kind === "list")
         tell({ kind: "list", resource, list: host.store.readList(resource) });
+      else if (wish.kind !== "deploy") {
+        refuseSecond();
+        const news = await serveDraft(host, wish);
+        if (wish.kind !== "drafts") await this.#inspectAgain(true);
+        tell(news);
       } else {
         refuseSecond();
+        tell({ kind: "reminder", drafts: host.store.readDrafts(resource).takenBack });
         // A server that is still starting could be neither asked nor reloaded.
         await until({ host, plan: wish }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
         const made = await makePlan(host, wish);
@@ -124,13 +132,20 @@ class DeploymentDriver {
         if (made.kind === "same") tell(made);
         else if (await agrees({ kind: "plan", plan: made.shown })) {
           refuseSecond();
+          reader.on("line", (line) => line === "cancel" && this.#cancel(socket));
           return this.#lead(made.plan, { tell, agrees, socket });
         }
       }
     } catch (error) {
-      tell({ kind: "stopped", stop: toStop(error, host.node), revision: 0 });
+      const stop = toStop(error, host.node);
+      if (blamesEdit(stop, host.node)) await this.#inspectAgain(true);
+      tell({ kind: "stopped", stop, revision: 0, edit: "none" });
     }
     socket.end();
+  }
+
+  #cancel(socket: Socket): void {
+    if (this.#led?.client.socket === socket) this.#post({ kind: "cancelled" });
   }
 
   #lead(plan: Plan, client: Client): void {
@@ -162,10 +177,7 @@ class DeploymentDriver {
       isGone: () => this.#state.pending !== null,
     });
     this.#led = { client, leader };
-    client.socket.once(
-      "close",
-      () => this.#led?.client === client && this.#post({ kind: "cancelled" }),
-    );
+    client.socket.once("close", () => this.#cancel(client.socket));
     this.#post({ kind: "begun", deployment });
   }
 
@@ -254,25 +266,42 @@ class DeploymentDriver {
     const hasBegun = hasReached(deployment, "leave", plan.first);
     if (hasBegun) this.#log("deploymentEnded", plan, stop);
     await led?.leader.release();
-    await this.#inspectAgain();
-    const revision = mustRestore(deployment, node) ? plan.revision.number : 0;
+    const edit = stop === null ? "none" : this.#settleEdit(plan, stop);
+    await this.#inspectAgain(edit !== "none");
+    const revision = hasBegun ? plan.revision.number : 0;
     led?.client.tell(
       stop === null
         ? { kind: "done", revision, unseen: led.leader.unseen }
-        : { kind: "stopped", stop, revision },
+        : { kind: "stopped", stop, revision, edit },
     );
     led?.client.socket.end();
   }
 
-  /** The hosts have differed for a moment, which nobody should take for drift afterwards. */
-  async #inspectAgain(): Promise<void> {
+  /** Finds out what the undo has done with this host's edit, and notes one that is left and bad. */
+  #settleEdit(plan: Plan, stop: DeployStop): EditFate {
+    const { resource, revision } = plan;
+    const { takenBack } = this.#host.store.readDrafts(resource);
+    if (takenBack.some((one) => one.revision === revision.number)) return "takenBack";
+    if (revision.restores !== 0) return "none";
+    noteRefused(this.#host, resource, stop, listOwnChanges(this.#host, plan));
+    return "inPlace";
+  }
+
+  /**
+   * The hosts have differed for a moment, which nobody should take for drift afterwards. `isNews`:
+   * the next status has to show what this deployment has left.
+   */
+  async #inspectAgain(isNews: boolean): Promise<void> {
     const { link, node, peer } = this.#host;
     const asked = Promise.all(
       [node, peer].map((one) => link.request({ kind: "inspectNow", node: one })),
     );
     for (let waitedMs = 0; waitedMs < INSPECTION_MAX_MS; waitedMs += POLL_MS) {
       const reply = await link.request({ kind: "getStatus" });
-      if (reply.kind !== "status" || reply.status.drift.differenceCount === 0) return;
+      if (reply.kind !== "status") return;
+      const { drift, findings } = reply.status;
+      const hasNote = findings.some(({ code }) => code.startsWith("edit-"));
+      if (drift.differenceCount === 0 && !hasNote && !isNews) return;
       if ((await withinMs(asked, POLL_MS)) !== null) return;
     }
   }

@@ -65,6 +65,7 @@ export interface InspectorPorts extends ActionPorts {
   readonly runsEverywhere: (resource: ResourceId) => boolean;
   /** See `ResourceAgentContext`. */
   readonly isPeerAlive?: () => Promise<boolean>;
+  readonly listNotes?: (resource: ResourceId) => NonNullable<ResourceInspection["notes"]>;
   readonly host: HostPlan;
   /** Longest wait for one resource, in milliseconds; 15 s by default. */
   readonly resourceMaxMs?: number;
@@ -312,7 +313,9 @@ export class Inspector {
         pass: this.#pass,
         isStoppedHere,
       };
-      const found = await inspectResource(agent, parts);
+      const inspected = await inspectResource(agent, parts);
+      const notes = this.#ports.listNotes?.(resource) ?? [];
+      const found = notes.length === 0 ? inspected : { ...inspected, notes };
       this.#last.set(key, found);
       return found;
     } finally {

@@ -45,6 +45,7 @@ export class UnreadFiles {
     const findings: Obstacle[] = served.flatMap(({ file, untilMs }) =>
       checkDates(file, { validFromMs: 0, validToMs: untilMs }, Date.now()).map((one) => ({
         severity: one.severity,
+        code: "serves-old-certificate",
         problem: `still serves the old ${one.problem}`,
         remedy: `lbctl resource reload ${resource}`,
       })),

@@ -10,11 +10,14 @@ import {
   type PageWish,
 } from "../../../agent/core/deployment/index.ts";
 import { visibleLine } from "../../../base/index.ts";
-import { badUsage, failed, refused, unreachable } from "../../ctl-error.ts";
+import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
+import { onSignals } from "../../host/own-process.ts";
 import { expectResources } from "../../named-resources.ts";
 import {
   isInputStop,
+  renderCause,
   renderDeployPlan,
+  renderDrafts,
   renderNote,
   renderOutside,
   renderRevisions,
@@ -34,7 +37,7 @@ const OPTIONS = [
   ["--plan", "show the difference, and change nothing"],
   ["--yes", "do not ask; also accepts 404 for paths that the new files no longer name"],
   ["--check <url...>", "also compare this page: a path, or a URL for its site and port"],
-  ["--force", "go on even if pages or members answer worse than before"],
+  ["--force", "go on despite failing pages or backends, missing files, or lines of one host"],
   DRAIN,
   PLAN_FORMAT,
 ] as const;
@@ -62,18 +65,38 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
   },
   {
     name: "rollback ID [REVISION]",
-    summary: "deploy an earlier revision again, by default the one before the last deployment",
+    summary: "deploy an earlier revision again, by default one step further back each time",
     options: OPTIONS,
     run: (call, [resource, number, ...more]) => {
       if (resource === undefined || more.length > 0)
         throw badUsage("resource rollback ID [REVISION]");
-      if (number !== undefined && !/^[1-9]\d{0,8}$/.test(number)) {
-        throw refused(`revision ${visibleLine(number)}: expected a number of "resource revisions"`);
+      return talk(call, { kind: "deploy", resource, revision: parseRevision(number) ?? 0 });
+    },
+  },
+  {
+    name: "draft ID [REVISION]",
+    summary: "list the edits that deployments have taken back on this host, or bring one back",
+    options: [
+      ["--restore", "put the edit in place again, by default the last one; loads nothing"],
+      ["--drop", "forget the edit"],
+    ],
+    run: (call, [resource, number, ...more]) => {
+      const [kind = "drafts", second] = (["restore", "drop"] as const).filter((one) =>
+        call.has(one),
+      );
+      if (resource === undefined || more.length > 0 || second !== undefined) {
+        throw badUsage("resource draft ID [REVISION] [--restore | --drop]");
       }
-      return talk(call, { kind: "deploy", resource, revision: Number(number ?? 0) });
+      return talk(call, { kind, resource, revision: parseRevision(number) });
     },
   },
 ];
+
+function parseRevision(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw refused(`revision ${visibleLine(text)}: expected a number of "resource revisions"`);
+}
 
 async function talk(call: Call, wanted: Pick<DeployWish, "kind" | "resource" | "revision">) {
   const wish: DeployWish = {
@@ -87,6 +110,13 @@ async function talk(call: Call, wanted: Pick<DeployWish, "kind" | "resource" | "
   if (!isRoot()) throw unreachable("only root may deploy and list revisions: they include keys");
   expectResources(await call.getStatus(), [wish.resource]);
   const socket = connect(join(call.paths.run, DEPLOY_SOCKET));
+  const ending: { signal?: NodeJS.Signals; forget?: () => void } = {};
+  // The first signal waits for the hosts to go back, so that it can say where the edit is.
+  const cancel = (signal: NodeJS.Signals): void => {
+    ending.signal = signal;
+    ending.forget?.();
+    socket.write("cancel\n");
+  };
   try {
     await once(socket, "connect").catch(() => {
       throw unreachable("lb-agent on this host is of an older release. Restart it to deploy.");
@@ -95,11 +125,20 @@ async function talk(call: Call, wanted: Pick<DeployWish, "kind" | "resource" | "
     socket.on("error", () => {}).write(`${JSON.stringify(wish)}\n`);
     const lines = createInterface({ input: socket }).on("error", () => lines.close());
     for await (const line of lines) {
-      const answer = await take(call, JSON.parse(line), wish.resource);
+      const news: DeployNews = JSON.parse(line);
+      // A question is ended by Ctrl-C as everywhere, and the next command tells the rest.
+      if (news.kind === "doubt") ending.forget?.();
+      const answer = await take(call, news, wish.resource);
+      if (answer === true) ending.forget = onSignals(["SIGINT", "SIGTERM"], cancel);
       if (answer === "end") return;
       if (answer !== null) socket.write(`${answer}\n`);
     }
+  } catch (error) {
+    if (ending.signal === undefined || !(error instanceof CtlError)) throw error;
+    call.terminal.err(`Error: ${error.message}`);
+    return void process.kill(process.pid, ending.signal);
   } finally {
+    ending.forget?.();
     socket.destroy();
   }
   throw failed(
@@ -113,13 +152,30 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
   const { terminal } = call;
   switch (news.kind) {
     case "list": {
-      const revisions = news.list.revisions.map(({ files, id: _id, ...shown }) => shown);
+      const revisions = news.list.revisions.map(
+        ({ files, id: _id, undefinedNames, ...shown }) => shown,
+      );
       call.show(
         { resource: news.resource, inForce: news.list.inForce, revisions },
         renderRevisions,
       );
       return "end";
     }
+    case "drafts":
+      terminal.out(renderDrafts(news.drafts, id).join("\n") || `This host has no draft of ${id}.`);
+      return "end";
+    case "reminder":
+      for (const line of renderDrafts(news.drafts, id)) terminal.err(`Warning: ${line}`);
+      return null;
+    case "restored":
+      if (news.kept !== "") terminal.out(`Later changes of these files are kept in ${news.kept}`);
+      terminal.out(
+        `The edit of revision ${news.draft.revision} is in place again, and not loaded.`,
+      );
+      return "end";
+    case "dropped":
+      terminal.out(`The draft of revision ${news.draft.revision} is dropped.`);
+      return "end";
     case "same": {
       const { revision, outside } = news;
       const same = `Nothing to deploy: both hosts have revision ${revision} of ${id}.`;
@@ -143,10 +199,10 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       return (await terminal.ask?.("Is that intended? [y/N] ")) === true;
     }
     case "overruled":
-      terminal.err(`Warning: ${renderStop(news.stop, id)}`);
+      terminal.err(`Warning: ${renderCause(news.stop, id)}`);
       return null;
     case "retrying":
-      terminal.err(`Warning: ${renderStop(news.stop, id)} Trying again.`);
+      terminal.err(`Warning: ${renderCause(news.stop, id)} Trying again.`);
       return null;
     case "done": {
       const done = `Revision ${news.revision} of ${id} is in force on both hosts.`;
@@ -154,7 +210,7 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       return "end";
     }
     case "stopped":
-      throw (isInputStop(news.stop) ? refused : failed)(renderStop(news.stop, id, news.revision));
+      throw (isInputStop(news.stop) ? refused : failed)(renderStop(news, id));
   }
 }
 

@@ -26,6 +26,7 @@ import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { explainFailedFencing, explainUnfenceable, lacksFenceDevice } from "./describe-fencing.ts";
 import { explainLoss } from "./describe-loss.ts";
+import { explainNotes } from "./describe-notes.ts";
 import { explainPauses } from "./describe-pauses.ts";
 import { explainRefused, isPeerRefused } from "./describe-refused.ts";
 import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
@@ -299,6 +300,7 @@ function explainFiles(state: AgentState): readonly Finding[] {
     ...explainProfile(state),
     ...explainUnconfirmed(state),
     ...explainSetAside(state),
+    ...explainNotes(state),
   ];
 }
 

@@ -30,6 +30,13 @@ export interface ServedCertificate {
   readonly untilMs: number;
 }
 
+/** Something that a person has left on a server, and that does not keep it from starting. */
+export interface ResourceNote {
+  readonly code: "edit-refused" | "edit-taken-back" | "backend-maintenance";
+  readonly text: string;
+  readonly fix: string;
+}
+
 /** A node's findings about everything that one resource needs there. */
 export interface ResourceInspection {
   readonly resource: ResourceId;
@@ -37,6 +44,7 @@ export interface ResourceInspection {
   readonly facts: readonly ComparedFact[];
   /** Certificate files in whose place the server still serves one that expires sooner. */
   readonly servedUntil?: readonly ServedCertificate[];
+  readonly notes?: readonly ResourceNote[];
   /** True when it runs there although the cluster has not started it there; else left out. */
   readonly isStray?: boolean;
 }

@@ -1,0 +1,92 @@
+/** Keeps the edits that deployments have stopped on this host, and brings them back. */
+import { codeOf } from "../../../base/index.ts";
+import { stampFiles } from "../../../resource-agents/host-checks/index.ts";
+import {
+  addDraft,
+  applyDraft,
+  blamesEdit,
+  type DeployNews,
+  type DeployStop,
+  type DeployWish,
+  type Draft,
+  type Drafts,
+  type FileEntry,
+  listChanges,
+  type Revision,
+} from "../../core/deployment/index.ts";
+import { type Host, serverOf } from "./deploy-host.ts";
+import { putFiles } from "./put-files.ts";
+import { scanFiles } from "./scan-files.ts";
+import { Stopped } from "./stopped.ts";
+
+/** Paths of a refused edit that are watched for a correction. */
+const STAMPED_MAX = 50;
+
+/** Notes an edit that is about to be taken back. */
+export function keepDraft(host: Host, resource: string, draft: Omit<Draft, "path" | "pathCount">) {
+  const changes = listChanges(host.store.readFiles(draft.base), host.store.readFiles(draft.files));
+  const path = changes.at(-1)?.path;
+  if (path === undefined) return;
+  update(host, resource, (old) => addDraft(old, { ...draft, path, pathCount: changes.length }));
+}
+
+/** Notes an edit that stays in place, if the stop has shown that it is bad. */
+export function noteRefused(
+  host: Host,
+  resource: string,
+  stop: DeployStop,
+  changes: Revision["changes"],
+) {
+  if (!blamesEdit(stop, host.node) || changes.length === 0) return;
+  const stamps = Object.fromEntries(
+    stampFiles(changes.slice(0, STAMPED_MAX).map(({ path }) => path)),
+  );
+  update(host, resource, (old) => ({ ...old, refused: { stamps } }));
+}
+
+/** Forgets the drafts whose changes are part of a revision that has come into force. */
+export function closeDrafts(host: Host, resource: string, { files }: Revision): void {
+  const inForce = host.store.readFiles(files);
+  const isOpen = (draft: Draft): boolean =>
+    listChanges(inForce, applyDraft(inForce, readDraft(host, draft))).length > 0;
+  update(host, resource, (old) => ({ takenBack: old.takenBack.filter(isOpen), refused: null }));
+}
+
+/** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
+export async function serveDraft(host: Host, wish: DeployWish): Promise<DeployNews> {
+  const { store } = host;
+  const { scope } = await serverOf(host, wish.resource);
+  const { resource } = (await host.link.describe(wish.resource)).order;
+  const drafts = store.readDrafts(resource);
+  if (wish.kind === "drafts") return { kind: "drafts", drafts: drafts.takenBack };
+  const draft = drafts.takenBack.findLast(
+    ({ revision }) => revision === (wish.revision ?? revision),
+  );
+  if (draft === undefined) throw new Stopped("noDraft", String(wish.revision ?? ""));
+  const sides = readDraft(host, draft);
+  const keptFolder = store.keptFolder(resource, draft.revision);
+  const restore = (): boolean => {
+    const singles = [...sides.base, ...sides.files].flatMap((one) =>
+      one.isSingle ? one.path : [],
+    );
+    const files = applyDraft(scanFiles(scope, singles).files, sides);
+    return putFiles(store, { scope, files, gone: [], known: sides.base, keptFolder });
+  };
+  const kept = wish.kind === "restore" && restore() ? keptFolder : "";
+  const takenBack = drafts.takenBack.filter((one) => one !== draft);
+  store.writeDrafts(resource, { ...drafts, takenBack });
+  return { kind: wish.kind === "restore" ? "restored" : "dropped", draft, kept };
+}
+
+function readDraft({ store }: Host, draft: Draft): Record<"base" | "files", readonly FileEntry[]> {
+  return { base: store.readFiles(draft.base), files: store.readFiles(draft.files) };
+}
+
+/** A full disk must not hold up an undo or a commit. The list of revisions has the edit too. */
+function update({ store }: Host, resource: string, change: (old: Drafts) => Drafts): void {
+  try {
+    store.writeDrafts(resource, change(store.readDrafts(resource)));
+  } catch (error) {
+    if (!["ENOSPC", "EDQUOT"].includes(codeOf(error))) throw error;
+  }
+}

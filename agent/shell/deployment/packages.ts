@@ -1,0 +1,27 @@
+/** Asks the host's package manager which files it owns. */
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+
+const ARGUMENTS_MAX = 500;
+const OUTPUT_BYTES_MAX = 64_000_000;
+
+/** The package of each path that has one. */
+export function findPackages(paths: readonly string[]): Record<string, string> {
+  const isDebian = existsSync("/var/lib/dpkg/status");
+  const wanted = new Set(paths);
+  const found: Record<string, string> = {};
+  for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
+    const some = paths.slice(at, at + ARGUMENTS_MAX);
+    const [command = "", ...words] = isDebian
+      ? ["dpkg-query", "--search", "--", ...some.map((path) => path.replace(/[*?[\\]/g, "\\$&"))]
+      : ["rpm", "--query", "--queryformat", "[%{=NAME}: %{FILENAMES}\\n]", "--file", "--", ...some];
+    // Both end with an error as soon as one path has no package, and list the others all the same.
+    const { stdout } = spawnSync(command, words, { encoding: "utf8", maxBuffer: OUTPUT_BYTES_MAX });
+    for (const [, name = "", path = ""] of (stdout ?? "").matchAll(
+      /^([^\s:,]+)[^\s]*(?: \S+)*?: (\/.*)$/gm,
+    )) {
+      if (wanted.has(path) && name !== "diversion") found[path] = name;
+    }
+  }
+  return found;
+}
