@@ -13,6 +13,7 @@ import {
   parseJson,
   parseMs,
 } from "../base/index.ts";
+import type { BackendMode, BackendStates } from "./backend-states.ts";
 import type { LoadedServer } from "./loaded-server.ts";
 import type { ServerFiles } from "./server-process/server-files.ts";
 
@@ -493,6 +494,15 @@ export interface ResourceAgent {
   readonly findUnit?: (context: ResourceAgentContext) => Promise<string | null>;
   /** Present for servers whose files can be deployed. Null: its parameters are refused. */
   readonly describeFiles?: (context: ResourceAgentContext) => Promise<ServerFiles | null>;
+  /** For a server whose backends take orders. `read` is null where none runs; `set` on success. */
+  readonly backends?: {
+    readonly read: (context: ResourceAgentContext) => Promise<BackendStates | null>;
+    readonly set: (
+      context: ResourceAgentContext,
+      name: string,
+      mode: BackendMode,
+    ) => Promise<string | null>;
+  };
   /** When the server last read the files of `listCompared`. Null: it does not run here. */
   readonly describeLoaded?: (context: ResourceAgentContext) => Promise<LoadedServer | null>;
   /** Lists what should be the same on both nodes for this resource; asked about once a minute. */

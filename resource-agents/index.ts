@@ -27,6 +27,7 @@ export {
 } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/local-addresses.ts";
 export { countConnections } from "./ipaddr2/connections.ts";
+export { countPublished } from "./ipaddr2/published-ports.ts";
 export {
   isResourceAgentStandard,
   type KnownResourceAgents,

@@ -32,12 +32,19 @@ export function withServerChecks(
     const asked = { ...context, parameters };
     return (await server.findUnit?.(asked)) === unit ? question?.(asked) : undefined;
   };
+  const { backends } = server;
   return {
     ...own,
     start: async (context) => {
       await writeDropIn(context, unit, null);
       return own.start(context);
     },
+    ...(backends && {
+      backends: {
+        read: async (context) => (await ask(context, backends.read)) ?? null,
+        set: (context, ...order) => backends.set({ ...context, parameters }, ...order),
+      },
+    }),
     // What can fail or move a resource is for those that have chosen it.
     monitor: async (context) => {
       const result = await own.monitor(context);

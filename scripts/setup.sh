@@ -115,6 +115,7 @@ test,import                       apache2             apache2                -
 test,import                       a2query             apache2                -
 test,drill,import                 httpd               -                      httpd
 test,nginx                        nginx               nginx-light            nginx
+test                              /usr/lib/nginx/modules/ngx_stream_module.so  libnginx-mod-stream  -
 test,haproxy                      haproxy             haproxy                haproxy
 certbot                           certbot             certbot                -
 certbot                           pebble              pebble                 -
@@ -179,6 +180,7 @@ packages_missing() {
     if [ "$column" = rhel ]; then package=$rhel; fi
     # It cannot capture in the lab of an ordinary user.
     if [ "$command" = tcpdump ] && [ "$(id -u)" -ne 0 ]; then continue; fi
+    if [[ $command == /* && -e $command ]]; then continue; fi
     if [ "$package" != - ] && ! command -v "$command" >/dev/null; then echo "$package"; fi
   done < <(packages_wanted) | sort -u
   # Debian has two packages with a command of this name; the agents call the one of iputils.

@@ -12,6 +12,7 @@ import { messageOf, oneLine, type Step } from "../../base/index.ts";
 import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
+  type BackendOrder,
   DEPLOY_SOCKET,
   DRAFTS_FOLDER,
   type Drafts,
@@ -35,11 +36,14 @@ import type { MessagePacket, ResourceNote } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
+import type { BackendKeeper } from "./backend-keeper.ts";
 
 /** No ring has this representative, so it marks the packets of this channel. */
 const MARK = 0;
 /** Tells the peer that its calls will get no answer. */
 const RESET = "!";
+/** Begins a text with the orders for backends. Release 0.2.0 drops it, as the answer to no call. */
+const ORDERS = '.{"id":0,"json":"","orders":';
 const RESTART_MS = 1000;
 /** Longest delay of a start for half-written files; addresses outlive a restart by 10 s. */
 const REPAIR_MAX_MS = 8000;
@@ -53,6 +57,7 @@ interface RelayPorts extends Pick<OpenRequests, "handle"> {
   readonly programFolder: string;
   readonly log: EventLog;
   readonly state: () => AgentState | undefined;
+  readonly backends: () => Pick<BackendKeeper, "share" | "merge"> | null;
   readonly send: (packet: MessagePacket) => void;
 }
 
@@ -99,7 +104,14 @@ export class DeploymentRelay {
     const ring = { representative: MARK, seq: ends?.ring.seq ?? 0 };
     this.#channel = ends === undefined ? null : openChannel({ ...ends, ring });
     [this.#ends, this.#isDeaf] = [ends, false];
-    if (ends !== undefined) this.#tell({ kind: "peerMet" });
+    if (ends === undefined) return;
+    this.#tell({ kind: "peerMet" });
+    this.#ports.backends()?.share();
+  }
+
+  /** Sends the orders for backends. They need no `lb-deploy`, and go again with each new ring. */
+  sendOrders(orders: readonly BackendOrder[]): void {
+    this.#sendText(`${ORDERS}${JSON.stringify(orders)}}`);
   }
 
   /** Takes a packet of this channel; false: it is one for the core. */
@@ -144,6 +156,8 @@ export class DeploymentRelay {
 
   #deliver(text: string): void {
     if (text === RESET) this.#reset();
+    else if (text.startsWith(ORDERS))
+      this.#ports.backends()?.merge(JSON.parse(text.slice(1)).orders);
     else if (this.#start()) this.#tell({ kind: "text", text });
     else setImmediate(() => this.#sendText(RESET));
   }

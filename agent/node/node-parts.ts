@@ -14,6 +14,7 @@ import type { RunningQuestions } from "../shell/service-questions/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import type { MessageTransport } from "../shell/transport/index.ts";
 import type { UnitStops } from "../shell/unit-stops.ts";
+import type { BackendKeeper } from "./backend-keeper.ts";
 import type { DeploymentRelay } from "./deployment-relay.ts";
 import type { OpenEvents } from "./open-events.ts";
 import type { ProcessRecorder } from "./open-recorder.ts";
@@ -52,6 +53,7 @@ export interface NodeParts {
   supervisor: Supervisor | null;
   api: ApiServer | null;
   deployments: DeploymentRelay | null;
+  backends: BackendKeeper | null;
   readonly signs: SignsOfLife;
   /** For clients that watch the status. */
   readonly noteChanges: (state: AgentState) => void;

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { AddressTable } from "../../resource-agents/contract.ts";
-import { countConnections, runCommand } from "../../resource-agents/index.ts";
+import { countConnections, countPublished, runCommand } from "../../resource-agents/index.ts";
 import {
   type AgentState,
   belongsInUnit,
@@ -43,6 +43,7 @@ import { openReportParts } from "../shell/report-parts.ts";
 import { RunningQuestions, type ServiceQuestionPorts } from "../shell/service-questions/index.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
 import { openWitness } from "../shell/witness/index.ts";
+import { BackendKeeper } from "./backend-keeper.ts";
 import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
@@ -91,7 +92,7 @@ export function openCore(
   const { settings, requests } = parts;
   const log = settings.log.write;
   const given = operationPorts(parts, addresses, agents);
-  const executor = openRunner(parts, given, addresses);
+  const executor = openRunner(parts, keepBackends(parts, given), addresses);
   parts.unitStops = new UnitStops({
     ...given,
     handle: requests.handle,
@@ -154,7 +155,7 @@ export function openCore(
   parts.questions = openQuestions(parts, { driver, given, link });
   parts.inspector = openInspection({
     settings,
-    ports: { ...given, listNotes: (resource) => parts.deployments?.listNotes(resource) ?? [] },
+    ports: { ...given, listNotes: (resource) => listNotes(parts, resource) },
     driver,
     operationsEnded: () => parts.operationsEnded,
     onInspected: (event) => {
@@ -165,8 +166,32 @@ export function openCore(
   });
 }
 
+/** Opens the keeper of backends, and gives the ports whose resource agents work with it. */
+function keepBackends(parts: NodeParts, given: ReturnType<typeof operationPorts>) {
+  const keeper = new BackendKeeper({
+    ...given,
+    stateFolder: parts.settings.stateFolder,
+    state: () => parts.driver?.state(),
+    tellPeer: (orders) => parts.deployments?.sendOrders(orders),
+    onChange: () => {
+      parts.operationsEnded += 1; // The inspector takes it for an occasion.
+    },
+  });
+  parts.backends = keeper;
+  const findResourceAgent = async (name: string) => {
+    const agent = await given.findResourceAgent(name);
+    return agent && keeper.wrap(agent);
+  };
+  return { ...given, findResourceAgent };
+}
+
+function listNotes({ deployments, backends }: NodeParts, resource: string) {
+  return [deployments, backends].flatMap((part) => part?.listNotes(resource) ?? []);
+}
+
 async function postConnections(parts: NodeParts, ips: readonly string[]): Promise<void> {
-  post(parts, { kind: "connectionsCounted", count: await countConnections(ips) });
+  const count = (await countConnections(ips)) + (await countPublished(ips));
+  post(parts, { kind: "connectionsCounted", count });
 }
 
 /** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */
@@ -281,6 +306,7 @@ function noteTurn(parts: NodeParts, now: number): void {
   const { driver, supervisor, lookedAt } = parts;
   if (driver !== null) parts.noteChanges(driver.state());
   parts.deployments?.noteTurn();
+  parts.backends?.noteTurn();
   if (driver === null || supervisor === null) return;
   if (!parts.isReady && parts.unopened.size === 0 && isSettled(driver.state(), now)) {
     parts.isReady = true;

@@ -37,6 +37,7 @@ export function runNode(settings: NodeSettings): void {
     supervisor: null,
     api: null,
     deployments: null,
+    backends: null,
     signs: new SignsOfLife(() => performance.now()),
     noteChanges: openChangeNotes(watch, settings.events.count),
     unopened: new Set(["tokens", "messages"]),
@@ -86,7 +87,8 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   parts.api = api;
   const state = () => parts.driver?.state();
   const send = (packet: MessagePacket) => parts.transport?.send(packet);
-  parts.deployments = new DeploymentRelay({ ...settings, ...requests, state, send });
+  const backends = () => parts.backends;
+  parts.deployments = new DeploymentRelay({ ...settings, ...requests, state, send, backends });
   await parts.deployments.open();
   writeFileSync(join(runFolder, "agent.pid"), `${process.pid}\n`);
   log.write({ level: "info", event: "agentStarted", fields: { release, pid: process.pid } });

@@ -1,14 +1,13 @@
 /**
  * Makes a planned move of a stop or restart that somebody else asks of a server's unit. The unit
  * lb-handover@ holds the stop up, with a note in a folder, until the note is removed here.
- *
- * noted → aside (or refused) → released → systemd's job has ended → started, unless it runs
  */
 import { randomUUID } from "node:crypto";
 import { existsSync, type FSWatcher, mkdirSync, rmSync, watch } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { messageOf } from "../../base/index.ts";
+import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
 import { isDone, type Watch } from "../../resource-agents/contract.ts";
 import {
   handoverUnitOf,
@@ -17,16 +16,13 @@ import {
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-processes.ts";
-import { type AsideOrder, isAsideSettled, type ResourceId } from "../core/model/index.ts";
+import { decideUnitStop, stepUnitStop, type UnitStop } from "../core/execution/index.ts";
+import { type ApiReply, isAsideSettled, type ResourceId } from "../core/model/index.ts";
 import type { ActionPorts, Executor } from "./executor/index.ts";
 import type { OpenRequests } from "./open-requests.ts";
 
 /** Longest wait for a peer whose server restarts at the same moment. */
 const TURN_MAX_MS = 60_000;
-const LEASE_MS = 10_000;
-const RENEW_MS = 2000;
-/** Longest wait for systemd: its default limits for a stop and a start together. */
-const JOB_MAX_MS = 180_000;
 /** Longest time for which a note waits until a new agent has found its server. */
 const PROBE_MAX_MS = 5000;
 const ANSWER_MAX_MS = 5000;
@@ -118,18 +114,16 @@ export class UnitStops {
 
   #readNotes(): void {
     for (const unit of listFolder(this.#folder).filter((name) => !this.#stopping.has(name))) {
-      if (!this.#known.has(unit) && isUnitActive(unit)) {
-        setTimeout(() => this.#know(unit), PROBE_MAX_MS).unref();
-        continue;
-      }
       const server = [...this.#guarded.values()].find((one) => one.unit === unit);
-      // systemd also restarts a server that has crashed: that is a failure, for the monitor.
-      const isRunning = server !== undefined && unitOfProcess(server.pid) === unit;
-      const plan = isRunning ? this.#ports.planStop(server.resource) : null;
-      if (server === undefined || plan === null) {
-        this.#release(unit);
-        continue;
-      }
+      const plan = decideUnitStop({
+        isKnown: this.#known.has(unit),
+        isUnitActive: isUnitActive(unit),
+        isServerRunning: server !== undefined && unitOfProcess(server.pid) === unit,
+        plan: server === undefined ? null : this.#ports.planStop(server.resource),
+      });
+      if (plan === "wait") setTimeout(() => this.#know(unit), PROBE_MAX_MS).unref();
+      if (plan === "release") this.#release(unit);
+      if (server === undefined || plan === "wait" || plan === "release") continue;
       this.#stopping.add(unit);
       this.#follow(server, plan === "aside")
         .catch((error: unknown) => this.#complain(server.resource, error))
@@ -141,15 +135,16 @@ export class UnitStops {
     const { node, handle, log, executor, planStop } = this.#ports;
     const { resource, unit } = server;
     log({ level: "info", event: "unitStops", fields: { resource, unit } });
-    const times = { forMs: LEASE_MS, waitMs: TURN_MAX_MS, drainMs: 0 };
-    const order: AsideOrder = { id: randomUUID(), node, cause: "unit-restart", by: unit, ...times };
-    const isAside = stepsAside && (await this.#stepAside(order, resource));
-    const renew = (forMs: number) => void handle({ kind: "stepAside", order: { ...order, forMs } });
-    const renewing = isAside ? setInterval(renew, RENEW_MS, LEASE_MS) : undefined;
+    const times = { waitMs: TURN_MAX_MS, drainMs: 0 };
+    const order = { id: randomUUID(), node, cause: "unit-restart", by: unit, ...times } as const;
+    const send = (forMs: number) => handle({ kind: "stepAside", order: { ...order, forMs } });
+    const held = stepsAside ? holdAside(send) : null;
     const isWanted = (): boolean => this.#guarded.has(resource) && planStop(resource) !== null;
     let releasedAt: number | null = null;
     let isStopped = false;
     try {
+      const isAside = held !== null && (await this.#stepAside(held, resource));
+      if (!isAside) held?.forget();
       const isBack = await executor.interrupt(resource, async () => {
         releasedAt = performance.now();
         this.#release(unit);
@@ -161,37 +156,33 @@ export class UnitStops {
       if (isBack) log({ level: "info", event: "unitBack", fields });
     } finally {
       if (releasedAt === null) this.#release(unit);
-      clearInterval(renewing);
-      if (stepsAside) renew(0);
+      void held?.release();
     }
   }
 
   /** False: the other host cannot take the address, or the cluster stops the server itself. */
-  async #stepAside(order: AsideOrder, resource: ResourceId): Promise<boolean> {
+  async #stepAside(held: HeldAside<ApiReply>, resource: ResourceId): Promise<boolean> {
     while (this.#guarded.has(resource)) {
-      const reply = await this.#ports.handle({ kind: "stepAside", order });
+      const reply = await held.ask();
       if (reply.kind !== "aside") return false;
       if (isAsideSettled(reply.progress)) return reply.progress.phase === "aside";
     }
     return false;
   }
 
-  /**
-   * True when the job has left the unit stopped. A server that has closed its ports ends only with
-   * its last connection, and the new one waits for that, so it is killed when its time is over.
-   */
+  /** True when systemd's job has left the unit stopped. */
   async #untilJobEnded({ resource, unit, pid, lingerMaxMs }: Guarded): Promise<boolean> {
-    const endsAt = performance.now() + JOB_MAX_MS;
-    let killedAt = Number.POSITIVE_INFINITY;
-    while (this.#guarded.has(resource) && performance.now() < endsAt) {
+    const now = (): number => Math.floor(performance.now());
+    let stop: UnitStop = { releasedAt: now(), lingerMaxMs, killsAt: null };
+    while (this.#guarded.has(resource)) {
       await pause(POLL_MS);
       const said = await this.#systemctl("show", "--property=Job,ActiveState", unit);
-      if (said === null) continue;
-      const state = /^ActiveState=(.*)$/m.exec(said)?.[1];
-      if (!/^Job=[1-9]/m.test(said) && state !== "deactivating") return state !== "active";
-      if (state !== "deactivating") continue;
-      killedAt = Math.min(killedAt, performance.now() + lingerMaxMs);
-      if (performance.now() >= killedAt && unitOfProcess(pid) === unit) signalOne(pid, "SIGKILL");
+      const activeState = /^ActiveState=(.*)$/m.exec(said ?? "")?.[1] ?? "";
+      const look = said === null ? null : { hasJob: /^Job=[1-9]/m.test(said), activeState };
+      const { state, next } = stepUnitStop(stop, look, now());
+      if (next === "stopped" || next === "over") return next === "stopped";
+      if (next === "kill" && unitOfProcess(pid) === unit) signalOne(pid, "SIGKILL");
+      stop = state;
     }
     return false;
   }

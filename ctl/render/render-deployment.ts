@@ -36,6 +36,7 @@ const ANSWERS: Readonly<Record<string, string>> = {
   refused: "a refused connection",
   noAnswer: "no connection",
   noName: "no address for its name",
+  checkFailed: "a failed health check",
   noRoute: "no route",
   stalled: "no answer",
   cut: "a closed connection",
@@ -253,9 +254,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
     ...plan.unread.map(({ node, path }) => `The server on ${node} has not read ${path}`),
     ...(plan.withdrawnBy === 0
       ? []
-      : [
-          `Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This brings it back.`,
-        ]),
+      : [`Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This restores it.`]),
     ...plan.outside.map(renderOutside),
     ...renderUnseen("Cannot be compared", plan.unseen),
     ...(plan.needsRestart

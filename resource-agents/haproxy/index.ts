@@ -17,10 +17,10 @@ import {
   testHaproxyConfig,
 } from "./server.ts";
 import { findHaproxyNeeds } from "./server-needs.ts";
+import { HAPROXY_BACKENDS } from "./server-states.ts";
 import { neededFiles, readHaproxySettings } from "./settings.ts";
 
-/** The resource agent for an HAProxy server. */
-export const HAPROXY_AGENT: ResourceAgent = masterAgent({
+const SERVER = masterAgent({
   name: "haproxy",
   metadata: HAPROXY_METADATA,
   readSettings: readHaproxySettings,
@@ -63,3 +63,6 @@ export const HAPROXY_AGENT: ResourceAgent = masterAgent({
   }),
   listCompared: listHaproxyCompared,
 });
+
+/** The resource agent for an HAProxy server. */
+export const HAPROXY_AGENT: ResourceAgent = { ...SERVER, backends: HAPROXY_BACKENDS };

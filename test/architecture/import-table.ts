@@ -31,6 +31,7 @@ const OUTSIDE = ["node:", "library:"];
 
 /** Resource agents import nothing of the daemon. */
 const SHARED_BY_AGENTS = [
+  "resource-agents/backend-states.ts",
   "resource-agents/contract.ts",
   "resource-agents/find-program.ts",
   "resource-agents/node-attributes.ts",
@@ -117,6 +118,11 @@ const IMPORT_TABLE: readonly Row[] = [
   {
     files: "agent/shell/executor/",
     mayImport: ["agent/core/execution/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+  },
+  // Follows the stops of units that the core has found to be planned.
+  {
+    files: "agent/shell/unit-stops.ts",
+    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, AGENTS, API, ...OUTSIDE],
   },
   // The process that drives the machine of a deployment.
   {

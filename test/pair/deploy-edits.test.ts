@@ -29,7 +29,7 @@ function install(host: Host, name: string, paths: readonly string[]): Promise<st
     mkdir -p /tmp/${name}/DEBIAN; cd /tmp/${name}; cat >DEBIAN/control
     for path in ${paths.join(" ")}; do install -D /dev/null .$path; done
     dpkg-deb --build . ../${name}.deb; dpkg --log=/dev/null --install ../${name}.deb`,
-    `Package: ${name}\nVersion: 1\nArchitecture: all\nMaintainer: a <a@example.com>\nDescription: a\n`,
+    `Package: ${name}\nVersion: 1\nArchitecture: all\nMaintainer: a\nDescription: a\n`,
   );
 }
 
@@ -49,8 +49,7 @@ suite("pair: a deployment keeps a person's work", function () {
     site = await openSite("apache");
     mine = site.tenantFile("mine");
     const modules = ["auth_basic", "authn_core", "authn_file", "authz_user"].map(
-      (name) =>
-        `<IfModule !${name}_module>\nLoadModule ${name}_module modules/mod_${name}.so\n</IfModule>\n`,
+      (name) => `LoadModule ${name}_module modules/mod_${name}.so\n`,
     );
     await must(site.first, `cat >>${site.main}; ${DEPLOY}`, modules.join(""));
   });
@@ -66,7 +65,7 @@ suite("pair: a deployment keeps a person's work", function () {
   for (let step = 1; step <= STEPS; step++) {
     for (const [role, signal] of ways.filter((_, at) => IS_LONG || at === step % ways.length)) {
       const where = role === 0 ? "active host" : "standby";
-      test(`${signal} on the ${where} after step ${step}: the edit is there, or comes back`, async () => {
+      test(`${signal} on the ${where} after step ${step} loses no edit`, async () => {
         const hosts = await byRole(site);
         const [host, text] = [hosts[role], `# ${step} ${role} ${signal}\n`];
         await install(host, `p${step}${role}${signal.toLowerCase()}`, [
@@ -110,7 +109,7 @@ suite("pair: a deployment keeps a person's work", function () {
   }
 
   for (const role of [0, 1] as const) {
-    test(`a page that fails ${role === 0 ? "leaves the edit, as a finding" : "makes a draft"}`, async () => {
+    test(`a page that fails ${role === 0 ? "leaves a finding" : "makes a draft"}`, async () => {
       const host = (await byRole(site))[role];
       const [t1, good] = [site.tenantFile("t1"), host.readFile(site.tenantFile("t1"))];
       const slip = `sed -i '${site.slips.scheme[1]}' ${t1}; ${DEPLOY}`;
@@ -127,7 +126,7 @@ suite("pair: a deployment keeps a person's work", function () {
     });
   }
 
-  test("a name that does not resolve, and a module of one host, leave all files alone", async () => {
+  test("an unknown name and a package of one host leave all files alone", async () => {
     const [active, standby] = await byRole(site);
     const says = (...parts: string[]) => ({ status: 1, says: [...parts, "Nothing was changed"] });
     await must(active, `echo '${MEMBER} t2rws1' >>/etc/hosts`);

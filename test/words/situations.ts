@@ -1,5 +1,5 @@
 /** Situations of a pair. Together they show every finding: a new code needs a row here. */
-import { noteDrafts } from "../../agent/core/deployment/index.ts";
+import { noteBackends, noteDrafts } from "../../agent/core/deployment/index.ts";
 import { openChannel } from "../../agent/core/messaging/index.ts";
 import type { Constraint, RefusedPackets } from "../../agent/core/model/index.ts";
 import { EXAMPLE_RECORD } from "../agent/example-record.ts";
@@ -27,6 +27,7 @@ import {
   witness,
 } from "./pair-states.ts";
 
+const ORDER = { resource: "webserver", name: "app/a", mode: "maint", count: 1, node: "" } as const;
 const DRAFTS = {
   takenBack: [{ revision: 6, files: "", base: "", path: "/etc/httpd/conf.d/a.conf", pathCount: 2 }],
   refused: { stamps: { "/etc/httpd/conf.d/b.conf": "" } },
@@ -346,9 +347,7 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   "edits that deployments have stopped": [
     inspected("there", {}, { notes: noteDrafts("webserver", DRAFTS, true) }),
   ],
-  "a backend in maintenance": [
-    inspected("here", {}, { notes: [{ code: "backend-maintenance", text: "x", fix: "" }] }),
-  ],
+  "a backend in maintenance": [inspected("here", {}, { notes: noteBackends([ORDER], "") })],
   "the hosts differ": [
     inspected("here", {}, { facts: [{ kind: "version", name: "httpd", value: "2.4.62" }] }),
     inspected("there", {}, { facts: [{ kind: "version", name: "httpd", value: "2.4.57" }] }),

@@ -1,4 +1,11 @@
 export {
+  type BackendOrder,
+  followBackends,
+  mergeOrders,
+  noteBackends,
+  type SeenWorker,
+} from "./backend-orders.ts";
+export {
   type AskedPage,
   CONVICTING,
   decideAfterCompare,

@@ -19,3 +19,4 @@ export {
   noteOrder,
   type Starts,
 } from "./ordered-starts.ts";
+export { decideUnitStop, stepUnitStop, type UnitStop } from "./unit-stop.ts";

@@ -1,5 +1,6 @@
 /** What one host answers, to itself and to the other one, and how it gets the other's objects. */
 import * as fs from "node:fs";
+import type { BackendStates } from "../../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../../resource-agents/contract.ts";
 import type { ServerNeeds } from "../../../resource-agents/server-process/server-files.ts";
 import {
@@ -110,6 +111,7 @@ interface Questions {
     { readonly pages: readonly AskedPage[]; readonly times: 1; readonly gapMs?: number },
     PageAnswer[],
   ];
+  readonly checks: [{ readonly resource: string }, BackendStates["checks"]];
   readonly names: [{ readonly names: readonly string[] }, boolean[]];
   readonly members: [{ readonly members: readonly Member[] }, string[]];
   /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
@@ -145,6 +147,7 @@ const ANSWERS: {
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
   pages: (_host, { pages, gapMs = 0 }) => askPages(pages, gapMs),
+  checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
   names: (_host, { names }) => resolveNames(names),
   members: (_host, { members }) => askMembers(members),
   read: async ({ store }, { digests, from }) => {

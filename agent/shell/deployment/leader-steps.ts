@@ -18,6 +18,7 @@ import { type ApiReply, isAsideSettled } from "../../core/model/index.ts";
 import { ask, type Host } from "./deploy-host.ts";
 import type { Doing } from "./host-steps.ts";
 import {
+  awaitChecks,
   chooseBackends,
   findDown,
   listUntried,
@@ -121,12 +122,18 @@ export class Leader {
     await this.#judge(wish.isForced, worse);
     // What was accepted on the first host is not tried again.
     this.#former = former.filter(({ page }) => !blamed.includes(page));
+    const checked = await awaitChecks(host, node, resource, own.needs === undefined ? [] : added);
+    await this.#judge(wish.isForced, checked.down);
+    for (const name of checked.up) this.#seen.add(name);
     const missed = new Set(unseen.map(({ page }) => keyOf(page)));
     for (const { page } of former) if (!missed.has(keyOf(page))) this.#seen.add(keyOf(page));
     this.#uneven = [...this.#uneven, ...unseen.filter(({ why }) => why === "uneven")];
     const never = unseen.filter(({ page }) => !this.#seen.has(keyOf(page)));
     const pages = listUnseen([...this.#uneven, ...never, ...probing.spared]);
-    this.unseen = [...pages, ...listUntried(added)];
+    this.unseen = [
+      ...pages,
+      ...listUntried(added.filter(({ subject }) => !this.#seen.has(subject))),
+    ];
     if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
     if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
   }

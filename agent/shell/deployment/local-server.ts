@@ -133,6 +133,8 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
       );
       return { listeners: named, groups };
     },
+    /** The verdicts of its own checks of backends. */
+    readChecks: async () => (await agent.backends?.read(contextOf()))?.checks ?? {},
     /** 0: it does not run. */
     findPid: async (): Promise<number> => {
       const [watch] = (await agent.watches?.(contextOf())) ?? [];

@@ -25,6 +25,9 @@ const TRIALS_MAX_MS = 120_000;
 /** With more pages, the former answers are not sampled in advance. */
 const SAMPLED_MAX = 32;
 const BACKENDS_MAX = 500;
+/** Longest wait for the first results of a server's own checks. */
+const CHECKS_MAX_MS = 8000;
+const CHECKS_POLL_MS = 200;
 
 /** A configuration, as one host has read it. */
 export type Reading = Pick<Survey, "served" | "needs">;
@@ -179,6 +182,20 @@ export async function findDown(
       return answers[1] === "ok" ? [] : [{ code: "memberDown", node, subject, answers }];
     }),
   ];
+}
+
+/** The verdicts of a server that has loaded the files, for the TCP backends that it checks. */
+export async function awaitChecks(host: Host, node: string, resource: string, backends: Backends) {
+  const names = backends.flatMap(({ subject, plain }) => (plain === "tcp" ? subject : []));
+  for (let waitedMs = 0; ; waitedMs += CHECKS_POLL_MS) {
+    const checks = names.length === 0 ? {} : await ask(host, node, { kind: "checks", resource });
+    const having = (verdict: string) => names.filter((name) => checks[name] === verdict);
+    if (having("pending").length === 0 || waitedMs >= CHECKS_MAX_MS) {
+      const stop = { code: "memberDown", node, answers: ["", "checkFailed"] } as const;
+      return { up: having("up"), down: having("down").map((subject) => ({ ...stop, subject })) };
+    }
+    await sleep(CHECKS_POLL_MS);
+  }
 }
 
 /** The backends that `findDown` does not connect to. */

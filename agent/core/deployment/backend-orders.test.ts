@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { type BackendOrder, followBackends, mergeOrders } from "./backend-orders.ts";
+
+const order = (
+  mode: BackendOrder["mode"],
+  count = 1,
+  node = "a",
+  name = "app/x",
+): BackendOrder => ({
+  ...{ resource: "lb", name, mode, count, node },
+});
+
+suite("the maintenance of backends", () => {
+  // The order, the mode at the last look, the worker with its mode now, and the order then.
+  for (const [known, seen, worker, found, end] of [
+    [null, "ready", "same", "maint", "maint"],
+    ["maint", "maint", "same", "ready", "ready"],
+    ["maint", "maint", "same", "drain", "drain"],
+    ["maint", "ready", "same", "ready", "maint due"],
+    ["ready", "maint", "same", "maint", "ready due"],
+    ["maint", "maint", "new", "ready", "maint due"],
+    ["ready", "ready", "new", "maint", "maint"],
+    ["ready", "ready", "loading", "maint", "ready due"],
+    [null, "ready", "loading", "maint", "maint"],
+    ["maint", "maint", "new", null, "maint"],
+  ] as const) {
+    test(`ordered ${known}, seen ${seen}, ${found} in a ${worker} worker: ${end}`, () => {
+      const { orders, due } = followBackends(known === null ? [] : [order(known, 7, "z")], {
+        ...{ resource: "lb", node: "a", seen: { worker: "same", modes: { "app/x": seen } } },
+        found: { worker, loadsModes: worker === "loading", modes: found ? { "app/x": found } : {} },
+      });
+      assert.equal([orders[0]?.mode, ...due.map(() => "due")].join(" "), end);
+    });
+  }
+
+  test("hosts that were apart end with the same orders", () => {
+    const [a, b] = [[order("maint", 2), order("drain", 3, "a", "app/y")], [order("ready", 2, "b")]];
+    assert.deepEqual(mergeOrders(a, b), mergeOrders(b, a));
+    assert.deepEqual(
+      mergeOrders(a, b).map(({ mode }) => mode),
+      ["ready", "drain"],
+    );
+  });
+
+  test("no number of ended orders pushes out one that holds", () => {
+    const ended = Array.from({ length: 5000 }, (_, at) => order("ready", at + 2, "a", `app/${at}`));
+    const merged = mergeOrders([order("maint")], ended);
+    assert.deepEqual([merged.length, merged.at(-1)], [4000, order("maint")]);
+  });
+});
