@@ -81,5 +81,5 @@ export function noteBackends(orders: readonly BackendOrder[], problem: string): 
       ? `To end it, tell HAProxy: set server ${first.name} state ready`
       : `This host's HAProxy refuses that: ${problem}`;
   const text = `Backends of ${first.resource} in maintenance: ${named.join(", ")}${more}. ${end}`;
-  return [{ code: "backend-maintenance", text, fix: "" }];
+  return [{ kind: "backend-maintenance", text, fix: "" }];
 }

@@ -89,13 +89,13 @@ export function applyDraft(
 export function noteDrafts(resource: string, drafts: Drafts, isUntouched: boolean): ResourceNote[] {
   const [path] = isUntouched ? Object.keys(drafts.refused?.stamps ?? {}) : [];
   const refused: ResourceNote = {
-    code: "edit-refused",
+    kind: "edit-refused",
     text: `A deployment refused the edit of ${path}. The next reload would load it`,
     fix: `correct it, then run lbctl resource deploy ${resource}`,
   };
   const last = drafts.takenBack.at(-1);
   const back: ResourceNote = {
-    code: "edit-taken-back",
+    kind: "edit-taken-back",
     text: last === undefined ? "" : tellDraft(last),
     fix: `lbctl resource draft ${resource} --restore`,
   };

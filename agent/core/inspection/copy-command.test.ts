@@ -20,7 +20,7 @@ const differs = (kind: Difference["kind"], name: string, there = "1"): Differenc
 });
 
 const keeping = (paths: string): string =>
-  `on ip1: install -Dm600 --backup=t -t /var/lib/lb-cluster/replaced ${paths}; then `;
+  `on ip1: install -Dm600 --backup=t -t /var/backups/lb-cluster ${paths}; then `;
 
 /** The way out of a problem on ip1, where ip2 has none. */
 function copyFor(problem: string, differences: readonly Difference[]): string {

@@ -3,7 +3,7 @@ import type { ClusterStatus, Finding, NodeName } from "../model/index.ts";
 /** Names that need no quoting in a shell. */
 const PLAIN = /^[\w@%+=:,./-]+$/;
 
-const REPLACED = "/var/lib/lb-cluster/replaced";
+const REPLACED = "/var/backups/lb-cluster";
 /** The value of a certificate or key whose file is not there. */
 const ABSENT = "not found";
 

@@ -14,7 +14,7 @@ export function explainNotes(state: AgentState): readonly Finding[] {
     (known?.inspection.resources ?? [])
       .filter(({ resource }) => ids.has(resource))
       .flatMap(({ resource, notes = [] }) =>
-        notes.flatMap(({ code, text, fix }) => {
+        notes.flatMap(({ kind: code, text, fix }) => {
           if (code === "edit-refused" || code === "edit-taken-back") {
             return [findingOf(code, { node, resource, text, fix: `on ${node}: ${fix}` })];
           }

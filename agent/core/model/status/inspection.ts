@@ -32,7 +32,7 @@ export interface ServedCertificate {
 
 /** Something that a person has left on a server, and that does not keep it from starting. */
 export interface ResourceNote {
-  readonly code: "edit-refused" | "edit-taken-back" | "backend-maintenance";
+  readonly kind: "edit-refused" | "edit-taken-back" | "backend-maintenance";
   readonly text: string;
   readonly fix: string;
 }
