@@ -3,6 +3,11 @@
 #
 #   npm run package && vagrant up && npm run drill -- --hosts vagrant
 #
+# The drill makes them a pair with these two commands, which you can also type yourself:
+#
+#   vagrant ssh ip1 -c 'sudo lbctl init 192.168.33.20 --peer 192.168.33.19'
+#   vagrant ssh ip2 -c 'sudo lbctl join -'
+#
 #   LB_BOX     the box, such as almalinux/8; almalinux/9 unless it is set
 #   LB_MEMORY  memory of each host in MiB, 1024 unless it is set
 #   LB_POWER_CUT=1 vagrant halt --force ip1

@@ -307,7 +307,7 @@ Ticket Constraints:
       3,
       "",
       "Error: no lb-agent on this host, which is not in a cluster; " +
-        'run "lbctl cluster setup" on one host and "lbctl cluster join" on the other\n',
+        'run "lbctl init" on one host and "lbctl join" on the other\n',
     ]);
     mkdirSync(join(folder, "etc"));
     writeFileSync(join(folder, "etc", "cluster.yaml"), "");

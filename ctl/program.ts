@@ -19,6 +19,7 @@ import { SIMULATE_COMMAND } from "./commands/asking/simulate-commands.ts";
 import { VERIFY_COMMAND } from "./commands/asking/verify-commands.ts";
 import { Call, type Options } from "./commands/call.ts";
 import { CLUSTER_COMMAND } from "./commands/cluster/cluster-commands.ts";
+import { INIT_COMMAND, JOIN_COMMAND } from "./commands/cluster/init-commands.ts";
 import { REPORT_COMMAND } from "./commands/cluster/report-commands.ts";
 import {
   addCommand,
@@ -51,6 +52,8 @@ import { printError, type Session } from "./session.ts";
 
 /** The commands of the first word, in the order of the help. */
 const COMMANDS: readonly CommandSpec[] = [
+  INIT_COMMAND,
+  JOIN_COMMAND,
   CLUSTER_COMMAND,
   RESOURCE_COMMAND,
   CONSTRAINT_COMMAND,

@@ -19,6 +19,7 @@
 #               kept. Without it the tree is built for this run (a minute) and removed.
 #   --form warm httpd runs on both hosts, and the address alone moves.
 #   --documents runs the commands of the documents for operators as they are printed
+#   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux, itco, i6300esb
 # Debian only, as root. Exit 0: all as promised, 1: not, 2: could not run, 130: interrupted.
@@ -47,6 +48,7 @@ while [ $# -gt 0 ]; do
     --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/systemd/documents/main.ts ;;
+    --init) main=test/systemd/init/main.ts ;;
     --guest) main=test/guest/main.ts guest=yes ;;
     --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;

@@ -6,6 +6,7 @@
 #                         released packages where ../shared/released has them
 #   debian-testing        the package on two hosts of Debian testing
 #   el                    the installation page and the doctor on hosts like Enterprise Linux
+#   init, init-el         `lbctl init` and `join` on Debian 13, and on hosts like Enterprise Linux
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   rolling               rolling restart and change of the timing, for all three servers
 #   selinux               an emulated host that enforces Debian's policy
@@ -17,7 +18,7 @@ set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
 all=(sim sim-calm rolling debian-11 debian-12 debian-testing el deploy ansible selinux watchdogs
-  vagrant)
+  init init-el vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -36,6 +37,8 @@ for name in "$@"; do
     sim-calm) words=(sim -- --seeds 1-60) ;;
     debian-testing) words=(test:systemd -- --release testing) ;;
     el) words=(test:systemd -- --release el) ;;
+    init) words=(test:systemd -- --init) ;;
+    init-el) words=(test:systemd -- --release el --init) ;;
     ansible) words=(test:systemd -- --playbook) ;;
     debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
     rolling) words=(test:rolling) ;;

@@ -50,16 +50,6 @@ suite("commands in the documents", () => {
     );
   });
 
-  test("the quick start of the README is the recipe of the installation", () => {
-    const recipeOf = (page: string): readonly string[] =>
-      printedCommands(readFileSync(page, "utf8").replaceAll(/ \\\n +/g, " ")).filter((words) =>
-        /^(resource create|constraint) /.test(words),
-      );
-    const quick = recipeOf("README.md");
-    assert.ok(quick.length > 0);
-    assert.deepEqual(recipeOf("docs/start/install.md").slice(0, quick.length), quick);
-  });
-
   // Decisions also name commands that only other programs call.
   for (const page of PAGES.filter((path) => !path.startsWith("docs/decisions/"))) {
     test(`${page}: each lbctl is one that exists, with options that it has`, () => {

@@ -33,19 +33,37 @@ interface Listed {
 type Verdict = "accepted" | "denied" | "undecided";
 type Packet = Inlet & { readonly need: string };
 
+/** Packets that a zone keeps out: now, or with `--permanent` in `when`, after a reload. */
+export interface ClosedZone {
+  readonly when: readonly string[];
+  readonly zone: string;
+  readonly needs: readonly string[];
+  readonly isByRule: boolean;
+}
+
 /** What cannot be read yields no finding; a rule that may let the packets in counts as open. */
 export async function checkFirewall(plan: FirewallPlan, run: AskFirewall): Promise<Finding[]> {
-  const answers = new Map<string, Promise<string | null>>();
-  const ask: AskFirewall = (words) => {
-    const answer = answers.get(words.join(" ")) ?? run(words);
-    answers.set(words.join(" "), answer);
-    return answer;
-  };
+  const ask = askOnce(run);
   const found = await Promise.all(plan.inlets.map((inlet) => checkInlet(plan, inlet, ask)));
   return [...new Map(found.flat().map((one) => [one.text, one])).values()];
 }
 
-async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): Promise<Finding[]> {
+/** Remembers the answers, because each takes half a second. */
+export function askOnce(run: AskFirewall): AskFirewall {
+  const answers = new Map<string, Promise<string | null>>();
+  return (words) => {
+    const answer = answers.get(words.join(" ")) ?? run(words);
+    answers.set(words.join(" "), answer);
+    return answer;
+  };
+}
+
+/** What is closed for one inlet, in the running and in the permanent configuration. */
+export async function listClosed(
+  plan: Pick<FirewallPlan, "needs" | "hasZoneDrifting">,
+  inlet: Inlet,
+  ask: AskFirewall,
+): Promise<readonly ClosedZone[]> {
   const running = parseListing(await ask(["--list-all-zones"]));
   if (running.length === 0) return [];
   // NetworkManager assigns interfaces, so the permanent configuration does not name them.
@@ -60,7 +78,12 @@ async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): P
       return found === null ? [] : [{ ...found, when }];
     }),
   );
-  const [first] = closed.flat();
+  return closed.flat();
+}
+
+async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): Promise<Finding[]> {
+  const closed = await listClosed(plan, inlet, ask);
+  const [first] = closed;
   if (first === undefined) return [];
   const { node } = plan;
   const later = first.when.length > 0 ? " after the next reload or boot" : "";
@@ -71,7 +94,7 @@ async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): P
     return [doctorFinding("firewall-closed", { node, text: `a rich rule in ${text}`, fix })];
   }
   // No reload, which drops runtime rules; no service, which firewalld knows only after a reload.
-  const steps = closed.flat().map(({ when, zone, needs }) => {
+  const steps = closed.map(({ when, zone, needs }) => {
     const added = needs.map((need) => `--add-${need.includes("/") ? "port" : "protocol"}=${need}`);
     return { words: ["firewall-cmd", ...when, `--zone=${zone}`, ...added] as const };
   });
@@ -79,7 +102,12 @@ async function checkInlet(plan: FirewallPlan, inlet: Inlet, ask: AskFirewall): P
 }
 
 /** The zone that gets the link's packets, and those that it keeps out; null: none. */
-async function findClosed(plan: FirewallPlan, inlet: Inlet, nic: string | null, ask: AskFirewall) {
+async function findClosed(
+  plan: Pick<FirewallPlan, "needs" | "hasZoneDrifting">,
+  inlet: Inlet,
+  nic: string | null,
+  ask: AskFirewall,
+) {
   const zones = parseListing(await ask(["--list-all-zones"]));
   const ofNic = zones.find(({ name }) => name === nic);
   if (ofNic === undefined) return null;

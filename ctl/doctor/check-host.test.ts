@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { checkHost, checkLeases, checkPeerName, listLinkNics } from "./check-host.ts";
+import { checkHost, checkLeases, checkPeerName, inCluster, listLinkNics } from "./check-host.ts";
 import { type DoctorFacts, type NicLook, parseAddresses, parseDenials } from "./doctor-facts.ts";
 
 const ETH0: NicLook = {
@@ -40,6 +40,16 @@ suite("doctor: checks of one host", () => {
   test("a host that is well has no findings", () => {
     assert.deepEqual(checkHost(WELL), []);
     assert.deepEqual(checkLeases("ip1", WELL.nics), []);
+  });
+
+  test("in a cluster, the own name on loopback and a server beside the cluster's are fine", () => {
+    const hostsLines = [{ ip: "127.0.1.1", names: ["ip1"] }];
+    const facts = { ...WELL, hostsLines, enabledServers: ["apache2", "nginx", "haproxy"] };
+    const found = checkHost(inCluster(facts, ["apache"], (unit) => unit !== "haproxy"));
+    assert.deepEqual(
+      found.map(({ fix }) => fix),
+      ["systemctl disable apache2", "systemctl disable haproxy"],
+    );
   });
 
   const rows: readonly (readonly [Partial<DoctorFacts>, string, string | RegExp])[] = [

@@ -34,6 +34,23 @@ export function checkHost(facts: DoctorFacts): readonly Finding[] {
   return CHECKS.flatMap((check) => check(facts));
 }
 
+/**
+ * The facts that still matter once there is a cluster. Its nodes reach each other by address, so
+ * Debian's loopback address for the host's name is harmless. So is a server that the cluster does
+ * not run, if it runs beside the cluster's resources.
+ */
+export function inCluster(
+  facts: DoctorFacts,
+  agentTypes: readonly string[],
+  isActive: (unit: string) => boolean,
+): DoctorFacts {
+  const kindOf = (name: string) => name.replace(/\.service$/, "").replace(/^apache2?$/, "httpd");
+  const isApart = (unit: string): boolean =>
+    agentTypes.length > 0 && !agentTypes.map(kindOf).includes(kindOf(unit)) && isActive(unit);
+  const enabledServers = facts.enabledServers.filter((unit) => !isApart(unit));
+  return { ...facts, enabledServers, hostsLines: [] };
+}
+
 /** Versions and settings that should be the same on both hosts. */
 export function listSettings({ versions, nonlocalBind, nics }: DoctorFacts): NameValues {
   const here = Object.entries(versions).filter(([, version]) => version !== "");

@@ -4,10 +4,10 @@ import { hostname } from "node:os";
 import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
 import { addressFamily, asList, canonicalAddress, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { isUnitActive, readText } from "../../resource-agents/host-checks/index.ts";
 import type { Terminal } from "../session.ts";
 import { checkFirewall } from "./check-firewall.ts";
-import { checkHost, checkLeases, listLinkNics, listSettings } from "./check-host.ts";
+import { checkHost, checkLeases, inCluster, listLinkNics, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
 import { findServersOutsideUnits } from "./check-units.ts";
 import { askTool, type DoctorFacts, type NicLook, readDoctorFacts } from "./doctor-facts.ts";
@@ -27,6 +27,8 @@ export interface HostPlan {
   readonly group: string | null;
   /** The status pages that the cluster's httpd resources name. */
   readonly statusUrls: readonly URL[];
+  /** The types of the agents of the cluster's resources. */
+  readonly agentTypes: readonly string[];
   /** Digest of cluster.yaml, if there is one. */
   readonly digest: string | undefined;
 }
@@ -48,7 +50,11 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   const locals = links.map(({ local }) => local);
   const nics = listLinkNics(facts, locals);
   const closed = await examineFirewall(facts.name, nics, plan);
-  const findings = [...owners, ...checkHost(facts), ...closed, ...checkLeases(facts.name, nics)];
+  const isActive = (unit: string): boolean => isUnitActive(`${unit}.service`);
+  const ofHost = checkHost(
+    digest === undefined ? facts : inCluster(facts, plan.agentTypes, isActive),
+  );
+  const findings = [...owners, ...ofHost, ...closed, ...checkLeases(facts.name, nics)];
   findings.push(...findServersOutsideUnits(facts.name));
   const file = digest === undefined ? {} : { [CLUSTER_FILE]: digest };
   const report = {
@@ -70,9 +76,12 @@ function examineFirewall(node: string, nics: readonly NicLook[], { port, links, 
   // A switch stops sending a group to a host that does not answer its queries.
   const queries = group !== null && addressFamily(group) === 4 ? ["igmp"] : [];
   const needs = [`${port}/udp`, `${port + 1}/udp`, ...queries];
-  const hasZoneDrifting = /^AllowZoneDrifting=yes/m.test(readText("/etc/firewalld/firewalld.conf"));
-  const plan = { node, inlets, needs, hasZoneDrifting };
+  const plan = { node, inlets, needs, hasZoneDrifting: hasZoneDrifting() };
   return checkFirewall(plan, (words) => askTool("firewall-cmd", words));
+}
+
+export function hasZoneDrifting(): boolean {
+  return /^AllowZoneDrifting=yes/m.test(readText("/etc/firewalld/firewalld.conf"));
 }
 
 /**
@@ -111,16 +120,21 @@ export async function askOwners(addresses: readonly string[]): Promise<readonly 
   return (await Promise.all(addresses.map(askOwner))).flat();
 }
 
+/** The kernel's route to an address. `nic` is null unless the address is on one of the links. */
+export async function askRoute(ip: string): Promise<{ type: string; nic: string | null }> {
+  const routes = parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? "");
+  const { type = "", dev, gateway } = asList(routes).find(isObject) ?? {};
+  return { type: String(type), nic: typeof dev === "string" && gateway === undefined ? dev : null };
+}
+
 async function askOwner(ip: string): Promise<readonly Finding[]> {
   const node = hostname();
-  const routes = parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? "");
-  const [route] = asList(routes).filter(isObject);
-  if (route?.["type"] === "local") {
+  const { type, nic } = await askRoute(ip);
+  if (type === "local") {
     const text = `${ip} is already on this host; only the cluster should add it`;
     return [doctorFinding("address-taken", { node, text, fix: `ip address show to ${ip}` })];
   }
-  const nic = route?.["dev"];
-  if (typeof nic !== "string" || route?.["gateway"] !== undefined) {
+  if (nic === null) {
     const text = `no interface has the network of ${ip}`;
     return [doctorFinding("address-elsewhere", { node, text, fix: "ip address show" })];
   }

@@ -42,6 +42,8 @@ export interface KnownCluster {
   readonly virtualAddresses: readonly string[];
   /** The `statusurl` of each httpd resource that has one; likewise. */
   readonly statusUrls: readonly URL[];
+  /** The types of the agents of its resources; likewise. */
+  readonly agentTypes: readonly string[];
 }
 
 /** Reads the files of the cluster; null: there is none yet. Throws for a damaged cluster.yaml. */
@@ -53,7 +55,7 @@ export async function readCluster({ etc, lib }: Paths): Promise<KnownCluster | n
   return { config, digest: digestText(text), ...readResources(lib) };
 }
 
-export function readResources(lib: string): Pick<KnownCluster, "virtualAddresses" | "statusUrls"> {
+export function readResources(lib: string): Omit<KnownCluster, "config" | "digest"> {
   // The file is unreadable if no agent has run yet, or for a user other than root.
   const record = parseJson(readText(join(lib, "cib.json")));
   const parsed = parseCib(asObject(record)["content"] ?? null);
@@ -67,6 +69,7 @@ export function readResources(lib: string): Pick<KnownCluster, "virtualAddresses
     statusUrls: valuesOf("apache", "statusurl")
       .filter((each) => /^https?:/i.test(each) && URL.canParse(each))
       .map((each) => new URL(each)),
+    agentTypes: primitives.map(({ agent }) => agent.type),
   };
 }
 

@@ -8,6 +8,12 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["node standby ip1", "move everything away from ip1"],
     ["resource cleanup webserver", "forget its failures"],
   ],
+  init: [
+    ["init 192.0.2.20 --peer 192.0.2.19", "on the host that has the balancer"],
+    ["init 192.0.2.21", "later: one more address"],
+    ["init --server nginx", "later: one more server"],
+  ],
+  join: [["join -", "on the second host; asks for the line that init has printed"]],
   "cluster setup": [["cluster setup webcluster ip1 ip2", "on the first host"]],
   "cluster join": [["cluster join -", "on the second host; asks for the secret line"]],
   "cluster stop": [["cluster stop --plan", "show what would move"]],

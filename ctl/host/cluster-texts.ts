@@ -42,8 +42,7 @@ const AUTHKEY_WAY =
   `get it from the other host: run "${PROGRAM} cluster token" there and ` +
   `"${PROGRAM} cluster join - --force" here`;
 /** Hint for getting a host into a cluster. */
-export const WAY_INTO_CLUSTER =
-  `run "${PROGRAM} cluster setup" on one host ` + `and "${PROGRAM} cluster join" on the other`;
+export const WAY_INTO_CLUSTER = 'run "lbctl init" on one host and "lbctl join" on the other';
 
 export function clusterFilePaths(folder: string): ClusterTexts {
   return {

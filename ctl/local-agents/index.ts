@@ -18,6 +18,7 @@ export {
 } from "../../resource-agents/index.ts";
 export { openLocalResourceAgents, readSecretNames } from "./open-agents.ts";
 export {
+  askingContext,
   type HandOperation,
   type HandResult,
   runOperation,

@@ -27,13 +27,15 @@ export interface HandResult {
   readonly lines: readonly string[];
 }
 
+type HandOrder = Pick<
+  OperationRequest,
+  "resource" | "parameters" | "meta" | "checkLevel" | "timeoutMs"
+>;
+
 interface HandCall {
   readonly agent: ResourceAgent;
   readonly operation: HandOperation;
-  readonly order: Pick<
-    OperationRequest,
-    "resource" | "parameters" | "meta" | "checkLevel" | "timeoutMs"
-  >;
+  readonly order: HandOrder;
   readonly node: string;
   readonly runFolder: string;
   /** True: each command that the agent runs is listed, and shell agents trace themselves. */
@@ -70,6 +72,15 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
   };
 }
 
+/** The context for questions to a built-in agent about a resource that need not exist yet. */
+export function askingContext(
+  order: HandOrder,
+  host: Pick<HandCall, "node" | "runFolder">,
+): ResourceAgentContext {
+  const parts = { signal: AbortSignal.timeout(order.timeoutMs), lines: [], traceFolder: null };
+  return contextOf({ ...host, order, operation: "monitor", isFull: false }, parts);
+}
+
 function isTraceable({ isFull, agent }: HandCall): boolean {
   return isFull && agent.metadata.parameters.some(({ name }) => name === "trace_dir");
 }
@@ -93,7 +104,7 @@ interface ContextParts {
 }
 
 function contextOf(
-  { operation, order, node, runFolder, isFull }: HandCall,
+  { operation, order, node, runFolder, isFull }: Omit<HandCall, "agent">,
   { signal, lines, traceFolder }: ContextParts,
 ): ResourceAgentContext {
   const log = (line: string): void => void lines.push(line);

@@ -1,4 +1,4 @@
-# The two hosts of the pair. Their names here are the names of the nodes.
+# The two hosts of the pair. The nodes are called by their host names.
 lb_cluster:
   hosts:
     ip1:
@@ -10,4 +10,3 @@ lb_cluster:
     lb_cluster_packages:
       - packages/lb-cluster-0.2.0-1.noarch.rpm
     lb_cluster_address: 192.168.33.20
-    lb_cluster_interface: eth0

@@ -149,6 +149,8 @@ const IMPORT_TABLE: readonly Row[] = [
       ...OUTSIDE,
     ],
   },
+  // Asks the agents about servers that no cluster runs yet.
+  { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, "ctl/", ...OUTSIDE] },
   // Commands use both of these: the answers to what-if questions, and the texts made of answers.
   { files: "ctl/what-if/", mayImport: [CORE, WIRE, "ctl/list-words.ts", "ctl/parse/"] },
   {

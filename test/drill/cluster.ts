@@ -1,5 +1,5 @@
 import { parse } from "yaml";
-import { orderedCommands, type RunResult, warmCommands } from "../lab/index.ts";
+import { orderedCommands, type RunResult, VIRTUAL_IP, warmCommands } from "../lab/index.ts";
 import { DrillError } from "./drill-error.ts";
 import { type DrillHost, type DrillPair, LAB_PLACE, type Place } from "./drill-pair.ts";
 import type { DrillOptions } from "./options.ts";
@@ -13,29 +13,31 @@ const HANDED_OVER =
   '<nvpair id="addresses-migrate" name="allow-migrate" value="true"/></meta_attributes>';
 const TOKEN_OF_PROFILE_MS = { fast: 200, lan: 1000, vm: 5000 } as const;
 
+interface Showing {
+  readonly printer: Printer;
+  readonly input?: string;
+  readonly timeoutMs?: number;
+}
+
 /** Runs a command line in a host's shell and prints it with its output. */
 export async function runShown(
   host: DrillHost,
   line: string,
-  { printer, input }: { readonly printer: Printer; readonly input?: string },
+  { printer, input, timeoutMs = COMMAND_TIMEOUT_MS }: Showing,
 ): Promise<RunResult> {
   printer.say(`[${host.name}]# ${line}`);
   const result = await host.run("sh", ["-c", line], {
-    timeoutMs: COMMAND_TIMEOUT_MS,
+    timeoutMs,
     ...(input === undefined ? {} : { input }),
   });
   for (const text of [result.stdout, result.stderr]) {
-    if (text.trim() !== "") printer.say(text.trimEnd());
+    if (text.trim() !== "") printer.say(text.trimEnd().replace(/^lbc2:\S+$/m, "lbc2:..."));
   }
   return result;
 }
 
 /** The same, and anything but status 0 ends the drill. */
-export async function mustShow(
-  host: DrillHost,
-  line: string,
-  how: { readonly printer: Printer; readonly input?: string },
-): Promise<string> {
+export async function mustShow(host: DrillHost, line: string, how: Showing): Promise<string> {
   const result = await runShown(host, line, how);
   if (result.status === 0) return result.stdout;
   const end = result.timedOut ? "timed out" : `exit status ${result.status ?? result.signal}`;
@@ -74,6 +76,34 @@ export async function buildCluster({ pair, place, options, printer }: Building):
   const commands = form === "warm" ? warmCommands(server) : orderedCommands(server);
   for (const line of commands) await mustShow(first, placed(line, place), how);
   await addGroup({ pair, place, options, printer });
+}
+
+/** The same by `lbctl init` and `join`. The lab's hosts get the other form the long way. */
+export async function buildByInit(building: Building): Promise<void> {
+  const { pair, place, options, printer } = building;
+  const [first, second] = pair.hosts;
+  const { form, server, secondLink, profile = "lan", tokenMs, transport } = options;
+  const isBuilt = (await first.readFile(CLUSTER_FILE)) !== undefined;
+  if (isBuilt || (form === "ordered" && place.kind === "namespaces")) return buildCluster(building);
+  const init = [
+    `lbctl init ${VIRTUAL_IP} --peer 192.168.33.19${secondLink ? ",192.168.34.19" : ""}`,
+    server === "apache" ? `--server httpd --config ${place.httpdConfig}` : `--server ${server}`,
+    tokenMs === undefined ? `--profile ${profile}` : `--token ${tokenMs}`,
+    ...(transport === undefined ? [] : [`--transport ${transport}`]),
+    "--yes",
+  ].join(" ");
+  const timeoutMs = COMMAND_TIMEOUT_MS * options.slowness;
+  const line = /^lbc2:\S+$/m.exec(await mustShow(first, init, { printer, timeoutMs }))?.[0];
+  await mustShow(second, "lbctl join -", { printer, input: `${line}\n`, timeoutMs });
+  const reshaping = [
+    "lbctl resource delete virtual_ip webserver --wait=600",
+    ...orderedCommands(server),
+  ];
+  for (const each of form === "ordered" ? reshaping : []) {
+    const paged = each.replace("localhost/server-status", "127.0.0.1:8009/server-status");
+    await mustShow(first, placed(paged, place), { printer, timeoutMs });
+  }
+  await addGroup(building);
 }
 
 /** The further addresses that the client pings, IPv4 and IPv6 in turns. */

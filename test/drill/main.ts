@@ -2,7 +2,7 @@
 import { stringify } from "yaml";
 import { type Lab, openLab, ordinaryUser, VIRTUAL_IP } from "../lab/index.ts";
 import { AddressPings, Watch } from "../lab/watch/index.ts";
-import { buildCluster, describeHosts, groupAddresses, runShown, tokenMsOf } from "./cluster.ts";
+import { buildByInit, describeHosts, groupAddresses, runShown, tokenMsOf } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
 import { type DrillPair, LAB_PLACE, type Place } from "./drill-pair.ts";
 import { cleanLabs, sayKept } from "./kept-labs.ts";
@@ -83,7 +83,7 @@ async function drill(
   try {
     const { seconds, slowness, protection } = options;
     const limitMs = limitFor(slowness);
-    await buildCluster({ pair, place, options, printer });
+    await buildByInit({ pair, place, options, printer });
     endProtection =
       lab &&
       (await protect(lab, protection, async (host) => {

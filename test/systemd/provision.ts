@@ -13,10 +13,8 @@ const PUT_PACKAGES = `cp "$(ls /packages/lb-cluster_*.deb | head -n 1)" /tmp/ &&
 const MADE = [
   "lbctl --version",
   'test "$(cat /var/www/html/index.html)" = "$(hostname)"',
-  "grep -qx '192.168.33.18 ip1' /etc/hosts && grep -qx '192.168.33.19 ip2' /etc/hosts",
-  "! systemctl is-active --quiet apache2 && ! systemctl is-enabled --quiet apache2",
   "! systemctl is-active --quiet lb-agent && ! systemctl is-enabled --quiet lb-agent",
-  "grep -q server-status /etc/apache2/conf-enabled/lb-status.conf && apache2ctl -t",
+  "lbctl init 192.168.33.20 --peer 192.168.33.17 --server httpd --plan",
   "grep -qx RuntimeWatchdogSec=30 /etc/systemd/system.conf.d/lb-watchdog.conf",
 ];
 

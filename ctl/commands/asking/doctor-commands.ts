@@ -69,8 +69,8 @@ async function examine(call: Call): Promise<void> {
   const found = typed.length > 0 || cluster === null ? typed : linksOf(cluster.config);
   const links = "code" in found ? [] : found;
   const group = cluster?.config.multicastGroup ?? null;
-  const { digest, statusUrls = [] } = cluster ?? {};
-  const plan = { port, addresses: request.addresses, links, group, statusUrls, digest };
+  const { digest, statusUrls = [], agentTypes = [] } = cluster ?? {};
+  const plan = { port, addresses: request.addresses, links, group, statusUrls, agentTypes, digest };
   let own = await examineHost(plan);
   const beside = await examinePair(call, { own, request, port, typed, cluster, isAgentHere });
   if (call.has("fix")) {

@@ -156,7 +156,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
     },
     {
       name: "destroy",
-      summary: "stop the cluster and permanently remove it from this host",
+      summary: "stop the cluster, permanently remove it from this host, and undo init or join",
       options: [
         ["--force", "the same as --yes"],
         ALL,
@@ -280,6 +280,7 @@ async function destroy(call: Call): Promise<void> {
   if (!isAgreed && terminal.ask !== undefined && !(await terminal.ask(question))) {
     throw failed("not done: nothing was removed");
   }
+  const prepared = await import("../../init/undo-init.ts");
   const isAnswering = (await probeSocket(paths.socket)) === "answers";
   const isForAll = call.has("all");
   if (isForAll) {
@@ -288,9 +289,13 @@ async function destroy(call: Call): Promise<void> {
   }
   // With `--all` the peer is already gone and the stop was announced: no further question.
   const how = isForAll ? { all: true } : isAgreed ? { yes: true } : {};
-  if (isAnswering || isUnitActive()) await stop(new Call(call, how));
+  const stopHere = () => stop(new Call(call, how));
+  if (isAnswering) await prepared.stopKeepingServers(call, stopHere);
+  else if (isUnitActive()) await stopHere();
+  await prepared.stopWaiting(paths);
   if (hasUnit()) await systemctl("disable");
   terminal.out("Removing all cluster configuration files...");
   removeClusterTexts(paths.etc);
-  removeState(paths.lib);
+  await prepared.undoInit(call);
+  removeState(paths.lib, (name) => name === prepared.REMOVED_FOLDER);
 }

@@ -70,7 +70,7 @@ async function whyNone(session: Session): Promise<string> {
 }
 
 async function add(session: Session, words: readonly string[]): Promise<void> {
-  const witness = parseWords(words);
+  const witness = parseDeviceWords(words);
   const config = await readClusterConfig(session.paths.etc);
   if (config.witness !== undefined) throw refused("quorum device is already defined");
   refuseMissingFiles(witness);
@@ -84,7 +84,7 @@ async function remove(session: Session): Promise<void> {
 }
 
 /** `model etcd host=… host=…`, in the syntax of pcs. */
-function parseWords(words: readonly string[]): WitnessConfig {
+export function parseDeviceWords(words: readonly string[]): WitnessConfig {
   const [word, model, ...rest] = words;
   if (word !== "model" || model === undefined || model.includes("=")) throw badUsage(USAGE);
   if (model === "net") {

@@ -20,7 +20,8 @@ import { saveBackup } from "../configuration/backup.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";
 import { readToken, refuseUnlessRoot, refuseWhileRunning, writeTexts } from "./found-cluster.ts";
 
-const BACKUP_ENDING = ".backup";
+/** Names in the state folder that end so outlive a join. */
+export const BACKUP_ENDING = ".backup";
 
 /** `cluster token`. Invalid files are refused on this host, where they can be fixed. */
 export async function printToken({ paths, terminal }: Session): Promise<void> {
@@ -67,7 +68,7 @@ export async function join(call: Call, words: readonly string[]): Promise<void> 
 }
 
 /** True if both belong to one cluster. Only the secret shows that: clusters may share names. */
-function hasCommonKey(present: ClusterTexts | null, texts: ClusterTexts): boolean {
+export function hasCommonKey(present: ClusterTexts | null, texts: ClusterTexts): boolean {
   const here = keysOf(present);
   return keysOf(texts).some((key) => here.includes(key));
 }

@@ -17,7 +17,7 @@ const PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 /** Commands that change nothing, so that they can be run again. */
 const READING = /^(?:lbctl (?:status|drift|mon|config|cluster authkey$|explain|verify)|curl|ip )/;
 /** What reads the secret line from its terminal. */
-const WANTS_TOKEN = /^lbctl cluster (?:join|authkey add) -(?:\s|$)/;
+const WANTS_TOKEN = /^lbctl (?:join|cluster join|cluster authkey add) -(?:\s|$)/;
 
 /** The machines, what the client sees, and where to say what is done. */
 export interface Hosts {
@@ -117,7 +117,9 @@ export class DocumentRun {
   }
 
   async #runOnce(text: string, place: Machine | null): Promise<Said> {
-    const argv = ["bash", "-c", `cd; ${text}`];
+    // The reader agrees to the plan.
+    const typed = text.startsWith("lbctl init ") ? `echo y | LBCTL_ANSWERS=yes ${text}` : text;
+    const argv = ["bash", "-c", `cd; ${typed}`];
     const input = WANTS_TOKEN.test(text) ? `${this.#token}\n` : "";
     const options = { input, timeoutMs: COMMAND_LIMIT_MS };
     const result =

@@ -7,7 +7,7 @@ import { readDocument, type Section } from "./document.ts";
  * that section.
  */
 export const DOCUMENTS: readonly string[] = [
-  "README.md#A two-node cluster in five minutes",
+  "README.md#From one balancer to a pair",
   "docs/start/install.md",
   "docs/operate/maintenance.md",
   "docs/migrate/from-rhel6-cman.md",
@@ -17,7 +17,6 @@ export const DOCUMENTS: readonly string[] = [
 
 /** How many sections of docs/start/install.md come before a page, as it says. */
 export const INSTALLED_BEFORE: ReadonlyMap<string, number> = new Map([
-  ["README.md#A two-node cluster in five minutes", 5],
   ["docs/operate/maintenance.md", 8],
   ["docs/migrate/from-rhel6-cman.md", 5],
   ["docs/operate/monitoring.md#Are both hosts the same?", 8],

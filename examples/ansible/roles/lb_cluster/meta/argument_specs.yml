@@ -38,6 +38,10 @@ argument_specs:
         description: Addresses by which the other node reaches this one, one for each link.
         type: list
         elements: str
+      lb_cluster_init_options:
+        description: More options of lbctl init for a new cluster.
+        type: list
+        elements: str
       lb_cluster_properties:
         description: Properties of the cluster, by their names.
         type: dict

@@ -4,62 +4,65 @@
     fail_msg: "a pair has two hosts, and this run reaches {{ ansible_play_hosts | join(', ') }}"
     quiet: true
 
-- name: Look which host has the files of the cluster
-  ansible.builtin.stat:
-    path: /etc/lb-cluster/cluster.yaml
-  register: lb_cluster_files
-
-# A host that has the files gives them to one that is new, whichever of the two that is.
-- name: Say which host gives the files, and how the nodes are reached
-  ansible.builtin.set_fact:
-    lb_cluster_giver: "{{ (lb_cluster_members + ansible_play_hosts) | first }}"
-    lb_cluster_node: >-
-      {{ [inventory_hostname] + lb_cluster_links | map('regex_replace', '^', 'addr=') | list }}
-  vars:
-    lb_cluster_members: >-
-      {{ ansible_play_hosts | map('extract', hostvars)
-      | selectattr('lb_cluster_files.stat.exists') | map(attribute='inventory_hostname') }}
-
-- name: Write the files of a new cluster
-  ansible.builtin.command:
-    argv: "{{ ['lbctl', 'cluster', 'setup', lb_cluster_name] + lb_cluster_nodes }}"
-    creates: /etc/lb-cluster/cluster.yaml
-  vars:
-    lb_cluster_nodes: >-
-      {{ ansible_play_hosts | map('extract', hostvars, 'lb_cluster_node') | flatten }}
-  when: inventory_hostname == lb_cluster_giver
-
-- name: Give the files to the other host
-  when:
-    - inventory_hostname != lb_cluster_giver
-    - not lb_cluster_files.stat.exists
-    - not ansible_check_mode
-  block:
-    # The secret line goes from host to host: through no command line, output or log.
-    - name: Read the secret line
-      ansible.builtin.command: lbctl cluster token
-      delegate_to: "{{ lb_cluster_giver }}"
-      register: lb_cluster_secret
-      changed_when: false
-      no_log: true
-
-    - name: Join
-      ansible.builtin.command:
-        cmd: lbctl cluster join -
-        stdin: "{{ lb_cluster_secret.stdout }}"
-      register: lb_cluster_joined
-      changed_when: true
-      failed_when: false
-      no_log: true
-
-    - name: Make sure that it has joined
-      ansible.builtin.assert:
-        that: lb_cluster_joined.rc == 0
-        fail_msg: "{{ lb_cluster_joined.stderr }}"
-        quiet: true
-
-- name: Start the agent, now and at each boot
+- name: Start the agent of a host that is in the cluster, now and at each boot
   ansible.builtin.systemd:
     name: lb-agent.service
     enabled: true
     state: started
+  when: lb_cluster_files.stat.exists
+
+- name: Say how the other host reaches this one
+  ansible.builtin.set_fact:
+    lb_cluster_reached_by: "{{ lb_cluster_links | join(',') }}"
+
+# The secret line goes from host to host: through no command line, output or log.
+- name: Run the two commands
+  when: not ansible_check_mode
+  no_log: true
+  block:
+    # It prints the line if the other host is new, whichever of the two that is.
+    - name: Prepare a host that is in the cluster
+      ansible.builtin.command: lbctl init --yes
+      when: lb_cluster_files.stat.exists
+      register: lb_cluster_kept
+      changed_when: lb_cluster_kept.stdout is search('^Plan')
+      failed_when: false
+
+    - name: Make the first host of a new pair, or go on with that
+      ansible.builtin.command:
+        argv: >-
+          {{ ['lbctl', 'init', lb_cluster_address, '--yes', '--name', lb_cluster_name,
+          '--peer', hostvars[lb_cluster_other].lb_cluster_reached_by, '--server', lb_cluster_server]
+          + (['--nic', lb_cluster_interface] if lb_cluster_interface else [])
+          + lb_cluster_init_options }}
+      when:
+        - not hostvars[lb_cluster_other].lb_cluster_files.stat.exists
+        - lb_cluster_kept.rc | default(inventory_hostname == ansible_play_hosts[0]) | int != 0
+      register: lb_cluster_made
+      changed_when: true
+      failed_when: false
+
+    - name: Join
+      ansible.builtin.command:
+        cmd: lbctl join -
+        stdin: "{{ lb_cluster_line | first }}"
+      vars:
+        lb_cluster_line: >-
+          {{ (hostvars[lb_cluster_other].lb_cluster_kept.stdout_lines | default([])
+          + hostvars[lb_cluster_other].lb_cluster_made.stdout_lines | default([]))
+          | select('match', 'lbc') | list }}
+      when: lb_cluster_line | length > 0
+      register: lb_cluster_joined
+      changed_when: lb_cluster_joined.stdout is search('^Plan')
+      failed_when: false
+
+- name: Make sure that the last command of each host has passed
+  ansible.builtin.assert:
+    that: lb_cluster_last.rc | default(0) == 0
+    fail_msg: "{{ lb_cluster_last.stderr | default('') }}"
+    quiet: true
+  any_errors_fatal: true
+  vars:
+    lb_cluster_last: >-
+      {{ ([{}] + [lb_cluster_kept, lb_cluster_made, lb_cluster_joined]
+      | selectattr('rc', 'defined') | list) | last }}

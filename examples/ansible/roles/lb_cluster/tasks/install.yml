@@ -15,7 +15,7 @@
 
 - name: Install the server
   ansible.builtin.package:
-    name: ["{{ lb_cluster_chosen.package }}", nftables]
+    name: ["{{ lb_cluster_package }}", nftables]
 
 # An upgrade restarts the agent and leaves the service alone; one host after the other.
 - name: Install the packages (Enterprise Linux)

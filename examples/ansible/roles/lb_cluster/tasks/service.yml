@@ -21,45 +21,26 @@
 
 - name: Remove the resource of another server
   ansible.builtin.command: lbctl resource delete webserver {{ lb_cluster_how }}
-  when: lb_cluster_agents.webserver | default(lb_cluster_chosen.agent) != lb_cluster_chosen.agent
+  when: lb_cluster_agents.webserver | default(lb_cluster_agent) != lb_cluster_agent
   register: lb_cluster_removed
   changed_when: true
   check_mode: false
 
-- name: Create the resources
+- name: Add the server, and prepare both hosts for it
+  ansible.builtin.command: lbctl init --server {{ lb_cluster_server }} --yes
+  delegate_to: "{{ item }}"
+  loop: "{{ ansible_play_hosts }}"
+  when: lb_cluster_agents.webserver | default('') != lb_cluster_agent
+  changed_when: true
+
+- name: Set the address
   ansible.builtin.command:
     argv: >-
-      {{ ['lbctl', 'resource', 'create', item.id, item.agent, lb_cluster_how]
-      + item.parameters + item.options }}
-  when: lb_cluster_agents[item.id] | default('') != item.agent
-  loop: "{{ lb_cluster_resources }}"
-  loop_control:
-    label: "{{ item.id }}"
-  register: lb_cluster_created
-  changed_when: true
-  check_mode: false
-
-- name: Give the resources their parameters
-  ansible.builtin.command:
-    argv: "{{ ['lbctl', 'resource', 'update', item.id, lb_cluster_how] + item.parameters }}"
-  when: lb_cluster_agents[item.id] | default('') == item.agent and item.parameters | length > 0
-  loop: "{{ lb_cluster_resources }}"
-  loop_control:
-    label: "{{ item.id }}"
+      {{ ['lbctl', 'resource', 'update', 'virtual_ip', lb_cluster_how, 'ip=' + lb_cluster_address]
+      + (['nic=' + lb_cluster_interface] if lb_cluster_interface else []) }}
   register: lb_cluster_updated
   changed_when: lb_cluster_updated.stdout is not search(lb_cluster_unchanged)
   check_mode: false
-
-- name: Keep the address where the server runs
-  ansible.builtin.command: lbctl constraint {{ item }} --wait
-  loop:
-    - colocation add virtual_ip with webserver-clone
-    - order webserver-clone then virtual_ip
-  register: lb_cluster_constraint
-  changed_when: lb_cluster_constraint.rc == 0
-  failed_when:
-    - lb_cluster_constraint.rc != 0
-    - "'already exists' not in lb_cluster_constraint.stderr"
 
 # The standby tries the files first. A server that could not start with the old ones gets another
 # chance.
@@ -75,9 +56,8 @@
   when: lb_cluster_said | length > 0
   vars:
     lb_cluster_said: >-
-      {{ ([lb_cluster_set, lb_cluster_removed] + lb_cluster_created.results
-      + lb_cluster_updated.results) | selectattr('changed') | map(attribute='stdout_lines')
-      | flatten }}
+      {{ [lb_cluster_set, lb_cluster_removed, lb_cluster_updated] | selectattr('changed')
+      | map(attribute='stdout_lines') | flatten }}
 
 - name: Wait until the other host could take over
   ansible.builtin.command: lbctl status

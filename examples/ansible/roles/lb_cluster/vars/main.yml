@@ -1,47 +1,10 @@
-# Each server: its package and units, the page that the cluster asks, and its resource agent.
-lb_cluster_servers:
-  httpd:
-    package: "{{ lb_cluster_httpd.package }}"
-    units: "{{ lb_cluster_httpd.units }}"
-    status_page: httpd/serverstatus.conf
-    status_page_dest: "{{ lb_cluster_httpd.include }}/lb-status.conf"
-    sebool: httpd_can_network_connect
-    agent: ocf:heartbeat:apache
-    parameters:
-      - "configfile={{ lb_cluster_httpd.configfile }}"
-      - statusurl=http://127.0.0.1:8009/server-status?auto
-  nginx:
-    package: nginx
-    units: [nginx.service]
-    status_page: nginx/status.conf
-    status_page_dest: /etc/nginx/conf.d/lb-status.conf
-    sebool: httpd_can_network_connect
-    agent: ocf:heartbeat:nginx
-    parameters:
-      - configfile=/etc/nginx/nginx.conf
-      - status10url=http://127.0.0.1:8009/nginx_status
-  haproxy:
-    package: haproxy
-    units: [haproxy.service]
-    sebool: haproxy_connect_any
-    agent: ocf:lb:haproxy
-    # With conffile it would not fit the unit of Enterprise Linux, which also reads conf.d.
-    parameters: []
-
-lb_cluster_chosen: "{{ lb_cluster_servers[lb_cluster_server] }}"
-
-lb_cluster_resources:
-  - id: webserver
-    agent: "{{ lb_cluster_chosen.agent }}"
-    parameters: "{{ lb_cluster_chosen.parameters }}"
-    options: [op, monitor, interval=30s, clone, interleave=true]
-  - id: virtual_ip
-    agent: ocf:heartbeat:IPaddr2
-    parameters:
-      - "ip={{ lb_cluster_address }}"
-      - "nic={{ lb_cluster_interface }}"
-      - cidr_netmask=32
-    options: [meta, allow-migrate=true, op, monitor, interval=30s]
+lb_cluster_package: >-
+  {{ 'apache2' if lb_cluster_server == 'httpd' and ansible_facts.os_family == 'Debian'
+  else lb_cluster_server }}
+lb_cluster_agent: >-
+  {{ {'httpd': 'ocf:heartbeat:apache', 'nginx': 'ocf:heartbeat:nginx',
+  'haproxy': 'ocf:lb:haproxy'}[lb_cluster_server] }}
+lb_cluster_other: "{{ ansible_play_hosts | reject('equalto', inventory_hostname) | first }}"
 
 # In check mode a command says what it would do; otherwise it returns when that is done.
 lb_cluster_how: "{{ '--plan' if ansible_check_mode else '--wait' }}"

@@ -1,0 +1,251 @@
+/**
+ * The first host's part in a join. `init` leaves it behind as a process that ends with the join.
+ *
+ *   calling ──an answer──▶ prepared ──the peer is a member, and asks──▶ deploying ──▶ ended
+ *
+ * To prepare, it keeps the addresses on this host and gives the peer's node its host name. Once
+ * both agents run, the hosts talk by a transient node attribute each.
+ */
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Cib, ClusterStatus } from "../../agent/core/model/index.ts";
+import { isClusterName } from "../../agent/wire/index.ts";
+import { digestText, oneLine } from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
+import { CtlError, failed, orError } from "../ctl-error.ts";
+import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
+import {
+  hasCluster,
+  readClusterTexts,
+  requireAuthkeys,
+  writeClusterTexts,
+} from "../host/cluster-texts.ts";
+import type { Paths } from "../paths.ts";
+import type { Session } from "../session.ts";
+import { findClaim, until, untilStatus, WAIT_MAX_MS, withClaim } from "./carry-out.ts";
+import { ownArguments, runStep } from "./change-record.ts";
+import {
+  bindSocket,
+  CALL_EVERY_MS,
+  openGreeting,
+  type PeerAnswer,
+  provisionalName,
+  renameNode,
+  sealGreeting,
+} from "./greet-peer.ts";
+import { command } from "./plan-steps.ts";
+import { listAddresses, listServers, readPair } from "./read-pair.ts";
+
+/** The second host writes `ID` or `ID force`; the first `ID working` or `ID PROBLEM`. */
+export const JOIN_ATTRIBUTE = "lbctl-join";
+/** Begins the ids of the constraints that keep clients from a host without the files. */
+const HOLD = "until-join-keep-";
+const JOB = "await-join";
+const UNIT = "lb-await-join.service";
+/** It starts Node.js in the SELinux domain of the agent. */
+const PACKAGED_NODE = "/usr/libexec/lb-cluster/node";
+const WAITING_MAX_MS = 24 * 3_600_000;
+/** After a greeting the ports are the agent's, which would count calls as bad packets. */
+const QUIET_MS = 8000;
+const PROBLEM_MAX = 600;
+
+/** The constraints of a join that has not ended. */
+export function listHolds({ constraints }: Cib): readonly string[] {
+  return constraints.map(({ id }) => id).filter((id) => id.startsWith(HOLD));
+}
+
+/** True for the node that they keep the addresses off. Its files must go nowhere. */
+export function isHeldOff(cib: Cib, node: string): boolean {
+  return listHolds(cib).some((id) => !id.endsWith(`-on-${node}`));
+}
+
+/** The reason why the last join has failed on this host; "": none has. */
+export function readLastProblem(paths: Paths): string {
+  return readText(join(paths.run, `${JOB}.problem`));
+}
+
+function noteProblem(paths: Paths, problem: string): void {
+  const path = join(paths.run, `${JOB}.problem`);
+  if (problem === "") rmSync(path, { force: true });
+  else writeFileSync(path, problem, { mode: 0o600 });
+}
+
+export function isWaiting(paths: Paths): boolean {
+  return findClaim(paths, JOB) !== null;
+}
+
+/** Starts the process that waits, unless it runs. In a unit it outlives the terminal. */
+export async function startWaiting(paths: Paths): Promise<void> {
+  if (isWaiting(paths)) return;
+  const words = [...ownArguments(), "init", "--await-join"];
+  if (hasSystemd()) {
+    const node = existsSync(PACKAGED_NODE) ? PACKAGED_NODE : process.execPath;
+    const options = ["--quiet", "--collect", `--unit=${UNIT}`, "--description=lbctl init"];
+    // Without a claim the unit is just starting or ending.
+    await orError(runStep(command("systemctl", "stop", UNIT)));
+    await runStep(command("systemd-run", ...options, node, ...words));
+  } else spawn(process.execPath, words, { detached: true, stdio: "ignore", cwd: "/" }).unref();
+  if (await until(() => isWaiting(paths), WAIT_MAX_MS)) return;
+  throw failed(`the wait for the other host has not begun; look at: journalctl --unit ${UNIT}`);
+}
+
+export async function stopWaiting(paths: Paths): Promise<void> {
+  const pid = findClaim(paths, JOB);
+  if (pid !== null) process.kill(pid, "SIGTERM");
+  await until(() => !isWaiting(paths), WAIT_MAX_MS);
+  noteProblem(paths, "");
+}
+
+/** Waits for the second host, for a day at most. It ends when both are members of a whole pair. */
+export function awaitJoin(session: Session): Promise<void> {
+  return withClaim(session.paths, JOB, async () => {
+    const calls = await openCalls(session);
+    const endsAtMs = performance.now() + WAITING_MAX_MS;
+    try {
+      while (performance.now() < endsAtMs && hasCluster(session.paths.etc)) {
+        const status = await orError(session.withAgent((agent) => agent.getStatus()));
+        const isAlone = status instanceof CtlError || status.nodes.some((one) => !one.isOnline);
+        if (!(status instanceof CtlError) && isAlone) await calls.callFor(4 * CALL_EVERY_MS);
+        else if (!isAlone && (await orError(serveMember(session, status))) === true) return;
+        else await sleep(CALL_EVERY_MS);
+      }
+    } finally {
+      calls.close();
+    }
+  });
+}
+
+/** Calls the second host, and prepares for each new answer. */
+async function openCalls(session: Session) {
+  const { paths, terminal } = session;
+  const { config, links } = await readPair(paths);
+  const { local = "", peer = "" } = links[0] ?? {};
+  const socket = await bindSocket(local, 0);
+  const state = { id: randomUUID(), heard: "", prepared: "", problem: "" };
+  let quietUntilMs = 0;
+  const keyOf = (): string => requireAuthkeys(readClusterTexts(paths.etc).authkey).authkeyHex;
+  let keyHex = keyOf();
+  const call = (): void => {
+    if (performance.now() < quietUntilMs) return;
+    keyHex = keyOf();
+    const digest = digestText(readClusterTexts(paths.etc).config);
+    const packet = sealGreeting({ kind: "call", ...state, digest }, keyHex);
+    for (const port of [config.port, config.port + 1]) socket.send(packet, port, peer, () => {});
+  };
+  let answer: PeerAnswer | null = null;
+  socket.on("message", (packet) => {
+    const greeting = openGreeting(packet, keyHex);
+    if (greeting?.kind !== "answer" || greeting.call !== state.id) return;
+    if (greeting.isDone) quietUntilMs = performance.now() + QUIET_MS;
+    else answer = greeting;
+  });
+  const callFor = async (ms: number): Promise<void> => {
+    for (let spentMs = 0; spentMs < ms; spentMs += CALL_EVERY_MS) {
+      if (answer !== null && answer.id !== state.prepared) {
+        const { id, name } = answer;
+        state.heard = id;
+        const calling = setInterval(call, CALL_EVERY_MS);
+        const error = await orError(prepare(session, name)).finally(() => clearInterval(calling));
+        const problem = error instanceof CtlError ? oneLine(error.message, PROBLEM_MAX) : "";
+        Object.assign(state, { prepared: id, problem });
+        noteProblem(paths, problem);
+        terminal.out(`${name} (${peer}) joins${problem && `: ${problem}`}`);
+      }
+      call();
+      await sleep(CALL_EVERY_MS);
+    }
+  };
+  return { callFor, close: () => socket.close() };
+}
+
+/** Every part looks first, so that a second join finishes what the first has left. */
+async function prepare(session: Session, hostName: string): Promise<void> {
+  const { paths } = session;
+  const { local, peer } = await readPair(paths);
+  const cib = await session.withAgent((agent) => agent.getCib());
+  for (const { id } of listServers(cib).length === 0 ? [] : listAddresses(cib)) {
+    const hold = `${HOLD}${id}-on-${local.name}`;
+    if (listHolds(cib).includes(hold)) continue;
+    const rule = [`constraint-id=${hold}`, "score=-INFINITY", "#uname", "ne", local.name];
+    await runStep(command("lbctl", "constraint", "location", id, "rule", ...rule));
+  }
+  const provisional = provisionalName(peer.addresses[0] ?? "");
+  // Only systemd can restart the agent without a stop of its resources.
+  const mayRename = isUnitActive() && isClusterName(hostName) && hostName !== local.name;
+  const name = peer.name === provisional && mayRename ? hostName : peer.name;
+  if (name !== peer.name) {
+    const { config, authkey } = readClusterTexts(paths.etc);
+    writeClusterTexts(paths.etc, { config: renameNode(config, provisional, name), authkey });
+  }
+  const hasName = (status: ClusterStatus) => status.nodes.some((one) => one.name === name);
+  if (!hasName(await session.withAgent((agent) => agent.getStatus()))) {
+    await runStep(command("systemctl", "restart", "--no-block", "lb-agent.service"));
+    const isBack = (status: ClusterStatus) => hasName(status) && status.dc !== "";
+    if ((await untilStatus(session, isBack)) === null) throw failed("lb-agent has not come back");
+  }
+  await session.withAgent(async (agent) => {
+    const now = await agent.getCib();
+    if (name === provisional || now.nodes.every((one) => one.name !== provisional)) return;
+    const others = now.nodes.filter((one) => one.name !== name);
+    const nodes = others.map((one) => (one.name === provisional ? { ...one, name } : one));
+    await agent.apply([{ kind: "replaceConfiguration", cib: { ...now, nodes } }]);
+  });
+}
+
+/** Deploys the files when the peer asks for them. True once the pair is whole. */
+async function serveMember(session: Session, status: ClusterStatus): Promise<boolean> {
+  const cib = await session.withAgent((agent) => agent.getCib());
+  const holds = listHolds(cib);
+  if (holds.length === 0 || isHeldOff(cib, status.localNode)) return true;
+  const { own, other } = readAttributes(status);
+  const [id = "", force] = other.split(" ");
+  const [answered, state] = own.split(" ");
+  if (id === "" || (answered === id && state !== "working")) return false;
+  await tellPeer(session, status, `${id} working`);
+  const bring = async (): Promise<void> => {
+    await refuseUnread(session);
+    for (const server of listServers(cib)) await deploy(server.id, force !== undefined);
+    await runStep(command("lbctl", "constraint", "delete", ...holds));
+  };
+  const error = await orError(bring());
+  const problem = error instanceof CtlError ? oneLine(error.message, PROBLEM_MAX) : "";
+  noteProblem(session.paths, problem);
+  session.terminal.out(problem || "the other host has the files");
+  await tellPeer(session, status, problem && `${id} ${problem}`);
+  return problem === "";
+}
+
+/** A deployment would load such files into the server that has the clients, or take them back. */
+async function refuseUnread(session: Session): Promise<void> {
+  const { readiness, localNode } = await session.withAgent(async (agent) => {
+    await agent.inspectNow((await agent.getStatus()).localNode);
+    return agent.getStatus();
+  });
+  const found = readiness.find(({ node }) => node === localNode)?.findings ?? [];
+  const unread = found.find(({ code }) => code === "files-unread");
+  if (unread !== undefined) throw failed(`${unread.text}; first: ${unread.fix}`);
+}
+
+function deploy(id: string, isForced: boolean): Promise<void> {
+  return runStep(
+    command("lbctl", "resource", "deploy", id, "--yes", ...(isForced ? ["--force"] : [])),
+  );
+}
+
+/** The join attribute of this node, and that of its peer. */
+export function readAttributes({ nodes, localNode }: ClusterStatus) {
+  const attributeOf = (isOwn: boolean): string =>
+    nodes.find(({ name }) => (name === localNode) === isOwn)?.attributes[JOIN_ATTRIBUTE] ?? "";
+  return { own: attributeOf(true), other: attributeOf(false) };
+}
+
+/** "" removes the attribute. */
+export async function tellPeer(session: Session, { localNode }: ClusterStatus, text: string) {
+  const values = { [JOIN_ATTRIBUTE]: text };
+  await session.withAgent((agent) =>
+    agent.runCommand({ kind: "setTransientAttributes", node: localNode, values }),
+  );
+}

@@ -1,0 +1,157 @@
+/** Shows a plan of `init` or `join`, asks, and carries it out. */
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
+import type { Call } from "../commands/call.ts";
+import { CtlError, failed, orError, refused } from "../ctl-error.ts";
+import { renderStep } from "../doctor/doctor-finding.ts";
+import type { Paths } from "../paths.ts";
+import type { Session } from "../session.ts";
+import { changeRecord, noteBegun, noteEnded, runStep, undoEntry } from "./change-record.ts";
+import { explainFailing } from "./look-at-servers.ts";
+import type { InitStep, Note, ServerState } from "./plan-steps.ts";
+
+const COLUMNS_MAX = 100;
+const POLL_MS = 100;
+/** Longest wait for a server that was reloaded, and for what the cluster does by itself. */
+const RELOAD_MAX_MS = 20_000;
+export const WAIT_MAX_MS = 120_000;
+
+export interface Plan {
+  readonly title: string;
+  readonly steps: readonly InitStep[];
+  /** What is left to the operator. */
+  readonly notes: readonly Note[];
+  /** Comments that follow the commands of `--print-commands`. */
+  readonly sequel: readonly string[];
+}
+
+/** Shows the plan, and returns whether to go on. `isAgreed`: there is no need to ask. */
+export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Promise<boolean> {
+  const { terminal } = call;
+  const { title, steps, notes, sequel } = plan;
+  if (call.has("printCommands")) {
+    const commands = steps.flatMap(({ text, run }) => [
+      ...(text === "" ? [] : [`# ${text}`]),
+      ...run.map(renderStep),
+    ]);
+    const left = notes.flatMap(({ text, command }) => [text, ...(command ? [`  ${command}`] : [])]);
+    const comments = [...left, ...sequel].map((line) => `# ${line}`);
+    terminal.data([`# ${title}`, ...commands, ...comments].join("\n"));
+    return false;
+  }
+  const lines = steps.flatMap(({ text }) => (text === "" ? [] : wrap(`  ${text}`)));
+  terminal.out(
+    lines.length === 0 ? "Nothing to change here." : [...wrap(`${title}:`), ...lines].join("\n"),
+  );
+  for (const { text, command } of notes) {
+    // A command stays whole, so that it can be copied.
+    terminal.out(
+      [...wrap(`Note: ${text}${command && ":"}`), ...(command ? [`  ${command}`] : [])].join("\n"),
+    );
+  }
+  if (call.has("plan")) return false;
+  if (isAgreed || lines.length === 0 || (await terminal.ask?.("Go on? [y/N] "))) return true;
+  throw refused(`nothing was changed${terminal.ask ? "" : "; to go on unasked, add --yes"}`);
+}
+
+export function wrap(text: string): readonly string[] {
+  const at = text.lastIndexOf(" ", COLUMNS_MAX);
+  if (text.length <= COLUMNS_MAX || at <= 4) return [text];
+  return [text.slice(0, at), ...wrap(`    ${text.slice(at + 1)}`)];
+}
+
+/** Runs the steps in order. One that fails is undone, and ends the run. */
+export async function carryOut(session: Session, steps: readonly InitStep[]): Promise<void> {
+  for (const step of steps) {
+    const { key } = step;
+    if (key !== undefined) noteBegun(session.paths, { ...step, key });
+    const error = await orError(perform(session, step));
+    if (error instanceof CtlError) {
+      if (key !== undefined) await undoEntry(session, key);
+      throw failed(`${error.message} (the same command goes on from here)`);
+    }
+    if (key !== undefined) noteEnded(session.paths, key);
+  }
+}
+
+async function perform(session: Session, { run, awaits }: InitStep): Promise<void> {
+  const work = async (): Promise<void> => {
+    for (const one of run) await runStep(one);
+  };
+  if (awaits === "agent") {
+    // The start of a node that is alone ends only after a wait for its peer.
+    const ending = new AbortController();
+    const answered = untilStatus(session, ({ isStarting }) => !isStarting, ending.signal);
+    await Promise.race([work(), answered]).finally(() => ending.abort());
+    return;
+  }
+  await work();
+  if (awaits === undefined) return;
+  let problem = "";
+  const serves = async (): Promise<boolean> => {
+    problem = await explainFailing(awaits, session.paths);
+    return problem === "";
+  };
+  if (!(await until(serves, RELOAD_MAX_MS))) throw failed(problem);
+}
+
+/** False if the condition has not held within the time. */
+export async function until(holds: () => boolean | Promise<boolean>, limitMs: number) {
+  const endsAtMs = performance.now() + limitMs;
+  while (!(await holds())) {
+    if (performance.now() > endsAtMs) return false;
+    await sleep(POLL_MS);
+  }
+  return true;
+}
+
+/** The first status that meets the condition; null once `signal` aborts. Waits for an agent. */
+export async function untilStatus(
+  session: Session,
+  holds: (status: ClusterStatus) => boolean,
+  signal = AbortSignal.timeout(WAIT_MAX_MS),
+): Promise<ClusterStatus | null> {
+  while (!signal.aborted) {
+    const status = await orError(session.withAgent((agent) => agent.getStatus()));
+    if (!(status instanceof CtlError) && holds(status)) return status;
+    await sleep(POLL_MS);
+  }
+  return null;
+}
+
+/** Notes the servers that run before the cluster does: `cluster destroy` leaves them running. */
+export function noteRunning(paths: Paths, servers: readonly ServerState[]): void {
+  const found = servers.map(({ server, pid, unit }) => [server.id, pid === 0 ? STOPPED : unit]);
+  changeRecord(paths, ({ running }) => ({ running: { ...Object.fromEntries(found), ...running } }));
+}
+
+/** In the place of a unit in the record: the server did not run. */
+export const STOPPED = "-";
+
+/** The process that has claimed a job on this host; null: none. */
+export function findClaim(paths: Paths, job: string): number | null {
+  const [pid = "", started] = readText(join(paths.run, `${job}.pid`)).split(" ");
+  return started !== undefined && started === startOf(pid) ? Number(pid) : null;
+}
+
+/** Does the work unless another process does it. */
+export async function withClaim(paths: Paths, job: string, work: () => Promise<void>) {
+  const other = findClaim(paths, job);
+  if (other !== null)
+    throw refused(`another lbctl init or join (process ${other}) is at work here`);
+  const path = join(paths.run, `${job}.pid`);
+  mkdirSync(paths.run, { recursive: true, mode: 0o755 });
+  writeFileSync(path, `${process.pid} ${startOf(String(process.pid))}`);
+  await work().finally(() => rmSync(path, { force: true }));
+}
+
+/** The start time of a live process, which tells it from a later one with the same id. */
+function startOf(pid: string): string | undefined {
+  const fields = readText(`/proc/${pid}/stat`)
+    .replace(/^.*\) /s, "")
+    .split(" ");
+  return fields[0] === "Z" ? undefined : fields[19];
+}

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setup, suite, teardown, test } from "mocha";
+import { readPaths } from "../paths.ts";
+import type { Session } from "../session.ts";
+import { carryOut } from "./carry-out.ts";
+import { BROUGHT, noteBegun, REMOVED_FOLDER, readRecord, undoEntry } from "./change-record.ts";
+import { listFiles } from "./kept-files.ts";
+import { command, type InitStep } from "./plan-steps.ts";
+
+const CHANGE =
+  "echo new >a; rm -f gone; ln -sfn a link; mkdir -p more; echo key >more/key; chmod 700 .";
+
+suite("init: the record of changes", () => {
+  let home = "";
+  let site = "";
+  let session: Session;
+  const step = (script: string): InitStep & { key: string } => ({
+    key: BROUGHT,
+    text: "",
+    run: [command("sh", "-c", `cd "$0"; ${script}`, site)],
+    files: [site],
+  });
+
+  setup(() => {
+    home = fs.mkdtempSync(join(tmpdir(), "lb-record-"));
+    site = join(home, "site");
+    fs.mkdirSync(site);
+    for (const name of ["a", "gone"]) fs.writeFileSync(join(site, name), name, { mode: 0o640 });
+    fs.symlinkSync("gone", join(site, "link"));
+    session = {
+      paths: readPaths({ LB_CLUSTER_ETC: join(home, "etc"), LB_CLUSTER_LIB: join(home, "lib") }),
+      terminal: { out: () => {}, data: () => {}, err: assert.fail },
+      withAgent: () => assert.fail("no agent"),
+    };
+  });
+  teardown(() => fs.rmSync(home, { recursive: true }));
+
+  test("an undo restores contents, links and modes, and keeps what it removes", async () => {
+    const before = listFiles([site]);
+    await carryOut(session, [step(CHANGE)]);
+    assert.notDeepEqual(listFiles([site]), before);
+    await undoEntry(session, BROUGHT);
+    assert.deepEqual(listFiles([site]), before);
+    const removed = join(session.paths.lib, REMOVED_FOLDER, site, "more/key");
+    assert.equal(fs.readFileSync(removed, "utf8"), "key\n");
+    assert.deepEqual(readRecord(session.paths)?.entries, []);
+  });
+
+  test("files that somebody has changed since stay as they are", async () => {
+    await carryOut(session, [step(CHANGE)]);
+    fs.writeFileSync(join(site, "edit"), "");
+    const edited = listFiles([site]);
+    await undoEntry(session, BROUGHT);
+    assert.deepEqual(listFiles([site]), edited);
+  });
+
+  test("a step that fails is undone at once", async () => {
+    const before = listFiles([site]);
+    await assert.rejects(carryOut(session, [step(`${CHANGE}; echo full >&2; false`)]), /: full /);
+    assert.deepEqual(listFiles([site]), before);
+  });
+
+  test("a step that was interrupted and repeated leads back to the first state", async () => {
+    const before = listFiles([site]);
+    noteBegun(session.paths, step(""));
+    fs.writeFileSync(join(site, "a"), "half");
+    await carryOut(session, [step(CHANGE)]);
+    await undoEntry(session, BROUGHT);
+    assert.deepEqual(listFiles([site]), before);
+  });
+});

@@ -1,0 +1,203 @@
+/**
+ * The record of what `init` and `join` have changed on this host, for the next run and for
+ * `cluster destroy`. An entry is on the disk before its change begins.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { execa } from "execa";
+import {
+  type FixStep,
+  hasShape,
+  list,
+  object,
+  TEXT,
+  VALUES,
+  type ValueOf,
+} from "../../agent/core/model/index.ts";
+import { parseJson } from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
+import { commandLine } from "../command-line.ts";
+import { BACKUP_ENDING } from "../commands/cluster/join-cluster.ts";
+import { CtlError, failed, orError } from "../ctl-error.ts";
+import { replaceFile } from "../host/cluster-texts.ts";
+import type { Paths } from "../paths.ts";
+import type { Session } from "../session.ts";
+import {
+  copyInto,
+  digest,
+  type Listing,
+  listChanged,
+  listFiles,
+  restoreFiles,
+} from "./kept-files.ts";
+import type { InitStep } from "./plan-steps.ts";
+
+/** In the state folder: the files that `cluster destroy` took off the host. They outlive it. */
+export const REMOVED_FOLDER = "removed-files";
+/** The key of the entry for the files that a join brings. */
+export const BROUGHT = "brought files";
+const LISTING = "listing.json";
+const COMMAND_MAX_MS = 600_000;
+
+const ENTRY = object({
+  key: TEXT,
+  undo: list(list(TEXT)),
+  reload: list(list(TEXT)),
+  files: list(TEXT),
+  /** The digest of the listing of `files` after the step; "": the step has not ended. */
+  after: TEXT,
+});
+
+const RECORD = object({
+  entries: list(ENTRY),
+  /** The units of the servers that ran before the cluster had them, by resource. */
+  running: VALUES,
+  /** Resources that a run has begun to add. */
+  unfinished: list(TEXT),
+});
+
+type Entry = ValueOf<typeof ENTRY>;
+export type ChangeRecord = ValueOf<typeof RECORD>;
+
+/** Null: neither command has run here. */
+export function readRecord(paths: Paths): ChangeRecord | null {
+  const path = recordPath(paths);
+  if (!existsSync(path)) return null;
+  const record = parseJson(readFileSync(path, "utf8"));
+  if (hasShape(RECORD, record)) return record;
+  throw failed(`${path} is damaged; remove it, and undo the preparation of this host by hand`);
+}
+
+export function changeRecord(paths: Paths, change: (old: ChangeRecord) => Partial<ChangeRecord>) {
+  const old = readRecord(paths) ?? { entries: [], running: {}, unfinished: [] };
+  const text = `${JSON.stringify({ ...old, ...change(old) }, null, 1)}\n`;
+  if (text === readText(recordPath(paths))) return;
+  mkdirSync(paths.etc, { recursive: true, mode: 0o755 });
+  replaceFile(recordPath(paths), text, 0o600);
+}
+
+/** Writes a step down, with copies of its files. A repeated step keeps the first copies. */
+export function noteBegun(paths: Paths, step: Omit<InitStep, "text" | "run"> & { key: string }) {
+  const { key, files = [], undo = [], reload = [] } = step;
+  const known = readRecord(paths)?.entries.find((one) => one.key === key);
+  const folder = copiesOf(paths, key);
+  const isOutdated = known === undefined || (known.after !== "" && !isUntouched(known));
+  if (files.length > 0 && isOutdated) {
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(paths.lib, { recursive: true, mode: 0o750 });
+    copyInto(folder, files);
+    replaceFile(join(folder, LISTING), JSON.stringify(listFiles(files)), 0o600);
+  }
+  const all = [...(known?.undo ?? []), ...undo.map(({ words }) => words)];
+  const entry = {
+    key,
+    undo: [...new Map(all.map((words) => [words.join(" "), words])).values()],
+    reload: reload.map(({ words }) => words),
+    files: isOutdated ? files : known.files,
+    after: "",
+  };
+  changeRecord(paths, ({ entries }) => ({
+    entries: known ? entries.map((one) => (one.key === key ? entry : one)) : [...entries, entry],
+  }));
+}
+
+/** Notes how a step has left its files; returns those that it has changed. */
+export function noteEnded(paths: Paths, key: string): readonly string[] {
+  const entry = readRecord(paths)?.entries.find((one) => one.key === key);
+  if (entry === undefined || entry.after !== "") return [];
+  const folder = copiesOf(paths, key);
+  const [before, now] = [readListing(folder), listFiles(entry.files)];
+  const ended = { ...entry, after: digest(JSON.stringify(now)) };
+  changeRecord(paths, ({ entries }) => ({
+    entries: entries.map((one) => (one.key === key ? ended : one)),
+  }));
+  return listChanged(before, now);
+}
+
+/** Undoes one step and forgets it. A command that fails is a warning: the others still run. */
+export async function undoEntry({ paths, terminal }: Session, key: string): Promise<void> {
+  const entry = readRecord(paths)?.entries.find((one) => one.key === key);
+  if (entry === undefined) return;
+  const tryAll = async (commands: Entry["undo"]): Promise<void> => {
+    for (const [program = "", ...words] of commands) {
+      const error = await orError(runStep({ words: [program, ...words] }));
+      if (error instanceof CtlError) terminal.err(`Warning: ${error.message}`);
+    }
+  };
+  const folder = copiesOf(paths, key);
+  const mayRestore =
+    existsSync(join(folder, LISTING)) && (entry.after === "" || isUntouched(entry));
+  // From here on the files differ from `after`, and a repeated undo has to restore them anyway.
+  const begun = { ...entry, after: "" };
+  if (mayRestore) {
+    changeRecord(paths, ({ entries }) => ({
+      entries: entries.map((one) => (one.key === key ? begun : one)),
+    }));
+  }
+  await tryAll(entry.undo);
+  if (mayRestore) {
+    const [before, now] = [readListing(folder), listFiles(entry.files)];
+    const lost = listChanged(before, now).filter((path) => now[path]?.startsWith("file"));
+    if (key === BROUGHT && lost.length > 0) {
+      // The other host may be gone, and these the last copies.
+      copyInto(join(paths.lib, REMOVED_FOLDER), lost);
+      terminal.out(`The files that the join had brought are in ${join(paths.lib, REMOVED_FOLDER)}`);
+    }
+    restoreFiles(folder, before, now);
+    await tryAll(entry.reload);
+  } else if (entry.files.length > 0 && entry.undo.length === 0) {
+    terminal.out(`Left in place, because it has changed since: ${entry.files[0]}`);
+  }
+  changeRecord(paths, ({ entries }) => ({ entries: entries.filter((one) => one.key !== key) }));
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/** The line of a plan for the files of the cluster. */
+export function describeFiles({ etc }: Paths): string {
+  return `write ${etc}/cluster.yaml and authkey; record all changes in init.json`;
+}
+
+export function removeRecord(paths: Paths): void {
+  rmSync(recordPath(paths), { force: true });
+}
+
+/** Runs one command without a shell; `lbctl` is this very program. Throws what it said last. */
+export async function runStep({ words, input }: FixStep): Promise<void> {
+  const [program, ...args] = words;
+  const [file, first] = program === "lbctl" ? [process.execPath, ownArguments()] : [program, []];
+  // In this process group, so that Ctrl-C ends it too.
+  const options = { timeout: COMMAND_MAX_MS, reject: false, input: input ?? "" };
+  const {
+    failed: hasFailed,
+    stderr = "",
+    shortMessage,
+  } = await execa(file, [...first, ...args], options);
+  if (!hasFailed) return;
+  const lines = stderr.split("\n").filter((line) => line.trim() !== "");
+  const why =
+    lines.find((line) => line.startsWith("Error: ")) ?? lines.at(-1) ?? shortMessage ?? "";
+  throw failed(`${commandLine(words.slice(0, 4))}: ${why.replace(/^Error: /, "")}`);
+}
+
+/** The arguments with which Node.js runs this program again. */
+export function ownArguments(): readonly string[] {
+  return [...process.execArgv, process.argv[1] ?? ""];
+}
+
+function isUntouched({ files, after }: Entry): boolean {
+  return after === digest(JSON.stringify(listFiles(files)));
+}
+
+function readListing(folder: string): Listing {
+  const listing = parseJson(readText(join(folder, LISTING)));
+  return hasShape(VALUES, listing) ? listing : {};
+}
+
+/** Beside cluster.yaml, because `cluster join` empties the state folder. */
+function recordPath({ etc }: Paths): string {
+  return join(etc, "init.json");
+}
+
+function copiesOf({ lib }: Paths, key: string): string {
+  return join(lib, `before-${digest(key).slice(0, 12)}${BACKUP_ENDING}`);
+}

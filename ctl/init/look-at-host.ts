@@ -1,0 +1,210 @@
+/** Reads what `init` and `join` have to prepare on this host, and what they leave to people. */
+import { existsSync } from "node:fs";
+import type { ClusterConfig, Finding, FixStep } from "../../agent/core/model/index.ts";
+import { addressFamily, asList, asObject, isObject, parseJson } from "../../base/index.ts";
+import { readSysctl, readText, readUnitState } from "../../resource-agents/host-checks/index.ts";
+import { findAgent } from "../agent-client/find-agent.ts";
+import { askOnce, type ClosedZone, listClosed } from "../doctor/check-firewall.ts";
+import { checkHost, checkLeases, listLinkNics } from "../doctor/check-host.ts";
+import { askTool, readDoctorFacts } from "../doctor/doctor-facts.ts";
+import { hasZoneDrifting } from "../doctor/examine-host.ts";
+import type { PeerLink } from "../doctor/find-ways.ts";
+import { hasSystemd } from "../host/agent-process.ts";
+import type { Paths } from "../paths.ts";
+import {
+  type AgentLook,
+  choosePorts,
+  command,
+  type HostLook,
+  type InitStep,
+  type Note,
+  type ServerState,
+} from "./plan-steps.ts";
+import { type Recipe, SERVER_KINDS, type ServerRecipe } from "./recipe.ts";
+
+/** Stands for any client when the rules are read. Nothing is sent there. */
+const ANY_CLIENT = "192.0.2.255";
+/** Findings of the doctor that other steps settle, or that do not matter to a pair made so. */
+const SETTLED = ["server-starts-itself", "selinux-proxy", "selinux-denials", "name-unclear"];
+
+export interface HostQuestion {
+  readonly config: ClusterConfig;
+  readonly links: readonly PeerLink[];
+  readonly recipe: Recipe;
+  readonly servers: readonly ServerState[];
+  /** True if the ports of the servers are all that they listen on, and not yet a choice. */
+  readonly choosesPorts: boolean;
+}
+
+/** The facts for the plan, the servers with the ports for clients, and notes for the operator. */
+export async function lookAtHost(question: HostQuestion) {
+  const { links, recipe, servers } = question;
+  const facts = await readDoctorFacts([]);
+  const linkNics = listLinkNics(
+    facts,
+    links.map(({ local }) => local),
+  );
+  const nicOf = (ip: string) => linkNics.find((one) => one.addresses.some((it) => it.ip === ip));
+  const inlets = links.map(({ local, peer }) => ({ nic: nicOf(local)?.name ?? "", peer }));
+  const [firewall, booleansOff] = await Promise.all([
+    lookAtFirewall(question, inlets),
+    listBooleansOff(recipe.servers),
+  ]);
+  const found = [...checkHost(facts), ...checkLeases(facts.name, linkNics)].filter(
+    ({ code, affects }) => affects !== "nothing" && !SETTLED.includes(code),
+  );
+  const binding = recipe.servers.some(({ bindsAddress }) => bindsAddress) ? recipe.addresses : [];
+  const switches = binding.map(({ ip }) => `net.ipv${addressFamily(ip)}.ip_nonlocal_bind`);
+  const look: HostLook = {
+    servers,
+    closed: firewall.closed,
+    knowsService: firewall.knowsService,
+    booleansOff,
+    bindSwitchesOff: [...new Set(switches)].filter((name) => readSysctl(name) === "0"),
+    fixes: found.flatMap(toStep),
+  };
+  const left = found.filter(({ steps = [] }) => steps.length === 0);
+  const notes = [
+    ...firewall.notes,
+    ...left.map(({ text, fix }) => ({ text: `${text}; to fix`, command: fix })),
+  ];
+  return { look, servers: firewall.servers, notes };
+}
+
+export async function lookAtAgent({ socket }: Paths): Promise<AgentLook> {
+  return {
+    isRunning: (await findAgent(socket)).state === "answers",
+    isDisabled: hasSystemd() && readUnitState("lb-agent.service") === "disabled",
+  };
+}
+
+/** A harmless fix of the doctor, with the way back. */
+function toStep({ text, steps = [] }: Finding): readonly InitStep[] {
+  if (steps.length === 0) return [];
+  const undo = steps.flatMap(({ words }): readonly FixStep[] => {
+    if (words[0] === "nmcli") return [command("nmcli", ...words.slice(1, -1), "no")];
+    const [name] = words[0] === "sysctl" ? (words.at(-1)?.split("=") ?? []) : [];
+    const value = name === undefined ? "" : readText(`/proc/sys/${name}`).trim();
+    return value === "" ? [] : [command("sysctl", "-w", `${name}=${value}`)];
+  });
+  const files = [
+    ...new Set(steps.flatMap(({ words }) => (words[0] === "tee" ? words.slice(-1) : []))),
+  ];
+  const where = files.map((path) => ` in ${path}`).join("");
+  return [{ key: `fix ${text}`, text: `fix${where}: ${text}`, run: steps, undo, files }];
+}
+
+async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readonly string[]> {
+  if (!existsSync("/sys/fs/selinux/enforce")) return [];
+  const names = [...new Set(servers.flatMap(({ name }) => SERVER_KINDS[name].booleans))];
+  const answers = await Promise.all(names.map((name) => askTool("getsebool", [name])));
+  return names.filter((_name, at) => answers[at]?.endsWith("off"));
+}
+
+async function lookAtFirewall(
+  { config, links, recipe, choosesPorts }: HostQuestion,
+  inlets: readonly { readonly nic: string; readonly peer: string }[],
+) {
+  const ask = askOnce((words) => askTool("firewall-cmd", words));
+  const closedOf = (needs: readonly string[], nic: string, peer: string) =>
+    listClosed({ needs, hasZoneDrifting: hasZoneDrifting() }, { nic, peer }, ask);
+  const nics = [...new Set(recipe.addresses.map(({ nic }) => nic || (inlets[0]?.nic ?? "")))];
+  const closedToClients = async (ports: readonly number[]): Promise<readonly ClosedZone[]> => {
+    const needs = ports.map((port) => `${port}/tcp`);
+    return (await Promise.all(nics.map((nic) => closedOf(needs, nic, ANY_CLIENT)))).flat();
+  };
+  const queries = addressFamily(config.multicastGroup ?? "") === 4 ? ["igmp"] : [];
+  const ours = [`${config.port}/udp`, `${config.port + 1}/udp`, ...queries];
+  const [other, service, ...ofLinks] = await Promise.all([
+    findOtherFirewall(config.port),
+    ask(["--info-service=lb-cluster"]),
+    ...inlets.map(({ nic, peer }) => closedOf(ours, nic, peer)),
+  ]);
+  const notes: Note[] = links.flatMap(({ peer }) => other?.(peer) ?? []);
+  const closed = ofLinks.flat();
+  const servers: ServerRecipe[] = [];
+  for (const server of recipe.servers) {
+    const running = (await closedToClients(server.ports)).filter(({ when }) => when.length === 0);
+    const isOpen = (port: number) => running.every(({ needs }) => !needs.includes(`${port}/tcp`));
+    const open = other === null ? server.ports.filter(isOpen) : null;
+    const ports = choosesPorts ? choosePorts(server.ports, open) : server.ports;
+    servers.push({ ...server, ports });
+    closed.push(...(await closedToClients(ports)));
+    const left = server.ports.filter((port) => !ports.includes(port) && !isOpen(port));
+    const add = left.map((port) => `--add-port=${port}/tcp`).join(" ");
+    if (left.length > 0)
+      notes.push({
+        text: `ports of ${server.name} stay closed; if clients need them, on both hosts`,
+        command: `firewall-cmd ${add} && firewall-cmd --permanent ${add}`,
+      });
+  }
+  for (const { zone, needs } of closed.filter((one) => one.isByRule && one.when.length === 0)) {
+    const list = `firewall-cmd --zone=${zone} --list-rich-rules`;
+    notes.push({
+      text: `a rich rule of firewalld blocks ${needs.join(" and ")}; look at`,
+      command: list,
+    });
+  }
+  return { closed, knowsService: service !== null, servers, notes };
+}
+
+/** A firewall other than firewalld that drops by default: a note for each address of the peer. */
+async function findOtherFirewall(port: number): Promise<((peer: string) => Note) | null> {
+  const [ufw, iptables, nft] = await Promise.all([
+    askTool("ufw", ["status"]),
+    askTool("iptables", ["-S", "INPUT"]),
+    askTool("nft", ["-j", "list", "ruleset"]),
+  ]);
+  const found = readOtherFirewall({ ufw, iptables, nft }, port);
+  return (
+    found &&
+    ((peer) => ({
+      text: `${found.name} filters here; let clients in, and the other host, now and at boot`,
+      command: found.allow(peer),
+    }))
+  );
+}
+
+/** Reads the listings of the three tools. A rule that names the port counts as open. */
+export function readOtherFirewall(
+  { ufw, iptables, nft }: Readonly<Record<"ufw" | "iptables" | "nft", string | null>>,
+  port: number,
+): { readonly name: string; readonly allow: (peer: string) => string } | null {
+  const ports = `${port}:${port + 1}`;
+  const entries = asList(asObject(parseJson(nft ?? ""))["nftables"]).filter(isObject);
+  const partsOf = (kind: string) =>
+    entries
+      .map((entry) => entry[kind])
+      .filter(isObject)
+      .filter(({ table }) => table !== "firewalld");
+  const rules = partsOf("rule");
+  if ([ufw, iptables, JSON.stringify(rules)].some((text) => text?.includes(String(port)))) {
+    return null;
+  }
+  if (ufw?.startsWith("Status: active")) {
+    return {
+      name: "ufw",
+      allow: (peer) => `ufw allow from ${peer} to any port ${ports} proto udp`,
+    };
+  }
+  if (/^-P INPUT DROP$|^-A INPUT -j (?:DROP|REJECT)\b/m.test(iptables ?? "")) {
+    const rule = `-p udp --dport ${ports} -j ACCEPT`;
+    return { name: "iptables", allow: (peer) => `iptables -I INPUT -s ${peer} ${rule}` };
+  }
+  const dropsAll = ({ expr }: Record<string, unknown>): boolean => {
+    const words = asList(expr).flatMap((one) => Object.keys(asObject(one)));
+    return !words.includes("match") && words.some((word) => word === "drop" || word === "reject");
+  };
+  const chain = partsOf("chain").find(
+    ({ hook, policy, table, name }) =>
+      hook === "input" &&
+      (policy === "drop" ||
+        rules.some((rule) => rule["table"] === table && rule["chain"] === name && dropsAll(rule))),
+  );
+  if (chain === undefined) return null;
+  const start = `nft insert rule ${chain["family"]} ${chain["table"]} ${chain["name"]}`;
+  const end = `udp dport ${port}-${port + 1} accept`;
+  const allow = (peer: string) =>
+    `${start} ${peer.includes(":") ? "ip6" : "ip"} saddr ${peer} ${end}`;
+  return { name: "nftables", allow };
+}

@@ -1,0 +1,408 @@
+/** Finds the server of this host and its files, by asking the agent that is going to run it. */
+import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { hostname } from "node:os";
+import { basename, join, resolve } from "node:path";
+import type { NameValues } from "../../agent/core/model/index.ts";
+import { assert, isSameAddress, OCF_STATUS } from "../../base/index.ts";
+import type { ServedListener } from "../../resource-agents/contract.ts";
+import {
+  isAddressHere,
+  readListening,
+  readText,
+  readUnitState,
+  unitOfProcess,
+} from "../../resource-agents/host-checks/index.ts";
+import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
+import { commandLine } from "../command-line.ts";
+import { refused } from "../ctl-error.ts";
+import { findServers } from "../doctor/check-units.ts";
+import { runHost } from "../host/run-host.ts";
+import { listWords } from "../list-words.ts";
+import { askingContext } from "../local-agents/index.ts";
+import type { Paths } from "../paths.ts";
+import type { Note, ServerState } from "./plan-steps.ts";
+import {
+  folderOf,
+  SERVER_KINDS,
+  SERVER_NAMES,
+  type ServerName,
+  type ServerRecipe,
+} from "./recipe.ts";
+
+const ASK_MAX_MS = 30_000;
+/** The kernel counts the age of a process in coarse steps. */
+const AGE_ERROR_MS = 50;
+/** Ports that SELinux lets httpd listen on, the usual one first. */
+const STATUS_PORTS = [8009, 8008, 488, 9000];
+const STATUS_FILE = "lb-status.conf";
+/** A deployment copies the certificates in these folders by itself. */
+const CERTIFICATE_FOLDERS = /^\/etc\/(?:ssl|pki|letsencrypt)\//;
+/** Files of the host rather than of the balancer. */
+const OF_THE_HOST = /^\/(?:etc\/(?:systemd|default|sysconfig)|run|var\/run|dev|proc|tmp)\//;
+/** A larger folder of content would make a deployment too large. */
+const CONTENT_MAX = { files: 2000, bytes: 16 * 2 ** 20 };
+
+export type NamedServer = Pick<ServerRecipe, "id" | "name" | "parameters">;
+
+/** What the operator has said about a new server. */
+export interface ServerWish {
+  readonly config: string | undefined;
+  readonly statusPort: number | undefined;
+  /** Null: nothing but the server's folder and its certificates. */
+  readonly includes: readonly string[] | null;
+  readonly addresses: readonly string[];
+}
+
+function open({ id, name, parameters }: NamedServer, paths: Paths) {
+  const agent = findBuiltInResourceAgent(SERVER_KINDS[name].agent);
+  assert(agent !== null, `no agent for ${name}`);
+  const order = { resource: id, parameters, checkLevel: 0, timeoutMs: ASK_MAX_MS };
+  return { agent, context: askingContext(order, { node: hostname(), runFolder: paths.run }) };
+}
+
+export function findProgram(name: ServerName): string | undefined {
+  return SERVER_KINDS[name].programs.find((path) => existsSync(path));
+}
+
+/** The main processes of a kind of server, whatever their files are. */
+function listProcesses(name: ServerName): readonly number[] {
+  const names = SERVER_KINDS[name].programs.map((path) => basename(path));
+  const pids: number[] = [];
+  findServers((pid) => names.includes(readText(`/proc/${pid}/comm`).trim()) && pids.push(pid) > 0);
+  return pids;
+}
+
+/** The server that runs, or else the one that is installed. Throws if that leaves no single one. */
+export function chooseServer(): ServerName {
+  const installed = SERVER_NAMES.filter((name) => findProgram(name) !== undefined);
+  const running = installed.filter((name) => listProcesses(name).length > 0);
+  const [only, ...others] = running.length > 0 ? running : installed;
+  if (only === undefined) {
+    throw refused(
+      "no httpd, nginx or HAProxy is installed; install one, or give --server none for an " +
+        "address alone",
+    );
+  }
+  if (others.length === 0) return only;
+  const all = [only, ...others];
+  const state = running.length > 0 ? "running" : "installed";
+  throw refused(`${listWords(all)} are ${state}; choose one with --server ${all.join("|")}`);
+}
+
+async function findPid(server: NamedServer, paths: Paths): Promise<number> {
+  const { agent, context } = open(server, paths);
+  const [watch] = (await agent.watches?.(context)) ?? [];
+  return watch?.kind === "process" ? watch.pid : 0;
+}
+
+/** Why the cluster would restart this server; "": it serves. */
+export async function explainFailing(server: NamedServer, paths: Paths): Promise<string> {
+  const { agent, context } = open(server, paths);
+  const { status, reason } = await agent.monitor(context);
+  return status === OCF_STATUS.ok ? "" : reason;
+}
+
+/** The parameters for a server that no cluster has yet. Throws if it could not be taken over. */
+export async function describeNew(given: NamedServer, wish: ServerWish, paths: Paths) {
+  const { name } = given;
+  if (findProgram(name) === undefined) {
+    throw refused(
+      `--server ${name}: is not installed; to install it: ${installing([packageOf(name)])}`,
+    );
+  }
+  const plain = { ...given, parameters: await findConfig(given, wish.config, paths) };
+  const { agent, context } = open(plain, paths);
+  const obstacles = await agent.checkReadiness?.({ ...context, comingAddresses: wish.addresses });
+  const problem = obstacles?.find(({ severity }) => severity === "blocks")?.problem;
+  if (problem !== undefined) throw refused(`${name} could not start: ${problem}`);
+  const found = await readServer(plain, paths);
+  const port = name === "httpd" ? chooseStatusPort(found, wish.statusPort) : null;
+  // A status page is asked once it is there.
+  const pid = await findPid(plain, paths);
+  const isAsked = port === null && pid !== 0;
+  const failing = isAsked ? await explainFailing(plain, paths) : "";
+  if (failing !== "") throw refused(`${name} runs, and does not answer: ${failing}`);
+  const { included, tooLarge } = chooseIncluded(found, wish.includes);
+  const parameters = {
+    ...plain.parameters,
+    ...(port === null ? {} : { statusurl: `http://127.0.0.1:${port}/server-status?auto` }),
+    ...(included.length === 0 ? {} : { deploy_include: included.join(" ") }),
+  };
+  const notes: readonly Note[] = [
+    ...noteListeners(found, wish.addresses),
+    ...tooLarge.map((path) => ({
+      text: `${path} is too large for a deployment; copy it to the other host`,
+      command: "",
+    })),
+    ...noteUnit(name, pid),
+  ];
+  return { server: { ...given, parameters }, notes };
+}
+
+/** The files that the running server was started with, or else those of the distribution. */
+async function findConfig(server: NamedServer, config: string | undefined, paths: Paths) {
+  const { name } = server;
+  const [parameter, option] = SERVER_KINDS[name].config;
+  if (config !== undefined && !existsSync(config))
+    throw refused(`--config ${config}: no such file`);
+  const usual = {
+    httpd: isRedHatLayout() ? "/etc/httpd/conf/httpd.conf" : "/etc/apache2/apache2.conf",
+    nginx: existsSync("/usr/local/sbin/nginx") ? undefined : "/etc/nginx/nginx.conf",
+    // With a file, the unit of Enterprise Linux would not fit: that reads conf.d too.
+    haproxy: undefined,
+  }[name];
+  const main = config === undefined ? usual : resolve(config);
+  const parameters: NameValues = main === undefined ? {} : { [parameter]: main };
+  const [pid] = listProcesses(name);
+  if (config !== undefined || pid === undefined) return parameters;
+  if ((await findPid({ ...server, parameters }, paths)) !== 0) return parameters;
+  const words = readText(`/proc/${pid}/cmdline`).split(/[\0 ]/);
+  const [first, ...more] = words.filter((_word, at) => words[at - 1] === option);
+  const own = { [parameter]: first ?? "", ...(more.length > 0 && { extraconf: more.join(" ") }) };
+  if (first?.startsWith("/") && (await findPid({ ...server, parameters: own }, paths)) !== 0) {
+    return own;
+  }
+  throw refused(`${name} (process ${pid}) runs with files that were not found; give --config FILE`);
+}
+
+function isRedHatLayout(): boolean {
+  return findProgram("httpd") !== "/usr/sbin/apache2";
+}
+
+type FoundServer = Awaited<ReturnType<typeof readServer>>;
+
+async function readServer(server: NamedServer, paths: Paths) {
+  const { agent, context } = open(server, paths);
+  const items = (await agent.listCompared?.(context)) ?? [];
+  const named = items
+    .filter(({ kind, name }) => ["file", "certificate", "key"].includes(kind) && existsSync(name))
+    .map(({ name }) => name);
+  const needed = (await (await agent.describeFiles?.(context))?.readNeeds())?.files ?? [];
+  const { listeners = [] } = (await agent.describeServed?.(context)) ?? {};
+  const folder = folderOf(server);
+  const isOwn = (path: string): boolean => path.startsWith(`${folder}/`);
+  const pathsOf = (...kinds: readonly string[]): readonly string[] =>
+    needed.flatMap(({ kind, path }) => (kinds.includes(kind) && existsSync(path) ? path : []));
+  const withTargets = (all: readonly string[]): readonly string[] =>
+    [...new Set(all.flatMap((path) => [path, realpathSync(path)]))].filter((one) => !isOwn(one));
+  return {
+    server,
+    listeners,
+    named,
+    configs: named.filter(isOwn),
+    outside: withTargets([...named, ...pathsOf("config", "data")]),
+    content: withTargets(pathsOf("content").map((path) => resolve(path))),
+    modules: pathsOf("module").map((path) => realpathSync(path)),
+  };
+}
+
+/** The file for the status page, in the folder from which httpd reads all files; "": none. */
+function findStatusFile({ server, configs }: FoundServer): string {
+  const text = readText(server.parameters["configfile"] ?? "");
+  const folder = /^[ \t]*Include(?:Optional)?\s+"?(\S*conf(?:\.d|-enabled))\/\*(?:\.conf)?"?\s*$/im;
+  const [, found] = folder.exec(text) ?? [];
+  const path = found === undefined ? "" : resolve(folderOf(server), found, STATUS_FILE);
+  return configs.length > 0 && existsSync(resolve(path, "..")) ? path : "";
+}
+
+/** True if the files have a status page on a listener of its own at this port. */
+function hasStatusPage({ configs }: FoundServer, port: number): boolean {
+  const page = new RegExp(
+    `^\\s*<VirtualHost 127\\.0\\.0\\.1:${port}>[^]*^\\s*SetHandler\\s+server-status`,
+    "im",
+  );
+  return configs.some((path) => page.test(readText(path)));
+}
+
+/** Null: there is no place for a page. The agent then asks what the server has. */
+function chooseStatusPort(found: FoundServer, wanted: number | undefined): number | null {
+  const ports = wanted === undefined ? STATUS_PORTS : [wanted];
+  const present = ports.find((port) => hasStatusPage(found, port));
+  if (present !== undefined) return present;
+  const file = findStatusFile(found);
+  if (file === "" || existsSync(file)) return null;
+  const taken = [...readListening(), ...found.listeners].map(({ port }) => port);
+  const free = ports.find((port) => !taken.includes(port));
+  if (free !== undefined) return free;
+  throw refused(`port ${ports.join(", ")} for the status page: in use; give a free --status-port`);
+}
+
+/** The files outside of the server's folder that it reads or serves, and that no package brings. */
+function chooseIncluded(found: FoundServer, given: readonly string[] | null) {
+  if (given === null) return { included: [], tooLarge: [] };
+  const isOfBalancer = (path: string): boolean =>
+    !OF_THE_HOST.test(`${path}/`) && /^(?:\/[^/\s]+){2,}$/.test(path);
+  const read = found.outside.filter((path) => !CERTIFICATE_FOLDERS.test(path));
+  // A distribution's own document root exists on both hosts, each with its own start page.
+  const content = found.content.flatMap((path) =>
+    path === "/var/www/html"
+      ? readdirSync(path).flatMap((name) => (name.startsWith("index.") ? [] : join(path, name)))
+      : [path],
+  );
+  const packaged = findOwners([...read, ...content]);
+  const wanted = [...read, ...content].filter((one) => !packaged.has(one) && isOfBalancer(one));
+  const tooLarge = wanted.filter(isTooLarge);
+  const all = [...new Set([...wanted.filter((one) => !tooLarge.includes(one)), ...given])];
+  const included = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
+  return { included: included.sort(), tooLarge };
+}
+
+function isTooLarge(top: string): boolean {
+  const size = { files: 0, bytes: 0 };
+  const fits = (path: string, isFolder: boolean): boolean => {
+    size.files += 1;
+    size.bytes += isFolder ? 0 : (statSync(path, { throwIfNoEntry: false })?.size ?? 0);
+    if (size.files > CONTENT_MAX.files || size.bytes > CONTENT_MAX.bytes) return false;
+    const entries = isFolder ? readdirSync(path, { withFileTypes: true }) : [];
+    return entries.every((entry) => fits(join(path, entry.name), entry.isDirectory()));
+  };
+  return !fits(top, statSync(top, { throwIfNoEntry: false })?.isDirectory() === true);
+}
+
+/** The package of each of these files that has one. */
+function findOwners(paths: readonly string[]): ReadonlyMap<string, string> {
+  if (paths.length === 0) return new Map();
+  if (isDebian()) {
+    const patterns = paths.map((path) => path.replace(/[*?[\\]/g, "\\$&"));
+    const { stdout } = runHost("dpkg-query", ["--search", "--", ...patterns]);
+    const lines = [...stdout.matchAll(/^([\w.+-]+)(?:[:,].*?)?: (\/.*)$/gm)];
+    return new Map(lines.map(([, name = "", path = ""]) => [path, name]));
+  }
+  const format = ["--queryformat", "[%{=NAME} %{FILENAMES}\\n]"];
+  const { stdout } = runHost("rpm", ["--query", "--file", ...format, "--", ...paths]);
+  const lines = [...stdout.matchAll(/^(\S+) (\/.*)$/gm)];
+  const own = lines.filter(([, , path = ""]) => paths.includes(path));
+  return new Map(own.map(([, name = "", path = ""]) => [path, name]));
+}
+
+function isDebian(): boolean {
+  return existsSync("/etc/debian_version");
+}
+
+function packageOf(name: ServerName): string {
+  return name === "httpd" && isDebian() ? "apache2" : name;
+}
+
+function installing(packages: readonly string[]): string {
+  return commandLine([isDebian() ? "apt-get" : "dnf", "install", ...new Set(packages)]);
+}
+
+function isForClients({ host }: ServedListener): boolean {
+  return !/^(?:127\.|::1$|localhost$)/.test(host);
+}
+
+/** Listeners on this host's own address. Throws if no other listener would get the clients. */
+function noteListeners({ server, listeners, configs }: FoundServer, ips: readonly string[]) {
+  const isVirtual = (host: string): boolean => ips.some((ip) => isSameAddress(ip, host));
+  const open = listeners.filter(isForClients);
+  const own = open.filter(
+    ({ host }) => !["*", "0.0.0.0", "::"].includes(host) && !isVirtual(host) && isAddressHere(host),
+  );
+  const notes = own.map(({ host, port }) => {
+    const place = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+    const files = configs.filter((path) => readText(path).includes(place));
+    const all = host.includes(":") ? "[::]" : "*";
+    const edit = `s/${place.replace(/[.[\]]/g, "\\$&")}\\b/${all}:${port}/g`;
+    const sed = commandLine(["sed", "-i", "--follow-symlinks", edit, ...files]);
+    const restart = `systemctl restart ${packageOf(server.name)}`;
+    const fix = files.length === 0 ? `listen on ${all}:${port}` : `${sed} && ${restart}`;
+    return {
+      text: `${server.name} listens on ${place}, which only this host has; to fix`,
+      command: fix,
+    };
+  });
+  if (own.length > 0 && own.length === open.length)
+    throw refused(...notes.map(({ text, command }) => `${text}: ${command}`));
+  return notes;
+}
+
+/** A unit of the operator's own that starts the server. */
+function noteUnit(name: ServerName, pid: number): readonly Note[] {
+  const unit = unitOfProcess(pid);
+  if (unit === null || SERVER_KINDS[name].units.includes(unit)) return [];
+  const text = `${unit} starts ${name}; leave that to the cluster`;
+  return readUnitState(unit) === "enabled" ? [{ text, command: `systemctl disable ${unit}` }] : [];
+}
+
+/** A file that has changed since the running server read it; "": none. */
+async function findUnread(server: NamedServer, paths: Paths): Promise<string> {
+  const { agent, context } = open(server, paths);
+  const loaded = await agent.describeLoaded?.(context);
+  if (!loaded) return "";
+  const others = [...loaded.readAtOnce, ...loaded.readAtStart];
+  const isNewer = (path: string): boolean =>
+    [statSync(path), lstatSync(path)].some(
+      ({ ctimeMs }) => ctimeMs > loaded.atWallMs + AGE_ERROR_MS,
+    );
+  const { named } = await readServer(server, paths);
+  return named.find((path) => !others.includes(path) && isNewer(path)) ?? "";
+}
+
+/** All that the second host has to know of a server. `ports` are all that it listens on. */
+export async function describeServer(
+  server: NamedServer,
+  ips: readonly string[],
+  paths: Paths,
+): Promise<ServerRecipe> {
+  const found = await readServer(server, paths);
+  const { name, parameters } = server;
+  const program = findProgram(name) ?? "";
+  const owners = findOwners([program, ...found.modules]);
+  const modules = found.modules
+    .map((file) => ({ file, package: owners.get(file) ?? "" }))
+    .filter((one) => one.package === "" || one.package !== owners.get(program));
+  const listeners = found.listeners.filter(isForClients);
+  const hasOwnPage = /^http:\/\/127\.0\.0\.1:\d+\/server-status/.test(
+    parameters["statusurl"] ?? "",
+  );
+  return {
+    ...server,
+    statusFile: name === "httpd" && hasOwnPage ? findStatusFile(found) : "",
+    needs: [
+      { file: program, package: owners.has(program) ? packageOf(name) : "" },
+      ...new Map(modules.map((one) => [one.package || one.file, one])).values(),
+    ],
+    certificates: found.outside.filter((path) => CERTIFICATE_FOLDERS.test(path)),
+    ports: [...new Set(listeners.map(({ port }) => port))].sort((a, b) => a - b),
+    bindsAddress: listeners.some(({ host }) => ips.some((ip) => isSameAddress(ip, host))),
+  };
+}
+
+/** Throws one line with all that this host has to install for these servers. */
+export function requireInstalled(servers: readonly ServerRecipe[], peer: string): void {
+  const missing = servers.flatMap(({ needs }) => needs).filter(({ file }) => !existsSync(file));
+  if (missing.length === 0) return;
+  const packages = missing.flatMap((one) => one.package || []);
+  const files = missing.flatMap((one) => (one.package === "" ? one.file : []));
+  const ways = [
+    ...(packages.length > 0 ? [installing(packages)] : []),
+    ...(files.length > 0 ? [`copy ${files.join(", ")}, which no package has`] : []),
+  ];
+  throw refused(`this host lacks software that ${peer} uses; first: ${ways.join("; and ")}`);
+}
+
+/** The state of a server here. `isNew`: the agent of this host does not run it yet. */
+export async function lookAtServer(
+  server: ServerRecipe,
+  isNew: boolean,
+  paths: Paths,
+): Promise<ServerState> {
+  const { units } = SERVER_KINDS[server.name];
+  const pid = await findPid(server, paths);
+  const unit = units.find((one) => pid !== 0 && one === unitOfProcess(pid)) ?? "";
+  const lookAtPage = async (): Promise<ServerState["statusPage"]> => {
+    if (pid !== 0 && (await explainFailing(server, paths)) === "") return "fine";
+    const { port } = new URL(server.parameters["statusurl"] ?? "");
+    if (!hasStatusPage(await readServer(server, paths), Number(port))) return "missing";
+    return pid === 0 ? "fine" : "unread";
+  };
+  const hasPlace = server.statusFile !== "" && existsSync(resolve(server.statusFile, ".."));
+  return {
+    server,
+    pid,
+    unit,
+    enabledUnits: units.filter((one) => readUnitState(one) === "enabled"),
+    statusPage: isNew && hasPlace ? await lookAtPage() : "fine",
+    unread: isNew && unit !== "" ? await findUnread(server, paths) : "",
+  };
+}

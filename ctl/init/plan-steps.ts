@@ -1,0 +1,320 @@
+/**
+ * The plan of `init` and `join`: from facts to steps, without I/O. Each step is made of commands
+ * that a person could type. What is already so gets no step, which is why a run can be repeated.
+ */
+import {
+  type Cib,
+  type FixStep,
+  listPrimitives,
+  type NameValues,
+} from "../../agent/core/model/index.ts";
+import { addressFamily } from "../../base/index.ts";
+import type { ClosedZone } from "../doctor/check-firewall.ts";
+import type { AddressRecipe, ServerRecipe } from "./recipe.ts";
+
+const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
+const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
+const WEB_PORTS = [80, 443];
+
+export interface InitStep {
+  /** The same in every run; absent: `cluster destroy` needs no record of this step. */
+  readonly key?: string;
+  /** Its line in the plan; "": the line before says it. */
+  readonly text: string;
+  readonly run: readonly FixStep[];
+  readonly undo?: readonly FixStep[];
+  /** Files and folders that it changes. An undo restores them, unless they have changed again. */
+  readonly files?: readonly string[];
+  /** Commands that follow once these files are restored. */
+  readonly reload?: readonly FixStep[];
+  /** It is done when the agent answers, or this server does, and not when its commands end. */
+  readonly awaits?: "agent" | ServerRecipe;
+}
+
+/** Something that is left to the operator. `command` does it; "": none does. */
+export interface Note {
+  readonly text: string;
+  readonly command: string;
+}
+
+/** A server as it is on this host. */
+export interface ServerState {
+  readonly server: ServerRecipe;
+  /** 0: it does not run. */
+  readonly pid: number;
+  /** The distribution's unit that it runs in; "": none. */
+  readonly unit: string;
+  readonly enabledUnits: readonly string[];
+  /** `unread`: the files have it, and the running server does not. */
+  readonly statusPage: "fine" | "missing" | "unread";
+  /** A file that has changed since the running server read it; "": none. */
+  readonly unread: string;
+}
+
+export interface HostLook {
+  readonly servers: readonly ServerState[];
+  readonly closed: readonly ClosedZone[];
+  /** True if firewalld knows the service `lb-cluster`. */
+  readonly knowsService: boolean;
+  readonly booleansOff: readonly string[];
+  /** Kernel settings that keep a server from listening on an address of the other host. */
+  readonly bindSwitchesOff: readonly string[];
+  /** The harmless fixes of the doctor. */
+  readonly fixes: readonly InitStep[];
+}
+
+export function command(...words: readonly [string, ...string[]]): FixStep {
+  return { words };
+}
+
+export function writeFile(path: string, input: string): FixStep {
+  return { words: ["tee", path], input };
+}
+
+export function reloadIfRunning(unit: string): readonly FixStep[] {
+  return unit === "" ? [] : [command("systemctl", "try-reload-or-restart", unit)];
+}
+
+/** The steps that prepare a host, apart from its firewall. */
+export function planHost(look: HostLook): readonly InitStep[] {
+  return [
+    ...look.booleansOff.map((name) => ({
+      key: `boolean ${name}`,
+      text: `turn on the SELinux boolean ${name}, to reach backends`,
+      run: [command("setsebool", "-P", name, "on")],
+      undo: [command("setsebool", "-P", name, "off")],
+    })),
+    ...look.bindSwitchesOff.map((name) => ({
+      key: `switch ${name}`,
+      text: `set ${name}=1, also in ${NONLOCAL_FILE}`,
+      run: [
+        { words: ["tee", "-a", NONLOCAL_FILE] as const, input: `${name} = 1\n` },
+        command("sysctl", "-w", `${name}=1`),
+      ],
+      undo: [command("sysctl", "-w", `${name}=0`)],
+      files: [NONLOCAL_FILE],
+    })),
+    ...look.fixes,
+    ...look.servers.flatMap((one) =>
+      one.statusPage === "fine" ? planReload(one) : planStatusPage(one),
+    ),
+  ];
+}
+
+/** Comes after the cluster has the server, so that one of the two starts it after any reboot. */
+export function planUnits({ servers }: HostLook): readonly InitStep[] {
+  return servers
+    .flatMap(({ enabledUnits }) => enabledUnits)
+    .map((unit) => ({
+      key: `unit ${unit}`,
+      text: `disable ${unit} at boot, without a stop: the cluster starts it`,
+      run: [command("systemctl", "disable", unit)],
+      undo: [command("systemctl", "enable", unit)],
+    }));
+}
+
+/** Changes both configurations of firewalld, because a reload would drop runtime rules. */
+export function planFirewall({ closed, knowsService }: HostLook): readonly InitStep[] {
+  return [...new Set(closed.map(({ zone }) => zone))].map((zone) => {
+    const parts = [[], ["--permanent"]].flatMap((when) => {
+      const needs = closed.flatMap((one) =>
+        one.zone === zone && one.when.length === when.length ? one.needs : [],
+      );
+      return needs.length === 0 ? [] : [{ when, entries: toEntries(needs, knowsService) }];
+    });
+    const change = (verb: string): readonly FixStep[] =>
+      parts.map(({ when, entries }) =>
+        command("firewall-cmd", ...when, `--zone=${zone}`, ...entries.map((one) => verb + one)),
+      );
+    const names = parts.flatMap(({ entries }) => entries.map((one) => one.replace(/^\w+=/, "")));
+    const file = `/etc/firewalld/zones/${zone}.xml`;
+    return {
+      key: `zone ${zone}`,
+      text: `open ${[...new Set(names)].join(", ")} in zone ${zone} of firewalld`,
+      run: change("--add-"),
+      undo: change("--remove-"),
+      files: [file, `${file}.old`],
+    };
+  });
+}
+
+function toEntries(needs: readonly string[], knowsService: boolean): readonly string[] {
+  const ours = ["5405/udp", "5406/udp", "igmp"];
+  const isOurs = knowsService && needs.includes("5405/udp");
+  const entries = needs.map((need) => {
+    const service = isOurs && ours.includes(need) ? "lb-cluster" : SERVICES[need];
+    if (service !== undefined) return `service=${service}`;
+    return `${need.includes("/") ? "port" : "protocol"}=${need}`;
+  });
+  return [...new Set(entries)];
+}
+
+/**
+ * The ports for clients. Where some are open, somebody has chosen, and a closed one may be a page
+ * for administrators. `open` is null behind a firewall that cannot be read.
+ */
+export function choosePorts(
+  listening: readonly number[],
+  open: readonly number[] | null,
+): readonly number[] {
+  if (open !== null && open.length > 0) return open;
+  const web = listening.filter((port) => WEB_PORTS.includes(port));
+  return web.length > 0 ? web : listening;
+}
+
+/** The other host gets the files as they are, so this one has to serve the same. */
+function planReload({ server, unit, unread }: ServerState): readonly InitStep[] {
+  const text = `reload ${server.name}, which has not read ${unread} yet`;
+  return unread === ""
+    ? []
+    : [{ text, run: [command("systemctl", "reload", unit)], awaits: server }];
+}
+
+function planStatusPage({ server, pid, unit, statusPage }: ServerState): readonly InitStep[] {
+  const { statusFile, parameters } = server;
+  const place = new URL(parameters["statusurl"] ?? "").host;
+  const step = {
+    key: `page ${statusFile}`,
+    text: `write ${statusFile}: a status page on ${place}`,
+    run: [writeFile(statusFile, renderStatusPage(place, statusFile))],
+    files: [statusFile],
+  };
+  if (pid === 0) return [step];
+  const reload =
+    unit === "" ? command("kill", "-USR1", String(pid)) : command("systemctl", "reload", unit);
+  if (statusPage === "unread") return [{ text: "reload httpd", run: [reload], awaits: server }];
+  const again = reloadIfRunning(unit);
+  const run = [...step.run, reload];
+  return [{ ...step, text: `${step.text}; reload httpd`, run, reload: again, awaits: server }];
+}
+
+/** `pem` is "" where the file is as it should be. */
+export function planWitnessCa(path: string, pem: string): readonly InitStep[] {
+  const run = [writeFile(path, pem)];
+  return pem === "" ? [] : [{ key: "witness", text: `write ${path}`, run, files: [path] }];
+}
+
+/** It needs no module that the server has not loaded, except for the one that it loads itself. */
+function renderStatusPage(place: string, file: string): string {
+  const modules = file.startsWith("/etc/apache2/") ? "/usr/lib/apache2/modules" : "modules";
+  return `# Written by lbctl init: the status page that the cluster reads, for this host alone.
+<IfModule !status_module>
+  LoadModule status_module ${modules}/mod_status.so
+</IfModule>
+Listen ${place}
+<VirtualHost ${place}>
+  ServerName localhost
+  <Location "/server-status">
+    <IfModule proxy_module>
+      ProxyPass "!"
+    </IfModule>
+    SetHandler server-status
+    Require all granted
+  </Location>
+</VirtualHost>
+`;
+}
+
+/** The state of lb-agent on this host. */
+export interface AgentLook {
+  readonly isRunning: boolean;
+  /** True on a host with the unit, if that is not enabled. */
+  readonly isDisabled: boolean;
+}
+
+/**
+ * Starts the agent. `isAlone`: nothing is configured that the other host could run, so there is no
+ * reason to wait for it.
+ */
+export function planAgent(agent: AgentLook, isAlone: boolean): readonly InitStep[] {
+  const { isRunning, isDisabled } = agent;
+  const enable = `start lb-agent ${isRunning ? "" : "now and "}at boot`;
+  const start = [command("lbctl", "cluster", "start")];
+  return [
+    ...(isDisabled ? [{ text: enable, run: [command("lbctl", "cluster", "enable")] }] : []),
+    ...(isRunning
+      ? []
+      : [{ text: isDisabled ? "" : "start lb-agent", run: start, awaits: "agent" as const }]),
+    ...(isAlone ? [{ text: "", run: [command("lbctl", "quorum", "unblock")] }] : []),
+  ];
+}
+
+/** What one run of `init` adds to the cluster. */
+export interface Addition {
+  readonly server: (Pick<ServerRecipe, "id" | "name" | "parameters"> & { agent: string }) | null;
+  readonly addresses: readonly AddressRecipe[];
+  /** The servers that the addresses need; those of `server` are needed by `bound` too. */
+  readonly needed: readonly string[];
+  readonly bound: readonly string[];
+  /** The address that the new ones stay with; "": none. */
+  readonly leader: string;
+}
+
+/** The properties of a new cluster, and the server. */
+export function planServer({ server }: Addition, cib: Cib | null): readonly InitStep[] {
+  const isNew = cib === null || listPrimitives(cib).length === 0;
+  const wanted = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
+  const unset = Object.entries(wanted).filter(([name]) => cib?.properties[name] === undefined);
+  const steps: InitStep[] = [];
+  if (isNew && unset.length > 0) {
+    steps.push({
+      text: "let either host serve alone, without a fence device",
+      run: [command("lbctl", "property", "set", ...toPairs(Object.fromEntries(unset)))],
+    });
+  }
+  if (server !== null && !hasResource(cib, server.id)) {
+    const { id, name, agent, parameters } = server;
+    const options = ["op", "monitor", "interval=30s", "clone", "interleave=true"];
+    steps.push({
+      text: `run ${name} on both hosts, as resource ${id}`,
+      run: [command("lbctl", "resource", "create", id, agent, ...toPairs(parameters), ...options)],
+    });
+  }
+  return steps;
+}
+
+/** The addresses, each where its servers run, and all on one host. */
+export function planAddresses(addition: Addition, cib: Cib | null): readonly InitStep[] {
+  const { addresses, needed, bound, leader } = addition;
+  const tie = (id: string): readonly FixStep[] => [
+    ...needed.flatMap((server) => [...colocate(cib, id, server), ...order(cib, server, id)]),
+    ...(leader === "" || leader === id || bound.includes(id) ? [] : colocate(cib, id, leader)),
+  ];
+  const steps = [
+    ...addresses.map(({ id, ip, nic }) => {
+      const length = addressFamily(ip) === 6 ? "128" : "32";
+      const create = command(
+        "lbctl",
+        ...["resource", "create", id, "ocf:heartbeat:IPaddr2"],
+        ...toPairs({ ip, nic, cidr_netmask: length }),
+        ...["meta", "allow-migrate=true", "op", "monitor", "interval=30s"],
+      );
+      const run = [...(hasResource(cib, id) ? [] : [create]), ...tie(id)];
+      return { text: `serve on ${ip} (${nic}), as resource ${id}`, run };
+    }),
+    ...bound.map((id) => ({ text: `keep ${id} where ${needed.join(", ")} runs`, run: tie(id) })),
+  ];
+  return steps.filter(({ run }) => run.length > 0);
+}
+
+function colocate(cib: Cib | null, id: string, other: string): readonly FixStep[] {
+  const isThere = cib?.constraints.some(
+    (one) => one.kind === "colocation" && one.resource === id && one.withResource === other,
+  );
+  return isThere ? [] : [command("lbctl", "constraint", "colocation", "add", id, "with", other)];
+}
+
+function order(cib: Cib | null, first: string, id: string): readonly FixStep[] {
+  const isThere = cib?.constraints.some(
+    (one) => one.kind === "order" && one.first === first && one.then === id,
+  );
+  return isThere ? [] : [command("lbctl", "constraint", "order", first, "then", id)];
+}
+
+function hasResource(cib: Cib | null, id: string): boolean {
+  return cib !== null && listPrimitives(cib).some((one) => one.id === id);
+}
+
+function toPairs(values: NameValues): readonly string[] {
+  return Object.entries(values).map(([name, value]) => `${name}=${value}`);
+}

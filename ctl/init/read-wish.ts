@@ -1,0 +1,180 @@
+/** Checks the words of `lbctl init` against this host and its network. Nothing is changed. */
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
+import { join, resolve } from "node:path";
+import type { FixStep } from "../../agent/core/model/index.ts";
+import { checkDevice, isClusterName } from "../../agent/wire/index.ts";
+import { addressFamily, isHostAddress, isMulticast, isSameAddress } from "../../base/index.ts";
+import { readHostsLines, readText } from "../../resource-agents/host-checks/index.ts";
+import { ipCommandTable } from "../../resource-agents/index.ts";
+import type { Call } from "../commands/call.ts";
+import { readSettings } from "../commands/cluster/found-cluster.ts";
+import { refuseAll, refused, refusedBy } from "../ctl-error.ts";
+import { askTool } from "../doctor/doctor-facts.ts";
+import { askRoute } from "../doctor/examine-host.ts";
+import { linksTo, type PeerLink } from "../doctor/find-ways.ts";
+import { readHost } from "../host/cluster-texts.ts";
+import { makeClusterConfig } from "../parse/parse-setup.ts";
+import { parseChoice, parseWhole } from "../parse/parse-values.ts";
+import { provisionalName } from "./greet-peer.ts";
+import type { ServerWish } from "./look-at-servers.ts";
+import { command } from "./plan-steps.ts";
+import { type Pair, pairOf } from "./read-pair.ts";
+import { SERVER_NAMES } from "./recipe.ts";
+
+export const WITNESS_CA = "witness-ca.pem";
+/** A machine that has the address gets this long to say so. */
+const OWNER_WAIT_MS = 1000;
+
+/** The addresses as they were typed. Throws a line for each that is none. */
+export function parseAddresses(words: readonly string[]): readonly string[] {
+  refuseAll(
+    words.flatMap((word, at) => {
+      if (addressFamily(word) === null) {
+        return `'${word}': expected an IP address${word.includes("/") ? " without a length" : ""}`;
+      }
+      if (!isHostAddress(word) || isMulticast(word))
+        return `${word}: no host can have this address`;
+      const isTwice = words.slice(0, at).some((other) => isSameAddress(other, word));
+      return isTwice ? `${word}: given twice` : [];
+    }),
+  );
+  return words;
+}
+
+/** The interface for an address that is to be added. Throws unless the address is free there. */
+export async function placeAddress(ip: string, pair: Pair, wanted: string | undefined) {
+  const expected = "expected an unused address in a network of this host";
+  const refuse = (why: string): Error => refused(`${ip}: ${why}; ${expected}`);
+  if (wanted !== undefined && !existsSync(join("/sys/class/net", wanted, "address"))) {
+    if (networkInterfaces()[wanted] === undefined)
+      throw refused(`--nic ${wanted}: no such interface`);
+  }
+  if (pair.peer.addresses.some((one) => isSameAddress(one, ip)))
+    throw refuse("is the peer's address");
+  if (readHost().addresses.some((one) => isSameAddress(one, ip)))
+    throw refuse("is this host's own address");
+  const route = await askRoute(ip);
+  if (route.type === "broadcast" || isNetwork(ip)) throw refuse("stands for a whole network");
+  const nic = wanted ?? route.nic;
+  if (nic === null) throw refuse("is in no network of this host");
+  const signal = AbortSignal.timeout(30 * OWNER_WAIT_MS);
+  const mac = await ipCommandTable({ log: () => {}, signal }).whoHas(ip, nic, OWNER_WAIT_MS);
+  if (mac !== null) throw refuse(`is in use, by ${mac} on ${nic}`);
+  return nic;
+}
+
+/** True for the first address of one of this host's IPv4 networks. */
+function isNetwork(ip: string): boolean {
+  const numberOf = (text: string) =>
+    text.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+  return Object.values(networkInterfaces())
+    .flatMap((all = []) => all)
+    .some(({ family, address, netmask }) => {
+      const size = 2 ** 32 - numberOf(netmask);
+      const first = numberOf(address) - (numberOf(address) % size);
+      return family === "IPv4" && size > 2 && first === numberOf(ip);
+    });
+}
+
+/** The name that `--server` gives; undefined: it was not given. */
+export function parseServer(call: Call) {
+  const given = call.text("server")?.toLowerCase();
+  if (given === undefined) return undefined;
+  return parseChoice("--server", given.replace(/^apache2?$/, "httpd"), [...SERVER_NAMES, "none"]);
+}
+
+export function parseServerWish(call: Call, addresses: readonly string[]): ServerWish {
+  const [port, include] = [call.text("statusPort"), call.text("include")];
+  const includes = include === "none" ? null : (include?.split(",") ?? []);
+  const bad = includes?.find((path) => !/^(?:\/[^/\s]+){2,}\/?$/.test(path) || !existsSync(path));
+  if (bad !== undefined) {
+    throw refused(`--include '${bad}': expected a full path without blanks that exists, or none`);
+  }
+  return {
+    config: call.text("config"),
+    statusPort: port === undefined ? undefined : parseWhole("--status-port", port, [1, 65_535]),
+    includes: includes?.map((path) => resolve(path)) ?? null,
+    addresses,
+  };
+}
+
+/** The short host name, as a node is called. Throws for one that tells no two hosts apart. */
+export function ownName(): string {
+  const [name = ""] = hostname().split(".");
+  if (isClusterName(name) && name !== "localhost") return name;
+  throw refused(
+    `this host is called '${hostname()}'; give it a name: hostnamectl set-hostname NAME`,
+  );
+}
+
+export async function parsePeer(call: Call): Promise<readonly PeerLink[]> {
+  const peers = call.text("peer")?.split(",");
+  if (peers === undefined) return [];
+  if (peers.includes("")) throw refused("--peer: is empty; expected the other host's address");
+  if (peers.some((one) => [hostname(), ownName()].includes(one))) {
+    throw refused(`--peer ${call.text("peer")}: is this host; expected the other one`);
+  }
+  return linksTo(peers);
+}
+
+/** A new cluster, the command that writes its files, and the reason for its timing. */
+export async function describeCluster(call: Call, links: readonly PeerLink[]) {
+  const [first = ""] = call.text("peer")?.split(",") ?? [];
+  const address = links[0]?.peer ?? "";
+  const known = addressFamily(first) === null ? first : nameInHosts(address);
+  const peerName = call.text("peerName") ?? known?.split(".")[0] ?? provisionalName(address);
+  const nodes = [
+    { name: ownName(), addresses: links.map(({ local }) => local) },
+    { name: peerName, addresses: links.map(({ peer }) => peer) },
+  ];
+  const isChosen = call.has("profile") || call.has("token");
+  const isVirtual = !isChosen && (await askTool("systemd-detect-virt", ["--vm"])) !== null;
+  const { waitsForAll, ...given } = readSettings(call);
+  const settings = { ...given, ...(isVirtual && { profile: "vm" }) };
+  const name = call.text("name") ?? "webcluster";
+  const config = makeClusterConfig(name, nodes, { ...settings, waitsForAll });
+  const setup = command(
+    "lbctl",
+    ...["cluster", "setup", name],
+    ...nodes.flatMap((node) => [node.name, ...node.addresses.map((one) => `addr=${one}`)]),
+    ...Object.entries(settings).flatMap(([option, value]) => [`--${option}`, String(value)]),
+  );
+  return { pair: pairOf(config), setup, isVirtual };
+}
+
+function nameInHosts(address: string): string | undefined {
+  return readHostsLines().find(({ ip }) => isSameAddress(ip, address))?.names[0];
+}
+
+/** The command that adds the witness, and the certificate that both hosts need for it. */
+export function parseWitness(call: Call): { readonly add: FixStep; readonly ca: string } | null {
+  const [urls, file] = [call.text("witness")?.split(","), call.text("witnessCa")];
+  if (urls === undefined && file !== undefined) throw refused("--witness-ca: needs --witness");
+  if (urls === undefined) return null;
+  const cafile = file === undefined ? {} : { cafile: join(call.paths.etc, WITNESS_CA) };
+  const found = checkDevice({ model: "etcd", host: urls, ...cafile });
+  if (!("hosts" in found)) throw refusedBy(found.map((one) => ({ ...one, path: "--witness" })));
+  // Only certificates go into the line, even if the file has a key too.
+  const blocks = readText(file ?? "").match(
+    /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g,
+  );
+  if (file !== undefined && !blocks?.every(isCertificate)) {
+    throw refused(`--witness-ca ${file}: expected a file with a certificate in PEM`);
+  }
+  const options = [
+    ...urls.map((url) => `host=${url}`),
+    ...Object.entries(cafile).map((pair) => pair.join("=")),
+  ];
+  const add = command("lbctl", "quorum", "device", "add", "model", "etcd", ...options);
+  return { add, ca: blocks ? `${blocks.join("\n")}\n` : "" };
+}
+
+function isCertificate(text: string): boolean {
+  try {
+    return new X509Certificate(text).raw.length > 0;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,137 @@
+/** What a pair runs, and the line that tells the second host: the token, then the recipe. */
+import { createHash } from "node:crypto";
+import { deflateRawSync, inflateRawSync } from "node:zlib";
+import {
+  COUNT,
+  choice,
+  FLAG,
+  hasShape,
+  list,
+  type NameValues,
+  object,
+  TEXT,
+  VALUES,
+  type ValueOf,
+} from "../../agent/core/model/index.ts";
+import { type ClusterTexts, encodeJoinToken, parseJoinToken } from "../../agent/wire/index.ts";
+import { parseJson } from "../../base/index.ts";
+import { refused } from "../ctl-error.ts";
+
+export const SERVER_NAMES = ["httpd", "nginx", "haproxy"] as const;
+
+export type ServerName = (typeof SERVER_NAMES)[number];
+
+interface ServerKind {
+  readonly agent: string;
+  /** The parameter for its main file, and the option of its program for the same. */
+  readonly config: readonly [parameter: string, option: string];
+  readonly programs: readonly string[];
+  readonly units: readonly string[];
+  /** SELinux booleans that let it reach backends. A policy has one of them. */
+  readonly booleans: readonly string[];
+}
+
+export const SERVER_KINDS: Readonly<Record<ServerName, ServerKind>> = {
+  httpd: {
+    agent: "ocf:heartbeat:apache",
+    config: ["configfile", "-f"],
+    programs: ["/usr/sbin/httpd", "/usr/sbin/apache2"],
+    units: ["httpd.service", "httpd.socket", "apache2.service"],
+    booleans: ["httpd_can_network_connect"],
+  },
+  nginx: {
+    agent: "ocf:heartbeat:nginx",
+    config: ["configfile", "-c"],
+    programs: ["/usr/local/sbin/nginx", "/usr/sbin/nginx"],
+    units: ["nginx.service"],
+    booleans: ["httpd_can_network_connect"],
+  },
+  haproxy: {
+    agent: "ocf:lb:haproxy",
+    config: ["conffile", "-f"],
+    programs: ["/usr/local/sbin/haproxy", "/usr/sbin/haproxy"],
+    units: ["haproxy.service"],
+    booleans: ["haproxy_connect_any", "haproxy_connect_all_tcp_ports"],
+  },
+};
+
+const SERVER = object({
+  id: TEXT,
+  name: choice(SERVER_NAMES),
+  /** The parameters of its resource. */
+  parameters: VALUES,
+  /** The file that gives httpd its status page; "": none is added. */
+  statusFile: TEXT,
+  /** Its program and modules, one file for each package; the package is "" where none has it. */
+  needs: list(object({ file: TEXT, package: TEXT })),
+  /** Certificates and keys outside of its folder that a deployment copies. */
+  certificates: list(TEXT),
+  /** TCP ports that clients reach. */
+  ports: list(COUNT),
+  /** True if it listens on a virtual address by number. */
+  bindsAddress: FLAG,
+});
+
+const ADDRESS = object({ id: TEXT, ip: TEXT, nic: TEXT });
+
+const RECIPE = object({
+  /** The node that has printed the line. */
+  from: TEXT,
+  servers: list(SERVER),
+  addresses: list(ADDRESS),
+  witnessCa: TEXT,
+});
+
+export type ServerRecipe = ValueOf<typeof SERVER>;
+export type AddressRecipe = ValueOf<typeof ADDRESS>;
+export type Recipe = ValueOf<typeof RECIPE>;
+
+const RECIPE_MAX_BYTES = 262_144;
+const CHECKSUM_DIGITS = 8;
+
+/** `lbctl cluster join` reads the same line: it ignores what follows the token. */
+export function encodeJoinLine(texts: ClusterTexts, recipe: Recipe): string {
+  const body = deflateRawSync(JSON.stringify(recipe), { level: 9 }).toString("base64url");
+  return `${encodeJoinToken(texts)}:${body}:${checksum(body)}`;
+}
+
+/** Throws one line for anything else, and never quotes the input, which is secret. */
+export function parseJoinLine(line: string): { texts: ClusterTexts; recipe: Recipe } {
+  const parts = line.trim().split(":");
+  const [prefix = "", , , body = "", sum] = parts;
+  const expected = 'expected the whole line that "lbctl init" prints on the first host';
+  if (!prefix.startsWith("lbc")) throw refused(`the input is not a join line; ${expected}`);
+  const texts = parseJoinToken(line);
+  if (!("code" in texts) && parts.length === 3) {
+    throw refused(`the line is cut short, or is one for "lbctl cluster join"; ${expected}`);
+  }
+  if ("code" in texts || sum !== checksum(body)) {
+    throw refused(`the line is cut short or damaged; ${expected}`);
+  }
+  const recipe = parseJson(inflate(body));
+  if (hasShape(RECIPE, recipe)) return { texts, recipe };
+  throw refused("the line is from another release; install the same one on both hosts");
+}
+
+/** The folder that a deployment copies as a whole. */
+export function folderOf({ name, parameters }: Pick<ServerRecipe, "name" | "parameters">): string {
+  const config = parameters[SERVER_KINDS[name].config[0]] ?? `/etc/${name}`;
+  return /^\/etc\/(?!opt\/)[^/]+/.exec(config)?.[0] ?? config.replace(/\/[^/]*$/, "");
+}
+
+export function listIncluded(parameters: NameValues): readonly string[] {
+  return parameters["deploy_include"]?.match(/\S+/g) ?? [];
+}
+
+function inflate(body: string): string {
+  try {
+    const options = { maxOutputLength: RECIPE_MAX_BYTES };
+    return inflateRawSync(Buffer.from(body, "base64url"), options).toString();
+  } catch {
+    return ""; // Only a handmade line has a correct checksum and a damaged body.
+  }
+}
+
+function checksum(body: string): string {
+  return createHash("sha256").update(body).digest("hex").slice(0, CHECKSUM_DIGITS);
+}

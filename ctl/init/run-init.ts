@@ -1,0 +1,334 @@
+/**
+ * `lbctl init`: looks, plans, asks, and carries out. With `--peer` it makes a pair; without, it
+ * adds to one. Either way it does only what is not so yet.
+ */
+import { join } from "node:path";
+import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
+import { isSameAddress } from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/index.ts";
+import { type Call, isRoot } from "../commands/call.ts";
+import { findInForce } from "../commands/configuration/kept-configurations.ts";
+import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
+import { hasCluster, readClusterTexts } from "../host/cluster-texts.ts";
+import { judgeStatus } from "../render/status/render-verdict.ts";
+import {
+  awaitJoin,
+  isHeldOff,
+  isWaiting,
+  listHolds,
+  readLastProblem,
+  startWaiting,
+} from "./await-join.ts";
+import { carryOut, noteRunning, offerPlan, untilStatus, withClaim, wrap } from "./carry-out.ts";
+import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
+import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
+import { chooseServer, describeNew, describeServer, lookAtServer } from "./look-at-servers.ts";
+import {
+  type Addition,
+  command,
+  type InitStep,
+  planAddresses,
+  planAgent,
+  planFirewall,
+  planHost,
+  planServer,
+  planUnits,
+  planWitnessCa,
+} from "./plan-steps.ts";
+import { listAddresses, listServers, type Pair, readPair } from "./read-pair.ts";
+import {
+  describeCluster,
+  parseAddresses,
+  parsePeer,
+  parseServer,
+  parseServerWish,
+  parseWitness,
+  placeAddress,
+  WITNESS_CA,
+} from "./read-wish.ts";
+import { type AddressRecipe, encodeJoinLine, type Recipe, SERVER_KINDS } from "./recipe.ts";
+
+const USAGE = "init ADDRESS... --peer HOST";
+const ADD_WITNESS = "lbctl quorum device add model etcd host=URL";
+/** Options that only a new cluster takes, by their names in a call. */
+const OF_NEW = ["name", "peerName", "profile", "token", "transport", "port", "witness"];
+/** Options that only a new server takes. */
+const OF_SERVER = ["config", "include", "statusPort"];
+
+export async function runInit(call: Call, words: readonly string[]): Promise<void> {
+  if (!isRoot()) throw unreachable("init reads and changes this host; run as root");
+  if (call.has("awaitJoin")) return awaitJoin(call);
+  const work = async (): Promise<void> => {
+    const found = await findWork(call, parseAddresses(words));
+    const { plan, recipe, look } = await makePlan(call, found);
+    if (!(await offerPlan(call, plan, call.has("yes")))) return;
+    const { server, addresses } = found.addition;
+    const ids = [...(server === null ? [] : [server.id]), ...addresses.map(({ id }) => id)];
+    if (plan.steps.length > 0) {
+      noteRunning(
+        call.paths,
+        look.servers.filter((one) => one.server.id === server?.id),
+      );
+      changeRecord(call.paths, ({ unfinished }) => ({
+        unfinished: [...new Set([...unfinished, ...ids])],
+      }));
+    }
+    await carryOut(call, plan.steps);
+    if (readRecord(call.paths) !== null) {
+      changeRecord(call.paths, ({ unfinished }) => ({
+        unfinished: unfinished.filter((id) => !ids.includes(id)),
+      }));
+    }
+    await finish(call, found, recipe);
+  };
+  return call.has("plan") || call.has("printCommands")
+    ? work()
+    : withClaim(call.paths, "init", work);
+}
+
+type Work = Awaited<ReturnType<typeof findWork>>;
+
+/** The cluster as it is or will be, and what this run adds to it. Throws for bad input. */
+async function findWork(call: Call, ips: readonly string[]) {
+  const { paths } = call;
+  const exists = hasCluster(paths.etc);
+  if (!exists && !call.has("peer")) throw badUsage(USAGE);
+  const [named, wish, witness] = [
+    parseServer(call),
+    parseServerWish(call, ips),
+    parseWitness(call),
+  ];
+  const links = await parsePeer(call);
+  const founding = exists ? null : await describeCluster(call, links);
+  const pair = founding?.pair ?? (await readPair(paths));
+  const cib = findInForce(paths.lib)?.cib ?? null;
+  const { unfinished = [] } = readRecord(paths) ?? {};
+  const [servers, present] = [listServers(cib), listAddresses(cib)];
+  const idOf = (ip: string) => present.find((one) => isSameAddress(one.ip, ip));
+  const isFirstRun = !exists || unfinished.includes(present[0]?.id ?? "virtual_ip");
+  if (isFirstRun && (ips.length === 0 || !call.has("peer"))) throw badUsage(USAGE);
+  if (!exists && cib !== null && listPrimitives(cib).length > 0) {
+    throw refused(
+      `${paths.lib} has the resources of a former cluster; first: lbctl cluster destroy`,
+    );
+  }
+  if (exists) refuseOtherCluster(call, pair, links, isFirstRun || ips.every(idOf));
+  const name = named ?? (isFirstRun ? (servers[0]?.name ?? chooseServer()) : "none");
+  const taken = new Set(
+    [...(cib === null ? [] : listPrimitives(cib)), ...(cib?.resources ?? [])].map(({ id }) => id),
+  );
+  const known = servers.find((one) => one.name === name);
+  const isNew = name !== "none" && known === undefined;
+  const idle = OF_SERVER.find((option) => call.has(option));
+  if (name === "none" && idle !== undefined && !(exists && call.has("peer"))) {
+    throw refused(`${flagOf(idle)}: applies to a server; name one with --server`);
+  }
+  const id = isNew ? freeId(servers.length === 0 ? "webserver" : name, taken) : "";
+  const coming = { ...wish, addresses: [...ips, ...present.map(({ ip }) => ip)] };
+  const placing = Promise.all(
+    ips.map((ip) => idOf(ip)?.nic ?? placeAddress(ip, pair, call.text("nic"))),
+  );
+  const describing = isNew ? describeNew({ id, name, parameters: {} }, coming, paths) : null;
+  const [nics, described] = await Promise.all([placing, describing]);
+  const added = ips.flatMap((ip, at): readonly AddressRecipe[] => {
+    const there = idOf(ip);
+    if (there === undefined) return [{ id: freeId("virtual_ip", taken), ip, nic: nics[at] ?? "" }];
+    return unfinished.includes(there.id) ? [there] : [];
+  });
+  const server = described?.server ?? (known && unfinished.includes(known.id) ? known : null);
+  const all = [...present, ...added.filter((one) => !present.includes(one))];
+  const chosen = server ?? known;
+  const others = chosen === undefined ? servers.filter(({ clone }) => clone !== "") : [];
+  const addition: Addition = {
+    server: server && { ...server, agent: SERVER_KINDS[server.name].agent },
+    addresses: added,
+    needed: chosen
+      ? [known?.clone ?? `${chosen.id}-clone`].filter(Boolean)
+      : others.map(({ clone }) => clone),
+    bound: server !== null && ips.length === 0 ? present.map((one) => one.id) : [],
+    leader: all[0]?.id ?? "",
+  };
+  return {
+    ...{ pair, founding, cib, addition, witness, addresses: all, isFirstRun },
+    servers: [...servers, ...(described === null ? [] : [described.server])],
+    notes: described?.notes ?? [],
+  };
+}
+
+/** A repeated command is welcome, and so is an addition. Anything else means another cluster. */
+function refuseOtherCluster(call: Call, pair: Pair, links: Pair["links"], isSame: boolean): void {
+  const { config, peer } = pair;
+  const start = `this host is in cluster '${config.clusterName}' with ${peer.name} already`;
+  if (!call.has("peer")) {
+    const option = OF_NEW.find((name) => call.has(name));
+    if (option !== undefined)
+      throw refused(`${flagOf(option)}: is for a new cluster, and ${start}`);
+    return;
+  }
+  const isSamePeer = links.every((link, at) => isSameAddress(link.peer, peer.addresses[at] ?? ""));
+  if (!isSamePeer) throw refused(`${start}; to begin again, first: lbctl cluster destroy`);
+  if (!isSame || readRecord(call.paths) === null) {
+    throw refused(`${start}; to add an address or a server, leave out --peer`);
+  }
+  const { clusterName: name, profile, tokenTimeoutMs: token, transport, port } = config;
+  const settings = Object.entries({ name, peerName: peer.name, profile, token, transport, port });
+  const [option, value] =
+    settings.find(([key, is]) => (call.text(key) ?? `${is}`) !== `${is}`) ?? [];
+  if (option === undefined) return;
+  throw refused(`${flagOf(option)} ${call.text(option)}: ${start}, which has ${value}`);
+}
+
+function flagOf(option: string): string {
+  return `--${option.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
+}
+
+/** Takes the first id that is free, also for a clone. */
+function freeId(base: string, taken: Set<string>): string {
+  for (let number = 1; ; number += 1) {
+    const id = number === 1 ? base : `${base}${number}`;
+    if (taken.has(id) || taken.has(`${id}-clone`)) continue;
+    taken.add(id);
+    return id;
+  }
+}
+
+async function makePlan(call: Call, work: Work) {
+  const { paths } = call;
+  const { pair, cib, addition, addresses } = work;
+  const ips = addresses.map(({ ip }) => ip);
+  const described = await Promise.all(
+    work.servers.map(({ id, name, parameters }) =>
+      describeServer({ id, name, parameters }, ips, paths),
+    ),
+  );
+  const isNew = (id: string): boolean => listServers(cib).every((one) => one.id !== id);
+  const states = await Promise.all(described.map((one) => lookAtServer(one, isNew(one.id), paths)));
+  const caFile = join(paths.etc, WITNESS_CA);
+  const witnessCa =
+    work.witness?.ca ?? (pair.config.witness?.caFile === caFile ? readText(caFile) : "");
+  const wanted = { from: pair.local.name, servers: described, addresses, witnessCa };
+  const question = { ...pair, recipe: wanted, servers: states, choosesPorts: true };
+  const [{ look, servers, notes }, agent] = await Promise.all([
+    lookAtHost(question),
+    lookAtAgent(paths),
+  ]);
+  const status = agent.isRunning ? await call.getStatus() : null;
+  const isWhole = status?.nodes.every(({ isOnline }) => isOnline) === true;
+  const isEmpty = cib === null || listPrimitives(cib).length === 0;
+  const { server } = addition;
+  const isAdding = server !== null || addition.addresses.length > 0;
+  if (cib !== null && isHeldOff(cib, pair.local.name)) {
+    throw refused(`this host has not ended its join; run "lbctl init" on ${pair.peer.name}`);
+  }
+  if (!work.isFirstRun && status === null) {
+    throw unreachable("lb-agent is not running; first: lbctl cluster start");
+  }
+  // The other host may have resources that this one has never heard of.
+  if (!work.isFirstRun && !isWhole && (server !== null || isEmpty)) {
+    throw refused(`${pair.peer.name} is offline, and this change needs both hosts`);
+  }
+  const steps = [
+    ...planHost(look),
+    ...planFirewall(look),
+    ...planCluster(call, work, agent.isRunning),
+    ...(work.isFirstRun ? planAgent(agent, isEmpty && !isWhole) : []),
+    ...(isAdding ? planServer(addition, cib) : []),
+    ...planUnits(look),
+    ...(server !== null && isWhole ? [planDeployment(server.id, pair)] : []),
+    ...planAddresses(addition, cib),
+  ];
+  const title = `Plan for ${pair.local.name}, with ${pair.peer.name} as the other host`;
+  const sequel = isWhole ? [] : describeSequel(work);
+  const plan = { title, steps, notes: [...work.notes, ...notes], sequel };
+  return { plan, look, recipe: { ...wanted, servers } };
+}
+
+function planCluster(
+  { paths }: Call,
+  { pair, founding, witness }: Work,
+  isRunning: boolean,
+): readonly InitStep[] {
+  const { profile, tokenTimeoutMs } = pair.config;
+  const why = founding?.isVirtual ? ", as this is a virtual machine" : "";
+  const steps: InitStep[] = [];
+  if (founding !== null) {
+    steps.push(
+      {
+        text: describeFiles(paths),
+        run: [],
+      },
+      {
+        text: `take over after ${tokenTimeoutMs} ms of silence (--profile ${profile}${why})`,
+        run: [founding.setup],
+      },
+    );
+  }
+  if (witness === null || pair.config.witness !== undefined) return steps;
+  if (isRunning) {
+    throw refused("--witness: this cluster runs already; add one with: lbctl quorum device add");
+  }
+  const hosts = witness.add.words.flatMap((word) => /^host=(.*)/.exec(word)?.[1] ?? []);
+  const ca = planWitnessCa(join(paths.etc, WITNESS_CA), witness.ca);
+  return [...steps, ...ca, { text: `use ${hosts.join(", ")} as the witness`, run: [witness.add] }];
+}
+
+function planDeployment(id: string, { peer }: Pair): InitStep {
+  const run = [command("lbctl", "resource", "deploy", id, "--yes")];
+  return { text: `bring its files to ${peer.name}`, run };
+}
+
+/** The rest of the long way, for `--print-commands`. */
+function describeSequel({ pair, servers }: Work): readonly string[] {
+  return [
+    `Then "lbctl init" prints the line for "lbctl join -" on ${pair.peer.name}. Or, by hand:`,
+    "  here:  lbctl cluster token",
+    "  there: the commands above for status page, firewall, SELinux and units",
+    "  there: lbctl cluster join - --enable --start",
+    ...servers.map(({ id }) => `  here:  lbctl resource deploy ${id}`),
+  ];
+}
+
+/** Waits until all runs, and says what is left to do. */
+async function finish(call: Call, { pair, addition, isFirstRun }: Work, recipe: Recipe) {
+  const { paths, terminal } = call;
+  const status = await awaitRunning(call, addition);
+  const cib: Cib = await call.getCib();
+  const isAway = status.nodes.some(({ isOnline }) => !isOnline);
+  const { peer } = pair;
+  const isAdded = addition.addresses.length > 0 && !isFirstRun && !isWaiting(paths);
+  if (isAdded || (!isAway && listHolds(cib).length === 0)) {
+    terminal.out(judgeStatus(status).state);
+    if (addition.server === null) return;
+    terminal.out(`To prepare ${peer.name} for ${addition.server.name} too, run there: lbctl init`);
+    return;
+  }
+  await startWaiting(paths);
+  const holder = status.resources.find(({ id }) => id === addition.leader)?.nodes[0];
+  const alone = `Serving on ${holder}. There is no failover until ${peer.name} has joined.`;
+  terminal.out(isFirstRun && holder !== undefined ? alone : judgeStatus(status).state);
+  const problem = readLastProblem(paths);
+  if (problem !== "") terminal.out(wrap(`The last join failed: ${problem}`).join("\n"));
+  if (pair.config.witness === undefined && !status.isStonithEnabled && !call.has("witness")) {
+    terminal.out(`Not covered: all paths between the hosts cut. Fix: ${ADD_WITNESS}`);
+  }
+  terminal.out(`On ${peer.name}, run "lbctl join -" and paste this secret line:`);
+  terminal.data(encodeJoinLine(readClusterTexts(paths.etc), recipe));
+}
+
+async function awaitRunning(call: Call, { server, addresses }: Addition): Promise<ClusterStatus> {
+  const ids = [...(server === null ? [] : [server.id]), ...addresses.map(({ id }) => id)];
+  const own = (status: ClusterStatus) => status.resources.filter(({ id }) => ids.includes(id));
+  const runs = (status: ClusterStatus): boolean =>
+    ids.every((id) => own(status).some((one) => one.id === id && one.nodes.length > 0));
+  const isQuiet = ({ pending, operations }: ClusterStatus): boolean =>
+    pending.length === 0 && operations.every(({ outcome }) => outcome !== "pending");
+  const hasFailed = ({ failures }: ClusterStatus) =>
+    failures.some(({ resource }) => ids.includes(resource));
+  const status =
+    (await untilStatus(
+      call,
+      (now) => ids.length === 0 || (isQuiet(now) && (runs(now) || hasFailed(now))),
+    )) ?? (await call.getStatus());
+  if (runs(status)) return status;
+  throw failed(`${judgeStatus(status).state} The cause: lbctl status`);
+}

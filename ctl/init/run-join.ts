@@ -1,0 +1,278 @@
+/** `lbctl join`: prepares the second host, meets the first, and has it deploy the files. */
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import { type ClusterTexts, encodeJoinToken } from "../../agent/wire/index.ts";
+import { digestText, isSameAddress } from "../../base/index.ts";
+import { type Call, isRoot } from "../commands/call.ts";
+import { hasCommonKey } from "../commands/cluster/join-cluster.ts";
+import { readSecretLine } from "../commands/cluster/read-secret-line.ts";
+import { inspectNodes } from "../commands/resources/check-commands.ts";
+import { failed, refused, unreachable } from "../ctl-error.ts";
+import { askRoute } from "../doctor/examine-host.ts";
+import {
+  findClusterTexts,
+  hasCluster,
+  parseConfigText,
+  readHost,
+  requireAuthkeys,
+} from "../host/cluster-texts.ts";
+import { judgeStatus } from "../render/status/render-verdict.ts";
+import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
+import {
+  carryOut,
+  noteRunning,
+  offerPlan,
+  until,
+  untilStatus,
+  withClaim,
+  wrap,
+} from "./carry-out.ts";
+import { BROUGHT, describeFiles, noteBegun, noteEnded, runStep } from "./change-record.ts";
+import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
+import { topOf } from "./kept-files.ts";
+import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
+import { lookAtServer, requireInstalled } from "./look-at-servers.ts";
+import {
+  command,
+  type InitStep,
+  type Note,
+  planAgent,
+  planFirewall,
+  planHost,
+  planUnits,
+  planWitnessCa,
+  reloadIfRunning,
+} from "./plan-steps.ts";
+import { type Pair, pairOf, readPair } from "./read-pair.ts";
+import { ownName, WITNESS_CA } from "./read-wish.ts";
+import { folderOf, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
+
+/** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
+const MEETING_MAX_MS = 30_000;
+const ANSWER_MAX_MS = 15_000;
+const READY_MAX_MS = 30_000;
+const DEPLOYMENT_MAX_MS = 900_000;
+const JOIN = command("lbctl", "cluster", "join", "-");
+
+export async function runJoin(call: Call, words: readonly string[]): Promise<void> {
+  if (words.length > 1 || (words[0] ?? "-") !== "-") {
+    throw refused(
+      "a line among the arguments is visible to every user on this host: give it on standard " +
+        'input, "lbctl join -"',
+    );
+  }
+  if (!isRoot()) throw unreachable("join changes this host; run as root");
+  if (process.stdin.isTTY)
+    call.terminal.err('The line that "lbctl init" printed (it is not shown here):');
+  const { texts, recipe } = parseJoinLine(await readSecretLine(process.stdin));
+  const work = () => joinPair(call, texts, recipe);
+  return call.has("plan") || call.has("printCommands")
+    ? work()
+    : withClaim(call.paths, "init", work);
+}
+
+async function joinPair(call: Call, texts: ClusterTexts, recipe: Recipe): Promise<void> {
+  const { paths, terminal } = call;
+  const isMember = hasCluster(paths.etc);
+  const pair = await findPair(call, texts);
+  const first = pair.peer.name;
+  if (pair.local.name === recipe.from) {
+    throw refused(`this host has printed the line; expected it to be pasted on ${first}`);
+  }
+  requireInstalled(recipe.servers, first);
+  const agent = await lookAtAgent(paths);
+  const states = await Promise.all(
+    recipe.servers.map((one) => lookAtServer(one, !isMember, paths)),
+  );
+  // The files of this host are about to be replaced.
+  const servers = states.map((one) => ({ ...one, unread: "" }));
+  const question = { ...pair, recipe, servers, choosesPorts: false };
+  const [{ look, notes }, ofNics] = await Promise.all([
+    lookAtHost(question),
+    noteNics(recipe, first),
+  ]);
+  const isWhole = agent.isRunning && listHolds(await call.getCib()).length === 0;
+  const opening = planFirewall(look);
+  const ca = planWitnessCa(join(paths.etc, WITNESS_CA), isMember ? "" : recipe.witnessCa);
+  const preparing = [...planHost(look), ...ca];
+  const text = describeFiles(paths);
+  const joining = isMember ? [] : [{ text, run: [JOIN] }];
+  const starting = [...planAgent(agent, false), ...planUnits(look)];
+  const folders = recipe.servers.flatMap((one) => [folderOf(one), ...listIncluded(one.parameters)]);
+  const certificates = recipe.servers.flatMap((one) => one.certificates);
+  const all = [...folders, ...certificates].join(", ");
+  const bringing: readonly InitStep[] =
+    isWhole || all === ""
+      ? []
+      : [{ text: `take from ${first}, and keep what is replaced: ${all}`, run: [] }];
+  const plan = {
+    title: `Plan for ${hostname()}, with ${first} as the other host`,
+    steps: [...opening, ...preparing, ...joining, ...starting, ...bringing],
+    notes: [...notes, ...ofNics],
+    sequel: recipe.servers.map(({ id }) => `on ${first}: lbctl resource deploy ${id}`),
+  };
+  // Who pipes the line in has agreed, and could not answer.
+  if (!(await offerPlan(call, plan, call.has("yes") || terminal.ask === undefined))) return;
+  if (!isMember) noteRunning(paths, states);
+  await carryOut(call, opening);
+  const agreed = isMember ? texts : await greet(pair, texts);
+  await carryOut(call, preparing);
+  if (!isMember)
+    await carryOut(call, [{ text, run: [{ ...JOIN, input: encodeJoinToken(agreed) }] }]);
+  await carryOut(call, starting);
+  const status = await awaitMember(call, pair);
+  const files = [...new Set([...folders, ...certificates].map(topOf))];
+  await takeFiles(call, status, {
+    files,
+    reload: states.flatMap(({ unit }) => reloadIfRunning(unit)),
+  });
+  // The server of this host may have failed with the files that it had.
+  const { failures, localNode } = await call.getStatus();
+  if (!isWhole && failures.some(({ node }) => node === localNode)) {
+    await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`));
+  }
+  await finish(call, first, recipe);
+}
+
+/** Throws unless this host is the one that the line is for. */
+async function findPair({ paths }: Call, texts: ClusterTexts): Promise<Pair> {
+  const config = await parseConfigText(texts.config);
+  if (hasCluster(paths.etc)) {
+    if (hasCommonKey(findClusterTexts(paths.etc), texts)) return readPair(paths);
+    throw refused("this host is in another cluster; to leave that, first: lbctl cluster destroy");
+  }
+  const { addresses } = readHost();
+  const isHere = (one: string): boolean => addresses.some((own) => isSameAddress(own, one));
+  const other = config.nodes.filter((node) => !node.addresses.some(isHere));
+  if (other.length === 2) {
+    const both = config.nodes.map((node) => node.addresses.join(",")).join(" and ");
+    throw refused(`the line is for the hosts ${both}, and this host has neither address`);
+  }
+  if (other[0]?.name === ownName()) {
+    throw refused(`both hosts are called ${ownName()}; first: hostnamectl set-hostname NAME`);
+  }
+  return pairOf(config);
+}
+
+/** Throws for an address that this host could not hold. An interface of another name is a note. */
+async function noteNics({ addresses }: Recipe, first: string): Promise<readonly Note[]> {
+  const routes = await Promise.all(addresses.map(({ ip }) => askRoute(ip)));
+  return addresses.flatMap(({ id, ip, nic }, at) => {
+    const { type, nic: own = null } = routes[at] ?? {};
+    if (nic === "" || type === "local" || own === null || own === nic) return [];
+    const text = `${ip} belongs on ${own} here and on ${nic} on ${first}; to let each host find it`;
+    return [
+      {
+        text: `${text}, with a restart of the address`,
+        command: `lbctl resource update ${id} nic=`,
+      },
+    ];
+  });
+}
+
+/** Meets the first host. Returns the files of the cluster, with the name that it has given us. */
+async function greet({ config, local, peer, links }: Pair, texts: ClusterTexts) {
+  const [link = { local: "", peer: "" }] = links;
+  const keyHex = requireAuthkeys(texts.authkey).authkeyHex;
+  const joining = { link, port: config.port, keyHex, first: peer.name, name: ownName() };
+  const { digest } = await answerFirstHost(joining);
+  const renamed = renameNode(texts.config, provisionalName(local.addresses[0] ?? ""), ownName());
+  const agreed = [texts.config, renamed].find((one) => digestText(one) === digest);
+  if (agreed !== undefined) return { ...texts, config: agreed };
+  throw refused(
+    `cluster.yaml on ${peer.name} has changed since the line; "lbctl init" there prints a new one`,
+  );
+}
+
+async function awaitMember(call: Call, { config, peer, links }: Pair): Promise<ClusterStatus> {
+  const isMet = ({ nodes, dc, cibVersion }: ClusterStatus): boolean =>
+    dc !== "" && cibVersion !== "" && nodes.every(({ isOnline }) => isOnline);
+  const isKnown = (status: ClusterStatus) => isMet(status) && status.resources.length > 0;
+  const status = await untilStatus(call, isKnown, AbortSignal.timeout(MEETING_MAX_MS));
+  if (status !== null) return status;
+  throw failed(
+    `the agents do not hear each other; on ${peer.name}, see that lb-agent runs, and open UDP ` +
+      `${config.port} and ${config.port + 1} for ${links.map(({ local }) => local).join(", ")}`,
+  );
+}
+
+/** Asks the first host for a deployment, if it still keeps the addresses for that reason. */
+async function takeFiles(
+  call: Call,
+  status: ClusterStatus,
+  undo: Pick<InitStep, "files" | "reload">,
+) {
+  const { paths, terminal } = call;
+  const first = status.nodes.find(({ name }) => name !== status.localNode)?.name ?? "";
+  const isHeld = async (): Promise<boolean> => listHolds(await call.getCib()).length > 0;
+  let answer = "";
+  if (await isHeld()) {
+    noteBegun(paths, { key: BROUGHT, ...undo });
+    const id = randomUUID();
+    await tellPeer(call, status, call.has("force") ? `${id} force` : id);
+    const hears = (isEnough: () => boolean) => async (): Promise<boolean> => {
+      const now = await call.getStatus();
+      if (now.nodes.some(({ isOnline }) => !isOnline))
+        throw failed(`contact with ${first} was lost; ${notWaiting(first)}`);
+      const { other } = readAttributes(now);
+      answer = other.startsWith(`${id} `) ? other.slice(id.length + 1) : "";
+      return isEnough() || !(await isHeld());
+    };
+    if (
+      await until(
+        hears(() => answer !== ""),
+        ANSWER_MAX_MS,
+      )
+    ) {
+      await until(
+        hears(() => answer !== "working"),
+        DEPLOYMENT_MAX_MS,
+      );
+    }
+  }
+  if (readAttributes(await call.getStatus()).own !== "") await tellPeer(call, status, "");
+  const changed = noteEnded(paths, BROUGHT);
+  if (await isHeld()) {
+    if (answer === "" || answer === "working") throw failed(notWaiting(first));
+    throw failed(`the files have not come; on ${first}: ${answer}`);
+  }
+  if (changed.length === 0) return;
+  const kept = join(paths.lib, "revisions", "kept");
+  terminal.out(
+    `${changed.length} files and folders changed. Those that were replaced are in ${kept}.`,
+  );
+}
+
+/** The verdict, once both hosts have been checked with the new files. */
+async function finish(call: Call, first: string, { addresses }: Recipe): Promise<void> {
+  const { terminal } = call;
+  const isReady = ({ readiness, pending, findings, drift }: ClusterStatus): boolean =>
+    pending.length === 0 &&
+    drift.comparedAtWallMs !== 0 &&
+    readiness.every(({ state }) => state === "ready" || state === "active") &&
+    findings.every(({ affects }) => affects !== "service");
+  let status = await call.getStatus();
+  const isSettled = async (): Promise<boolean> => {
+    await call.withAgent((agent) => inspectNodes(agent, { ...terminal, err: () => {} }));
+    status =
+      (await untilStatus(call, isReady, AbortSignal.timeout(1000))) ?? (await call.getStatus());
+    return isReady(status);
+  };
+  const isWell = await until(isSettled, READY_MAX_MS);
+  const { state, tone } = judgeStatus(status);
+  if (!isWell) throw failed(`${state} The cause: lbctl status`);
+  const holder = status.resources.find(({ id }) => id === addresses[0]?.id)?.nodes[0] ?? first;
+  const standby = status.nodes.find(({ name }) => name !== holder)?.name;
+  terminal.out(tone === "good" ? `Serving on ${holder}. ${standby} is ready.` : state);
+  const { differenceCount } = status.drift;
+  if (differenceCount > 0)
+    terminal.out(
+      wrap(`Differences between the hosts: ${differenceCount}. To list them: lbctl drift`).join(
+        "\n",
+      ),
+    );
+  terminal.out(`To try a move: lbctl node standby ${holder}, then lbctl node unstandby ${holder}`);
+  terminal.out("To check both hosts and the network: lbctl doctor");
+}
